@@ -30,6 +30,7 @@ const scripts: Readonly<Record<string, string>> = {
   trust: 'encrypted links, invites, certificates, and those who have to stay out; needs etcdctl',
   liar: 'one of four members of a BFT cluster lies, while the others are killed',
   service: 'apps call each other while they restart, die, and have no servers; clients of gRPC and Connect',
+  streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
 }
 
 /** About how many minutes a script took on two busy cores. */

@@ -1,20 +1,37 @@
 /** Scripts that try several things on one cluster of three, one part after the other. */
+import { scriptArgs } from '../../../bench/harness/usage.ts'
 import { Cluster } from './cluster.ts'
 import type { Report } from './report.ts'
 import { main } from './run.ts'
 
 /** Parts by name, in the order in which they run. */
-export type Parts = Readonly<Record<string, (report: Report, cluster: Cluster, directory: string) => Promise<void>>>
+export type Parts = Readonly<Record<string, Part>>
 
-/** Runs the parts that were named on the command line, or all, on a cluster that is whole when the first begins. */
+/** `isShort` asks for the form that runs for every change. */
+export type Part = (report: Report, cluster: Cluster, directory: string, isShort: boolean) => Promise<void>
+
+/**
+ * Runs the parts that were named on the command line, by themselves or after `--only`, or else all, on a cluster that is whole when the
+ * first begins.
+ */
 export async function runParts(name: string, parts: Parts): Promise<void> {
-  await main(name, async ({ report, directory, only }) => {
+  const { values, positionals } = scriptArgs(`test/e2e/${name}.ts`, {
+    allowPositionals: true,
+    options: { only: { type: 'string', multiple: true }, short: { type: 'boolean', default: false } },
+  })
+  const only = [...positionals, ...(values.only ?? [])]
+  const unknown = only.find((part) => !Object.hasOwn(parts, part))
+  if (unknown !== undefined) {
+    process.stderr.write(`there is no part ${unknown}; known are ${Object.keys(parts).join(', ')}\n`)
+    process.exit(2)
+  }
+  await main(name, async ({ report, directory }) => {
     const founders = ['n1', 'n2', 'n3']
     const cluster = await Cluster.make({ directory, founders })
     try {
       await cluster.startWhole(founders)
       for (const [part, run] of Object.entries(parts)) {
-        if (only.length === 0 || only.includes(part)) await run(report, cluster, directory)
+        if (only.length === 0 || only.includes(part)) await run(report, cluster, directory, values.short)
       }
     } finally {
       await cluster.close()

@@ -8,14 +8,14 @@ import { build } from 'esbuild'
 import { atExit, expect, Failed, root, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
-const sources = fileURLToPath(new URL('apps', import.meta.url))
 /** Within the project, so that `nitrostate/service` is the build of it. */
 const compiled = join(root, 'build/e2e-service')
 /** What no user writes: a program ends with this script, however that ends, and is not kept alive by listening for it. */
 const endWithScript = "process.once('disconnect', () => process.exit(1)); process.channel?.unref()"
 
-/** Compiles all programs. What they import from packages stays where it is. */
-export async function compileApps(): Promise<void> {
+/** Compiles all programs of a folder; names differ among all folders. What they import from packages stays where it is. */
+export async function compileApps(folder = new URL('apps', import.meta.url)): Promise<void> {
+  const sources = fileURLToPath(folder)
   const entryPoints = readdirSync(sources).map((name) => join(sources, name))
   const shape = { bundle: true, packages: 'external', format: 'esm', platform: 'node', target: 'node20' } as const
   await build({ ...shape, entryPoints, outdir: compiled, banner: { js: endWithScript }, logLevel: 'warning' })

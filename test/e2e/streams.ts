@@ -1,0 +1,14 @@
+/**
+ * What apps tell each other and what they keep, with real processes beside three servers: broadcasts, streams, config, records.
+ *
+ * `--only PART`, which can be repeated, runs some of the parts; a wrong name lists them. `--short` is a run for every change, with fewer
+ * events.
+ */
+import { runParts } from './harness/index.ts'
+import { compileApps } from './service/app-process.ts'
+import { broadcast } from './streams/broadcast.ts'
+
+await compileApps(new URL('streams/apps', import.meta.url))
+await runParts('streams', {
+  broadcast,
+})

@@ -1,0 +1,58 @@
+/** Messages to many: Nitro's first program as a whole, and a queue that shares notices. */
+import { expect } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import type { AppProcess } from '../service/app-process.ts'
+import { onStage } from '../service/stage.ts'
+import type { Stage } from '../service/stage.ts'
+
+const notices = 3_000
+const share = { min: 800, max: 1_200 }
+
+/** Runs the part. */
+export async function broadcast(report: Report, cluster: Cluster, directory: string): Promise<void> {
+  report.section('broadcasts')
+  await onStage(cluster, directory, 'broadcast', async (stage) => {
+    await report.check('Nitro: call, subscribe and broadcast in one process, with nothing beside it', async () => {
+      const app = stage.startAlone('nitro-whole')
+      await app.prints(/^Hello Alice$/m)
+      await app.prints(/^Received event 1$/m)
+      await app.prints(/^\{ delivered: 1, failed: 0 \}$/m)
+      await app.stop()
+    })
+    await report.check('Nitro: the same between two processes', async () => {
+      const service = stage.start('nitro-subscriber')
+      await stage.found('helloworld')
+      const caller = stage.start('nitro-broadcaster')
+      await caller.ends()
+      expect(caller.out === 'Hello Alice\n{ delivered: 1, failed: 0 }\n', `the caller prints\n${caller.told}`)
+      await service.prints(/^Received event 1$/m)
+      await service.stop()
+    })
+    await report.check('three of one queue share 3,000 notices, and one without a queue gets all', () => shared(stage))
+  })
+}
+
+async function shared(stage: Stage): Promise<string> {
+  const queues = [[], ['workers'], ['workers'], ['workers']]
+  const takers = await Promise.all(queues.map((args) => stage.ready('notice-taker', { args })))
+  const teller = stage.start('notice-teller', { args: [String(notices)] })
+  await teller.ends()
+  const told = JSON.stringify({ delivered: 2 * notices, failed: 0 })
+  expect(teller.out.trim() === told, `the broadcaster prints ${teller.told}`)
+  const [alone = [], ...members] = await Promise.all(takers.map(takenBy))
+  expect(isEachOnce(alone), `the one without a queue has ${alone.length} notices, or not each once`)
+  expect(isEachOnce(members.flat()), `the queue has ${members.flat().length} notices, or not each once`)
+  const counts = members.map(({ length }) => length)
+  const shares = `the members got ${counts.join(', ')}`
+  expect(Math.min(...counts) >= share.min && Math.max(...counts) <= share.max, shares)
+  return shares
+}
+
+async function takenBy(taker: AppProcess): Promise<readonly number[]> {
+  await taker.stop()
+  return JSON.parse(await taker.prints(/^\[.*\]$/m)) as number[]
+}
+
+function isEachOnce(numbers: readonly number[]): boolean {
+  return numbers.length === notices && numbers.toSorted((a, b) => a - b).every((number, at) => number === at)
+}
