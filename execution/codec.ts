@@ -94,7 +94,6 @@ export type { Result } from './format/result.ts'
 export { datedOpen, decodeSessionResult, encodeCancelArgs, encodeSessionArgs } from './format/session-codec.ts'
 export * from './format/stream-codec.ts'
 export * from './format/stream-event-codec.ts'
-export * from './format/stream-query-codec.ts'
 export {
   decodeAcquireResult,
   decodeSetResult,

@@ -60,7 +60,8 @@ const publicFiles = new Set(['index.ts', 'codec.ts'])
 /** Further public lists: for Node alone, for web pages alone, and what pages load later. The bundles below show who holds what. */
 const besides = new Set([
   ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
-  ...['net/node.ts', 'src/client/web.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
+  ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
+  'execution/format/stream-query-codec.ts',
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',
@@ -73,7 +74,7 @@ const besides = new Set([
 
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */
 const wings: Readonly<Record<string, string>> = {
-  execution: 'format keys leases sessions sync documents auth trust user-programs programs machine',
+  execution: 'format keys leases sessions sync documents streams auth trust user-programs programs machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
   'src/gateway/etcd': 'schema rpc json node services',
 }
@@ -130,7 +131,7 @@ function objection({ from, target, typesOnly }: Import): string | undefined {
   if (seesAll.has(folder) || grants.includes(other)) return undefined
   if (!grants.includes(`types:${other}`))
     return `${folder} may not import ${other}, see the layers in docs/ARCHITECTURE.md`
-  if (typesOnly || path.endsWith('/codec.ts')) return undefined
+  if (typesOnly || path.endsWith('codec.ts')) return undefined
   return `${folder} may take types of ${other} only: write "import type", or import its codec.ts`
 }
 

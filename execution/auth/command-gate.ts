@@ -17,6 +17,7 @@ import type { Builtin, CommandHeader } from '../format/command.ts'
 import { decodeDocumentKey, decodeMergeArgs } from '../format/document-codec.ts'
 import { readKeyRange } from '../format/kv-codec.ts'
 import { decodeBuryArgs, decodeMoveArgs } from '../format/stream-codec.ts'
+import { auditStream } from '../format/stream-event-codec.ts'
 import { decodeAcquireArgs, readResource } from '../format/sync-codec.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs } from '../format/txn-codec.ts'
 import { inviteArgsOf, trustFields } from '../format/trust-codec.ts'
@@ -44,6 +45,7 @@ export class CommandGate {
       auth: (caller) => gate.root(caller),
       trust: (caller, method, reader) => this.trust(caller, method, reader),
       documents: (caller, method, reader) => this.documents(caller, method, reader),
+      streams: (caller, method, reader) => this.streams(caller, method, reader),
     }
     this.byCode = byCode((name) => checks[name])
   }
@@ -139,7 +141,10 @@ export class CommandGate {
   /** To append, set or remove is to write the key that the stream counts as; to say how far a group is, is to read it. */
   private streams(caller: KnownCaller, method: number, reader: ByteReader): void {
     const isGroups = method === streamMethods.move || method === streamMethods.bury
-    if (!isGroups) return this.gate.key(caller, 'write', streamPermissionKey(reader.latin1()))
+    if (!isGroups) {
+      const name = reader.latin1()
+      return name === auditStream ? this.gate.root(caller) : this.gate.key(caller, 'write', streamPermissionKey(name))
+    }
     const { stream, held } = method === streamMethods.move ? decodeMoveArgs(reader) : decodeBuryArgs(reader)
     this.gate.key(caller, 'read', streamPermissionKey(latin1(stream)))
     if (held !== undefined) this.gate.key(caller, 'read', resourcePermissionKey(held))

@@ -8,7 +8,13 @@ import { readResource } from '../format/sync-codec.ts'
 import { firstUserKey } from '../format/reserved.ts'
 import { decodeSyncListArgs } from '../format/sync-query-codec.ts'
 import type { Gate } from './gate.ts'
-import { namespacePrefix, programPermissionKey, resourcePermissionKey } from '../format/permission-key.ts'
+import {
+  namespacePrefix,
+  programPermissionKey,
+  resourcePermissionKey,
+  streamPermissionKey,
+  streamsPermissionPrefix,
+} from '../format/permission-key.ts'
 import { knownCaller } from '../format/principal.ts'
 import type { Caller, KnownCaller } from '../format/principal.ts'
 
@@ -29,6 +35,7 @@ export class QueryGate {
     else if (program === 'sync') this.sync(caller, method, args)
     else if (program === 'auth') this.auth(caller, method, args)
     else if (program === 'documents') this.documents(caller, method, args)
+    else if (program === 'streams') this.streams(caller, method, args)
   }
 
   private kv(caller: KnownCaller, method: string, args: Uint8Array): void {
@@ -51,6 +58,14 @@ export class QueryGate {
     if (method !== 'list') return
     const prefix = latin1(decodeDocumentList(args).prefix)
     this.gate.range(caller, 'read', prefix === '' ? firstUserKey : prefix, prefixEnd(prefix))
+  }
+
+  /** The arguments of all methods begin with the name of a stream, or with the beginning of names. */
+  private streams(caller: KnownCaller, method: string, args: Uint8Array): void {
+    const name = new ByteReader(args).latin1()
+    if (method !== 'list') return this.gate.key(caller, 'read', streamPermissionKey(name))
+    const start = streamsPermissionPrefix(name)
+    this.gate.range(caller, 'read', start, prefixEnd(start))
   }
 
   private sync(caller: KnownCaller, method: string, args: Uint8Array): void {

@@ -19,10 +19,10 @@ export const sessionIdBytes = 16
 /** Bits of a command's first byte. */
 const commandFlags = { session: 1, caller: 2 } as const
 
-const { kv, session, lease, sync, system, auth, trust, documents } = programNumbers
+const { kv, session, lease, sync, system, auth, trust, documents, streams } = programNumbers
 
 /** The built-in programs of this release by code. */
-export const builtins = { kv, session, lease, sync, system, auth, trust, documents } as const
+export const builtins = { kv, session, lease, sync, system, auth, trust, documents, streams } as const
 
 /** The name of a built-in program. */
 export type Builtin = keyof typeof builtins
@@ -68,6 +68,7 @@ const methodCodes: Readonly<Record<Builtin, Readonly<Record<string, number>>>> =
   auth: authMethods,
   trust: trustMethods,
   documents: documentMethods,
+  streams: streamMethods,
 }
 
 /** Makes a list in which a program's code finds what `make` made for it; 0 for codes that no program has. */

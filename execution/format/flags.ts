@@ -26,6 +26,9 @@ export const trustFlag = flagNumbers.trust
 /** Documents that many change at once. */
 export const documentsFlag = flagNumbers.documents
 
+/** Streams of events, with groups. */
+export const streamsFlag = flagNumbers.streams
+
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
@@ -35,6 +38,7 @@ export const knownFlags: readonly Flag[] = [
   },
   { number: trustFlag, summary: 'The cluster can have an authority, which invites, certifies and revokes.' },
   { number: documentsFlag, summary: 'The log takes documents that many change at once, and their folds.' },
+  { number: streamsFlag, summary: 'The log takes events of streams and the places of groups, also in transactions.' },
 ]
 
 /** The numbers of the flags that this release knows, up to `last`. */

@@ -32,6 +32,9 @@ export const streamLimits = {
   waitMs: 60_000,
 } as const
 
+/** The stream to which members append administrative acts. Only root may change it. */
+export const auditStream = 'nitro/audit'
+
 /** What a stream has until somebody sets something else. */
 export const streamDefaults = { partitions: 8, retainBytes: 64 * 1024 * 1024, retainMs: 7 * 24 * 3600 * 1000 } as const
 
@@ -97,6 +100,7 @@ export class EventPlaces {
   idAt = -1
   idEnd = -1
   isBuried = false
+  reasonBytes = 0
   valueBytes = 0
 
   /** Passes over an event. Throws `MalformedFrame`. */
@@ -115,10 +119,12 @@ export class EventPlaces {
       this.idEnd = reader.at
     }
     this.isBuried = (bits & eventBits.buried) !== 0
+    this.reasonBytes = 0
     if (this.isBuried) {
       reader.uint()
       reader.uint()
-      reader.pass(reader.uint())
+      this.reasonBytes = reader.uint()
+      reader.pass(this.reasonBytes)
     }
     this.valueBytes = reader.uint()
     reader.pass(this.valueBytes)

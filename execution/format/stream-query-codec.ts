@@ -11,7 +11,7 @@
  *   row      uint number, uint first, uint next, uint bytes, uint groups
  *
  * The partitions of a read are bits, the lowest of a byte first; no byte stands for all of them. A read that waits does so in the node
- * (`src/replica/streams`), never in the machine.
+ * (`src/replica/commands/stream-reads.ts`), never in the machine.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import type { StreamPlace, StreamSettings } from './stream-codec.ts'

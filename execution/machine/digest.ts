@@ -14,7 +14,8 @@
  * the rows with one key only the last, and that only if its hash is not 0. Hashes may be cut short, because they begin with a salt that
  * nobody knew when the records were made.
  *
- * Documents are left out: where members may lie, nobody can read or change them.
+ * The records of streams, their blocks too, are alike on all disks. Documents are left out: where members may lie,
+ * nobody can read or change them.
  */
 import { ByteWriter } from '../../base/index.ts'
 import type { Crypto, Sha256 } from '../../base/index.ts'
@@ -24,6 +25,7 @@ import { blockIdOf } from '../keys/flush.ts'
 import { damaged } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
 import type { RecordKind } from '../keys/records.ts'
+import { firstStreamBlock } from '../streams/keys.ts'
 import { DigestRows } from './digest-rows.ts'
 import type { DigestRowsOptions } from './digest-rows.ts'
 import { isGuardKey } from './guard.ts'
@@ -86,8 +88,9 @@ export class StateDigest {
   *add(key: Uint8Array, value: Uint8Array): Generator<void, void> {
     const block = blockIdOf(key)
     const isKnown = isGuardKey(key) || (key.length === metadataKey.length && key[0] === metadataKey[0])
-    if (isKnown || (block !== undefined && block >= firstDocumentBlock)) return
-    if (block === undefined) {
+    const isAlike = block === undefined || block >= firstStreamBlock
+    if (isKnown || (!isAlike && block >= firstDocumentBlock)) return
+    if (isAlike) {
       const length = new ByteWriter(8)
       length.uint(key.length)
       const hash = this.hash(kinds.other, length.view(), key, value)

@@ -27,6 +27,8 @@ import type { RecordId, Records } from '../keys/records.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import type { State } from '../keys/state.ts'
 import { entryBounds, isEntryKey } from '../format/sync-key.ts'
+import { firstStreamBlock, isStreamKey } from '../streams/keys.ts'
+import { StreamLoader } from '../streams/loader.ts'
 import type { Sync } from '../sync/sync.ts'
 import { isTrustKey } from '../trust/record.ts'
 import type { Trust } from '../trust/trust.ts'
@@ -41,6 +43,7 @@ export class Loader {
   private readonly auth: Auth
   private readonly trust: Trust
   private readonly documents: DocumentLoader
+  private readonly streams: StreamLoader
   private keys = new LoadedKeys()
   private readonly emitted: RecordId[] = []
   /** Values of the sync program's records: its queues are rebuilt from these values before any block can be read. */
@@ -52,8 +55,9 @@ export class Loader {
   private firstBlock = 0
   private lastBlock = 0
 
-  constructor({ state, documents, sessions, leases, sync }: Parts, auth: Auth, trust: Trust) {
+  constructor({ state, documents, streams, sessions, leases, sync }: Parts, auth: Auth, trust: Trust) {
     this.documents = new DocumentLoader(documents)
+    this.streams = new StreamLoader(streams)
     this.auth = auth
     this.trust = trust
     this.state = state
@@ -70,13 +74,15 @@ export class Loader {
     this.records++
     if (isGuardKey(key)) return
     const block = blockIdOf(key)
-    if (block !== undefined && block >= firstDocumentBlock) this.documents.load(block, value)
+    if (block !== undefined && block >= firstStreamBlock) this.streams.loadBlock(block, value)
+    else if (block !== undefined && block >= firstDocumentBlock) this.documents.load(block, value)
     else if (block !== undefined) this.loadBlock(block, value)
     else if (key[0] === metadataKey[0] && key.length === metadataKey.length) this.loadMetadata(value)
     else if (key[0] === 0x73) this.sessions.load(key, value)
     else if (isLeaseKey(key)) this.leases.load(key, value)
     else if (isAuthKey(key)) this.auth.load(key, value)
     else if (isTrustKey(key)) this.trust.load(key, value)
+    else if (isStreamKey(key)) this.streams.load(key, value)
     else throw damaged('a record under an unknown key')
   }
 
@@ -96,6 +102,7 @@ export class Loader {
     state.blocks.next = metadata.nextBlock
     this.fill(metadata)
     this.documents.finish(metadata.documents, metadata.documentsPlace, metadata.revision)
+    this.streams.finish(metadata.streams)
     if (sessions.count !== metadata.sessionCount)
       throw damaged(`${sessions.count} of ${metadata.sessionCount} sessions`)
     if (!sameHash(sessions.hash(), metadata.sessionSum)) throw damaged('sessions have a wrong hash')

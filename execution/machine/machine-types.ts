@@ -3,6 +3,7 @@ import type { KvChange } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import type { StreamSizes } from '../streams/streams.ts'
 import type { MethodGuard, Program } from '../user-programs/program.ts'
 
 /** The options of a machine. */
@@ -24,6 +25,8 @@ export interface MachineOptions {
    * executed twice. The same on every node of the cluster. Default false.
    */
   readonly opensOnce?: boolean | undefined
+  /** Other sizes for streams, for tests; the same on every node of the cluster. */
+  readonly streamSizes?: Partial<StreamSizes> | undefined
   /** Bytes of stored blocks kept in memory; local to this node. Default 16 MiB. */
   readonly cacheBytes?: number
   /** Bytes of superseded records tolerated on disk beyond the size of the live ones; local to this node. Default 1 MiB. */

@@ -15,7 +15,6 @@ import { Auth } from '../auth/auth.ts'
 import { MachineGate } from '../auth/machine-gate.ts'
 import type { Caller } from '../format/principal.ts'
 import { Builtins } from '../programs/builtins.ts'
-import type { Documents } from '../documents/documents.ts'
 import { hasLedgers, postponed } from '../documents/ledgers.ts'
 import { CommandHeader, builtins, decodeCommandHeader } from '../format/command.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
@@ -31,9 +30,8 @@ import { manifestOf } from './manifest.ts'
 import { encodeMetadata, hashStanding, metadataKey } from './metadata.ts'
 import { readActivateArgs } from '../programs/system.ts'
 import { errorResult } from '../format/result.ts'
-import type { Retention } from './retention.ts'
 import { guardRecords } from './guard.ts'
-import { partsOf, restParts, sealBlocks, standingOf } from './parts.ts'
+import { blocksFlushed, partsOf, restParts, sealBlocks, standingOf, unsealedBytes } from './parts.ts'
 import type { Parts } from './parts.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import type { State } from '../keys/state.ts'
@@ -66,8 +64,9 @@ export class Machine {
   private readonly leases: Leases
   private readonly builtins: Builtins
   private readonly programs: UserPrograms
-  private readonly retention: Retention
-  readonly documents: Documents
+  private readonly retention: Parts['retention']
+  readonly documents: Parts['documents']
+  readonly streams: Parts['streams']
   private readonly parts: Parts
   private readonly garbageBytes: number
   private loader: Loader | undefined
@@ -90,6 +89,7 @@ export class Machine {
     const parts = (this.parts = partsOf(options, limits, this.reader.read))
     this.state = parts.state
     this.documents = parts.documents
+    this.streams = parts.streams
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
@@ -100,7 +100,7 @@ export class Machine {
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
     this.activation = new Activation(offer, (active) => programs.use(active))
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
-    this.state.txnParts = () => ({ documents: this.activation.flagOn(flagNumbers.documents), streams: false })
+    this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases)
     this.builtins = new Builtins(parts, this.sessions, this.activation, this, options.lendsAnswers)
     this.loader = new Loader(parts, this.auth, this.trust)
@@ -128,8 +128,7 @@ export class Machine {
     this.leases.logTime = metadata.logTime
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
-    this.retention.marks = [...metadata.marks]
-    this.retention.strong.marks = [...(metadata.documents?.strongMarks ?? [])]
+    this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
   }
 
   /** The revision of the last change. */
@@ -187,7 +186,7 @@ export class Machine {
 
   /** Roughly what the next seal would write, in bytes. */
   get overlayBytes(): number {
-    return this.state.overlay.bytes + this.documents.overlayBytes + this.sessions.dirtyBytes + this.leases.dirtyBytes
+    return unsealedBytes(this.parts)
   }
 
   /**
@@ -310,7 +309,7 @@ export class Machine {
     const { state, blocks, place } = this.guard(() => sealBlocks(this.parts, this.garbageBytes))
     const records = [...this.sessions.seal(), ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
     const metadata = { key: metadataKey, value: encodeMetadata({ ...standing, ...place }) }
-    const changes = [...guardRecords(this), ...blocks, ...records, metadata]
+    const changes = [...guardRecords(this.trust, this.parts), ...blocks, ...records, metadata]
     const flush = { appliedIndex: this.appliedIndex, appliedTerm: this.appliedTerm, changes }
     this.flush = { flush, state }
     this.changed = false
@@ -320,8 +319,7 @@ export class Machine {
   /** The batch of this flush is durable: its records are read from their blocks from now on. */
   flushed(flush: Flush): void {
     assert(this.flush?.flush === flush, 'the flush under way is the one that finished')
-    this.flush.state.finish()
-    this.documents.flushed()
+    blocksFlushed(this.parts, this.flush.state)
     this.flush = undefined
   }
 

@@ -12,6 +12,8 @@ import {
   writeDocumentsStanding,
 } from '../documents/standing.ts'
 import type { DocumentsPlace, DocumentsStanding } from '../documents/standing.ts'
+import { readStreamsStanding, writeStreamsStanding } from '../streams/standing.ts'
+import type { StreamsStanding } from '../streams/standing.ts'
 import type { TrustStanding } from '../trust/trust.ts'
 import type { TimeMark } from './retention.ts'
 
@@ -46,6 +48,8 @@ export interface Standing {
   readonly trust: TrustStanding | undefined
   /** Undefined, and not written, as long as there never was a document. */
   readonly documents: DocumentsStanding | undefined
+  /** Undefined, and not written, as long as there never was a stream. */
+  readonly streams: StreamsStanding | undefined
   readonly configuration: Uint8Array
 }
 
@@ -86,6 +90,7 @@ export const emptyMetadata: Metadata = {
   trust: undefined,
   documents: undefined,
   documentsPlace: undefined,
+  streams: undefined,
   configuration: emptyBytes,
   oldestBlock: 1,
   nextBlock: 1,
@@ -101,6 +106,7 @@ export function hashStanding(standing: Standing): Hash128 {
 export function standingBytes(standing: Standing): Uint8Array {
   const writer = new ByteWriter(256)
   writeStanding(writer, standing)
+  if (standing.streams !== undefined) writeStreamsStanding(writer, standing.streams)
   return writer.view()
 }
 
@@ -112,7 +118,9 @@ export function encodeMetadata(metadata: Metadata): Uint8Array {
   writer.u64(metadata.freedRevision)
   writer.u64(metadata.historyCount)
   writeStanding(writer, metadata)
-  if (metadata.documentsPlace !== undefined) writeDocumentsPlace(writer, metadata.documentsPlace)
+  const { documentsPlace, streams } = metadata
+  if ((documentsPlace ?? streams) !== undefined) writeDocumentsPlace(writer, documentsPlace ?? noPlace)
+  if (streams !== undefined) writeStreamsStanding(writer, streams)
   writeHash(writer, hash128(writer.view(), seed))
   return writer.take()
 }
@@ -156,11 +164,11 @@ function writeStanding(writer: ByteWriter, standing: Standing): void {
   writer.u64(standing.leaseCounter)
   writeProgramSet(writer, standing.active)
   writer.blob(standing.configuration)
-  const { auth, trust, documents } = standing
+  const { auth, trust, documents, streams } = standing
   // Each part is written if it is there, or if more follows.
-  if ((auth ?? trust ?? documents) !== undefined) writeAuth(writer, auth ?? withoutUsers)
-  if ((trust ?? documents) !== undefined) writeTrust(writer, trust ?? withoutTrust)
-  if (documents !== undefined) writeDocumentsStanding(writer, documents)
+  if ((auth ?? trust ?? documents ?? streams) !== undefined) writeAuth(writer, auth ?? withoutUsers)
+  if ((trust ?? documents ?? streams) !== undefined) writeTrust(writer, trust ?? withoutTrust)
+  if ((documents ?? streams) !== undefined) writeDocumentsStanding(writer, documents ?? withoutDocuments)
 }
 
 /** What stands for users and roles when there never was one, and more follows. */
@@ -169,6 +177,14 @@ const withoutUsers: AuthStanding = {
 }
 
 const withoutTrust: TrustStanding = { isRequired: false, serial: 0, recordCount: 0, recordSum: new Uint32Array(4) }
+
+const withoutDocuments: DocumentsStanding = {
+  ...{ revisions: 0, latestMs: 0, compactRevision: 0, marks: [], strongMarks: [], count: 0 },
+  ...{ recordSum: new Uint32Array(4), chain: new Uint32Array(4) },
+}
+
+/** Says that there never was a document: no block has the id 0. */
+const noPlace: DocumentsPlace = { oldestBlock: 0, nextBlock: 0, freedRevision: 0, historyCount: 0 }
 
 function writeTrust(writer: ByteWriter, { isRequired, serial, recordCount, recordSum }: TrustStanding): void {
   writer.u8(isRequired ? 1 : 0)
@@ -217,9 +233,11 @@ function read(reader: ByteReader): Metadata {
     trust: reader.remaining === 0 ? undefined : readTrust(reader),
     documents: reader.remaining === 0 ? undefined : readDocumentsStanding(reader),
     documentsPlace: reader.remaining === 0 ? undefined : readDocumentsPlace(reader),
+    streams: reader.remaining === 0 ? undefined : readStreamsStanding(reader),
   }
   reader.finish()
-  return metadata
+  const hasNoDocuments = metadata.documentsPlace?.nextBlock === noPlace.nextBlock
+  return hasNoDocuments ? { ...metadata, documents: undefined, documentsPlace: undefined } : metadata
 }
 
 function readAuth(reader: ByteReader): AuthStanding {

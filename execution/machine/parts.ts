@@ -10,6 +10,7 @@ import { State } from '../keys/state.ts'
 import { Leases } from '../leases/leases.ts'
 import type { Activation } from '../programs/activation.ts'
 import { Sessions } from '../sessions/sessions.ts'
+import { Streams } from '../streams/streams.ts'
 import { Sync } from '../sync/sync.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { MachineOptions } from './machine-types.ts'
@@ -22,6 +23,7 @@ type Progress = Pick<Standing, 'appliedIndex' | 'appliedTerm' | 'logTime' | 'wal
 export interface Parts {
   readonly state: State
   readonly documents: Documents
+  readonly streams: Streams
   readonly sessions: Sessions
   readonly leases: Leases
   readonly retention: Retention
@@ -42,7 +44,8 @@ export function partsOf(options: MachineOptions, limits: MachineLimits, readBloc
   const retention = new Retention(limits, documents)
   const sessions = new Sessions(limits, capacity)
   sessions.opensOnce = options.opensOnce ?? false
-  return { state, documents, sessions, leases, retention, sync, limits }
+  const streams = new Streams(readBlock, cacheBytes / 8, options.streamSizes)
+  return { state, documents, streams, sessions, leases, retention, sync, limits }
 }
 
 interface Rights {
@@ -51,13 +54,13 @@ interface Rights {
   readonly trust: Trust
 }
 
-/** Packs the changes of all keys into blocks, and says which blocks there are then. Throws `StateDamaged`. */
+/** Packs the changes of all keys and streams into blocks, and says which blocks of keys there are then. Throws `StateDamaged`. */
 export function sealBlocks(
-  { state: keys, documents }: Parts,
+  { state: keys, documents, streams }: Parts,
   garbageBytes: number,
 ): { readonly state: StateFlush; readonly blocks: readonly KvChange[]; readonly place: BlockPlace } {
   const state = new StateFlush(keys, garbageBytes)
-  const blocks = [...state.changes, ...documents.seal(garbageBytes)]
+  const blocks = [...state.changes, ...documents.seal(garbageBytes), ...streams.seal()]
   const { oldestBlock, nextBlock } = state
   const { freedRevision, count: historyCount } = keys.history
   return {
@@ -65,6 +68,18 @@ export function sealBlocks(
     blocks,
     place: { oldestBlock, nextBlock, freedRevision, historyCount, documentsPlace: documents.place },
   }
+}
+
+/** The blocks that were sealed are durable. */
+export function blocksFlushed({ documents, streams }: Parts, state: StateFlush): void {
+  state.finish()
+  documents.flushed()
+  streams.blocks.flushed()
+}
+
+/** Roughly what the next seal would write, in bytes. */
+export function unsealedBytes({ state, documents, streams, sessions, leases }: Parts): number {
+  return state.overlay.bytes + documents.overlayBytes + streams.dirtyBytes + sessions.dirtyBytes + leases.dirtyBytes
 }
 
 /** Gives memory back. */
@@ -75,7 +90,7 @@ export function restParts({ state, documents }: Parts): void {
 
 export function standingOf(
   machine: Progress & Rights,
-  { state, documents, sessions, leases, retention }: Parts,
+  { state, documents, streams, sessions, leases, retention }: Parts,
 ): Standing {
   const { appliedIndex, appliedTerm, logTime, wallTime, configuration, activation, auth, trust } = machine
   return {
@@ -96,5 +111,6 @@ export function standingOf(
     auth: auth.standing,
     trust: trust.standing,
     documents: documents.standing(retention.strong.marks),
+    streams: streams.standing,
   }
 }

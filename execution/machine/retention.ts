@@ -5,6 +5,7 @@
 import type { Documents } from '../documents/documents.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { KeptRevisions } from '../keys/kept-revisions.ts'
+import type { CountMark } from '../keys/kept-revisions.ts'
 
 /** The revision that the state had at a log time. */
 export interface TimeMark {
@@ -28,6 +29,12 @@ export class Retention {
     this.documents = documents
     this.limits = limits
     this.strong = new KeptRevisions(limits.historyRevisions)
+  }
+
+  /** Takes over the marks of a loaded state. */
+  load(marks: readonly TimeMark[], strongMarks: readonly CountMark[]): void {
+    this.marks = [...marks]
+    this.strong.marks = [...strongMarks]
   }
 
   /** The compact revision for the end of an entry that leaves this revision at this log time; 0 for none. */

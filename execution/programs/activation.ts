@@ -1,7 +1,9 @@
 /** The programs and flags that are active on this machine, and the ones that this node offers. Only this module switches them. */
 import { NitroError } from '../../base/index.ts'
+import { documentsFlag, streamsFlag } from '../format/flags.ts'
 import { activeVersion, afterActivation, emptyProgramSet, lacking, newIn } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
+import type { TxnParts } from '../format/txn-codec.ts'
 
 export class Activation {
   readonly offer: ProgramSet
@@ -27,6 +29,11 @@ export class Activation {
 
   flagOn(flag: number): boolean {
     return this.current.flags.includes(flag)
+  }
+
+  /** What transactions can be about beside keys. */
+  get txnParts(): TxnParts {
+    return { documents: this.flagOn(documentsFlag), streams: this.flagOn(streamsFlag) }
   }
 
   /** Whether this node offers a program of which no version is active. */

@@ -13,12 +13,14 @@ import { runDocuments } from './documents.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from './kv.ts'
 import { listLeases, runLease, timeToLive } from './lease.ts'
 import { runSession } from './session.ts'
+import { queryStreams } from './stream-queries.ts'
+import { runStreams } from './streams.ts'
 import { cell, inspect, listSync } from './sync-queries.ts'
 import { runSync } from './sync.ts'
 import { activate } from './system.ts'
 import { kvRemove, kvTxn, kvWrite } from './txn.ts'
 import type { TxnContext } from './txn.ts'
-import { documentsFlag, groundFlag } from '../format/flags.ts'
+import { documentsFlag, groundFlag, streamsFlag } from '../format/flags.ts'
 import { errorResult } from '../format/result.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 
@@ -70,6 +72,8 @@ export class Builtins {
         return runTrust(this.rights, method, entry, argsAt, argsEnd, { ...this.times(), byOwner: isOwners(header) })
       case builtins.documents:
         return runDocuments(this.context, method, entry, argsAt, argsEnd)
+      case builtins.streams:
+        return runStreams(this.context, method, entry, argsAt, argsEnd)
       default:
         return runSession(this.sessions, method, entry, argsAt, argsEnd)
     }
@@ -91,10 +95,17 @@ export class Builtins {
       if (method === 'read') return readDocument(this.context, args)
       if (method === 'list') return listDocuments(this.context, args)
     }
-    const answer = program === 'auth' ? queryAuth(this.rights.auth, method, args) : undefined
+    const answer = this.querySome(program, method, args)
     if (answer !== undefined) return answer
     if (!Object.hasOwn(builtins, program)) return undefined
     return errorResult(new NitroError('UnknownMethod', '', { details: { program, method } }))
+  }
+
+  private querySome(program: string, method: string, args: Uint8Array): Uint8Array | undefined {
+    if (program === 'auth') return queryAuth(this.rights.auth, method, args)
+    if (program !== 'streams') return undefined
+    if (!this.activation.flagOn(streamsFlag)) throw unknownProgram(program)
+    return queryStreams(this.context.streams, method, args)
   }
 
   private runAuth(entry: Uint8Array, header: CommandHeader): Uint8Array {

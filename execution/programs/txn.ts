@@ -7,23 +7,21 @@ import { boundsOf } from '../format/bounds.ts'
 import type { Documents } from '../documents/documents.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
 import type { KeyRange } from '../format/kv-codec.ts'
-import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { checkRangeRequest } from '../keys/range.ts'
 import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
-import type { Sync } from '../sync/sync.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs, operationKinds } from '../format/txn-codec.ts'
 import { checkDelete, checkPut, checkTxn, pathOf, related } from '../format/txn.ts'
 import type { Condition, DeleteOperation, Path, PutOperation, RangeOperation, StreamOperation } from '../format/txn.ts'
 import { rangePayload, writeEntry } from './kv.ts'
+import { StreamCommands } from './streams.ts'
+import type { Checked, StreamContext } from './streams.ts'
 
 /** The parts of the machine that transactions work on. */
-export interface TxnContext {
+export interface TxnContext extends StreamContext {
   readonly documents: Documents
   readonly state: State
-  readonly leases: Leases
-  readonly sync: Sync
   readonly limits: MachineLimits
 }
 
@@ -109,6 +107,8 @@ class TxnRun {
   private bytes = 0
   private previousBytes = 0
   private attached: Map<number, number> | undefined
+  /** The operations on streams that have been checked and not run, the next one first. */
+  private streams: { readonly commands: StreamCommands; readonly checked: Checked[] } | undefined
   /** How many more bytes reads may answer. */
   private readBudget = 0
 
@@ -155,8 +155,10 @@ class TxnRun {
   }
 
   private check(op: PutOperation | DeleteOperation | RangeOperation | StreamOperation): void {
-    if (op.kind === 'stream') throw new NitroError('UnknownProgram', '', { details: { program: 'streams' } })
-    if (op.kind === 'range') checkRangeRequest(this.context.state, this.context.limits, op.request)
+    if (op.kind === 'stream') {
+      this.streams ??= { commands: new StreamCommands(this.context), checked: [] }
+      this.streams.checked.push(this.streams.commands.operation(op))
+    } else if (op.kind === 'range') checkRangeRequest(this.context.state, this.context.limits, op.request)
     else if (op.kind === 'delete') this.checkDelete(op)
     else this.checkPut(op)
   }
@@ -215,6 +217,7 @@ class TxnRun {
       if (step.kind === 'put') this.put(step)
       else if (step.kind === 'delete') this.remove(step)
       else if (step.kind === 'range') this.range(step)
+      else this.stream()
     }
   }
 
@@ -244,6 +247,12 @@ class TxnRun {
     const payload = rangePayload(state, limits, request, this.readBudget)
     this.readBudget = Math.max(0, this.readBudget - payload.length)
     this.writer.blob(payload)
+  }
+
+  private stream(): void {
+    const run = this.streams?.checked.shift()
+    assert(run !== undefined, 'operations run in the order in which they were checked')
+    this.writer.blob(run())
   }
 
   private entriesOf(range: KeyRange): KeyEntry[] {

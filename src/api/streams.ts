@@ -11,7 +11,7 @@ export interface NewStreamEvent {
   readonly value: BytesLike
   /** Events of one key lie in one partition, so that one consumer of a group gets them, in order. Without a key they are spread. */
   readonly key?: BytesLike | undefined
-  /** While this id is among the last 10,000 of the stream, an event with it is not appended again. */
+  /** While this id is among the last 10,000 of the stream, and its event is still there, an event with it is not appended again. */
   readonly id?: BytesLike | undefined
 }
 
@@ -115,7 +115,7 @@ export interface StreamStatus extends Omit<StreamInfo, 'groups'>, StreamSettings
 
 /**
  * The streams of a cluster. To append, set or remove is to write `\0n` NAMESPACE `/streams/` NAME; all else is to read it. Every method
- * throws `InvalidArgument` or `KeyTooLarge` for a bad name, and `UnknownProgram` until all members know streams.
+ * throws `InvalidArgument` or `KeyTooLarge` for a bad name, and `UnknownProgram` while a member does not know streams.
  */
 export interface EventStreams {
   /**
@@ -134,7 +134,10 @@ export interface EventStreams {
   begin(stream: string, group: string, from: number | 'end', options?: StreamGroupOptions): Promise<boolean>
   /** Says how far a group is, for some of its partitions in one step. False if nothing has changed. Throws `NotFound`, `NotHeld`. */
   move(stream: string, group: string, moves: readonly StreamMove[], options?: StreamGroupOptions): Promise<boolean>
-  /** The same as an operation of a transaction, which fails as a whole with `NotHeld`. */
+  /**
+   * The same as an operation of a transaction. It fails as a whole with `NotHeld` unless the guard is held and each move gets the group
+   * ahead. So what a transaction does for an event is done once, also if it is sent anew after its answer was lost.
+   */
   moved(
     stream: string,
     group: string,

@@ -15,7 +15,7 @@ import type {
   Sync,
   Trust,
 } from '../api/index.ts'
-import { LazyDocuments, Sessions, createLeases, createPrograms, createStore, createStreams } from '../store/index.ts'
+import { LazyDocuments, Sessions, createLeases, createPrograms, createStore } from '../store/index.ts'
 import type { StoreEngine } from '../store/index.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
@@ -188,7 +188,7 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
       ...{ logger: settings.logger, storage: settings.storage, network: this.network },
     })
     this.store = createStore({ ...this.engine, commandAs }, common, this.documents)
-    this.streams = createStreams(this.engine)
+    this.streams = settings.platform.streams(this.engine)
     this.leases = createLeases(this.engine, settings.ports.scheduler)
     this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
     this.session = this.sessions.open

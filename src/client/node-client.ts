@@ -1,6 +1,7 @@
 /** Clients in Node. */
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
+import { createStreams } from '../store/streams.ts'
 import { scheduleOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
 import { connectOn } from './client.ts'
@@ -11,6 +12,7 @@ import type { Platform } from './platform.ts'
 export const nodePlatform: Platform = {
   transport: wsTransport,
   scheduleOf,
+  streams: createStreams,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: async (settings) => new (await import('./agree.ts')).Agreement(settings),
 }

@@ -1,6 +1,7 @@
 /** What differs between the places where clients run: `node-client.ts` and `web-client.ts` each have one. */
 import type { DeviceKeys, Scheduler } from '../../base/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
+import type { Engine, EventStreams } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree.ts'
@@ -14,6 +15,7 @@ export interface Platform {
   /** Opens the place of this name where a device keeps documents. Undefined: there is none here. */
   readonly openStorage?: OpenStorage | undefined
   readonly scheduleOf: SyncPorts['scheduleOf']
+  readonly streams: (engine: Engine) => EventStreams
   /** The key of the device, beside what else it keeps under this name. Undefined where nothing can be kept. */
   readonly deviceKeys?: (name: string) => DeviceKeys
   /** Asks several members at once. Undefined in web pages: whoever has sent a page can make it believe anything. */

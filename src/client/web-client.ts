@@ -3,6 +3,7 @@ import { NitroError } from '../../base/index.ts'
 import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { webTransport } from '../../net/index.ts'
+import { lazyStreams } from '../store/index.ts'
 import { scheduleLater } from '../sync/index.ts'
 import { connectOn } from './client.ts'
 import type { Client } from './client.ts'
@@ -12,6 +13,7 @@ import type { Platform } from './platform.ts'
 /** Encryption and its certificates are the browser's, so nothing of Node's is needed. */
 const webPlatform: Platform = {
   scheduleOf: scheduleLater,
+  streams: lazyStreams,
   openStorage: async (name) => (await import('../documents/database/index.ts')).openDatabase(name),
   deviceKeys,
   transport: ({ scheduler, encryption }) => {

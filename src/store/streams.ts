@@ -3,29 +3,27 @@ import { NitroError, emptyBytes, text, utf8 } from '../../base/index.ts'
 import {
   decodeAppended,
   decodeStreamChanged,
-  decodeStreamFacts,
-  decodeStreamReading,
   decodeStreamSettings,
-  decodeStreams,
-  encodeAppendArgs,
   encodeBuryArgs,
   encodeMoveArgs,
-  encodeStreamList,
-  encodeStreamRead,
   encodeStreamRemove,
   encodeStreamSet,
-  encodeStreamStatus,
   partitionOf,
   streamLimits,
 } from '../../execution/codec.ts'
-import type { Grant, PlacedRecord, StreamRecord } from '../../execution/codec.ts'
+import {
+  decodeStreamFacts,
+  decodeStreamReading,
+  decodeStreams,
+  encodeStreamList,
+  encodeStreamRead,
+  encodeStreamStatus,
+} from '../../execution/format/stream-query-codec.ts'
+import type { PlacedRecord } from '../../execution/format/stream-query-codec.ts'
 import type {
-  BytesLike,
-  Condition,
   Engine,
   EventStreams,
   NewStreamEvent,
-  Op,
   ReadOptions,
   RequestOptions,
   StreamEvent,
@@ -38,8 +36,9 @@ import type {
   StreamStatus,
 } from '../api/index.ts'
 import { owned } from './entry.ts'
-import { checkKeyLength, checkNumber, requireNumber, toBytes, valueBytes } from './input.ts'
-import { expected } from './operations.ts'
+import { checkNumber, requireNumber } from './input.ts'
+import { explained } from './stream-errors.ts'
+import { appendArgs, appended, groupBytes, groupOf, moveArgs, moved, streamBytes } from './stream-operations.ts'
 
 /** Time that a request has beside the time for which it waits, in ms. */
 const answerMs = 10_000
@@ -50,14 +49,18 @@ export function createStreams(engine: Engine): EventStreams {
 }
 
 class EngineStreams implements EventStreams {
+  readonly appended = appended
+  readonly moved = moved
   private readonly engine: Engine
 
   constructor(engine: Engine) {
     this.engine = engine
   }
 
-  private command(method: string, args: Uint8Array, options: RequestOptions | undefined): Promise<Uint8Array> {
-    return this.engine.command('streams', method, args, options)
+  private command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
+    return this.engine.command('streams', method, args, options).catch((error: unknown) => {
+      throw explained(error, stream)
+    })
   }
 
   async append(
@@ -65,15 +68,7 @@ class EngineStreams implements EventStreams {
     events: readonly NewStreamEvent[],
     options?: RequestOptions,
   ): Promise<readonly number[]> {
-    return decodeAppended(await this.command('append', appendArgs(stream, events), options))
-  }
-
-  appended(stream: string, events: readonly NewStreamEvent[]): Op<readonly number[]> {
-    const args = appendArgs(stream, events)
-    return {
-      operation: { kind: 'stream', method: 'append', args },
-      result: (answer) => decodeAppended(expected(answer, 'stream').payload),
-    }
+    return decodeAppended(await this.command(stream, 'append', appendArgs(stream, events), options))
   }
 
   async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
@@ -89,14 +84,17 @@ class EngineStreams implements EventStreams {
       waitMs: wait,
     })
     const given = wait === 0 ? options : { ...options, timeoutMs: wait + (timeoutMs ?? answerMs) }
-    const { events, ...page } = decodeStreamReading(owned(await this.engine.query('streams', 'read', args, given)))
+    const payload = await this.engine.query('streams', 'read', args, given).catch((error: unknown) => {
+      throw explained(error, stream)
+    })
+    const { events, ...page } = decodeStreamReading(owned(payload))
     return { ...page, events: events.map((event) => eventOf(event, page.partitions)) }
   }
 
   async begin(stream: string, group: string, from: number | 'end', options: StreamGroupOptions = {}): Promise<boolean> {
     const begin = from === 'end' ? 0 : Math.max(1, requireNumber(from, 'from'))
     const args = encodeMoveArgs({ ...groupOf(stream, group, options), begin })
-    return decodeStreamChanged(await this.command('move', args, options))
+    return decodeStreamChanged(await this.command(stream, 'move', args, options))
   }
 
   async move(
@@ -105,20 +103,7 @@ class EngineStreams implements EventStreams {
     moves: readonly StreamMove[],
     options: StreamGroupOptions = {},
   ): Promise<boolean> {
-    return decodeStreamChanged(await this.command('move', moveArgs(stream, group, moves, options), options))
-  }
-
-  moved(
-    stream: string,
-    group: string,
-    moves: readonly StreamMove[],
-    options: Pick<StreamGroupOptions, 'guard'> = {},
-  ): Op<boolean> {
-    const args = moveArgs(stream, group, moves, options)
-    return {
-      operation: { kind: 'stream', method: 'move', args },
-      result: (answer) => decodeStreamChanged(expected(answer, 'stream').payload),
-    }
+    return decodeStreamChanged(await this.command(stream, 'move', moveArgs(stream, group, moves, options), options))
   }
 
   async bury(
@@ -132,7 +117,7 @@ class EngineStreams implements EventStreams {
     const reason = utf8(why.reason).slice(0, streamLimits.reasonBytes)
     const burial = { sequence, attempts: requireNumber(why.attempts, 'attempts'), reason }
     const args = encodeBuryArgs({ ...groupOf(stream, group, options), event: { key, id, value, burial } })
-    return decodeStreamChanged(await this.command('bury', args, options))
+    return decodeStreamChanged(await this.command(stream, 'bury', args, options))
   }
 
   async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
@@ -141,7 +126,7 @@ class EngineStreams implements EventStreams {
       retainBytes: checkNumber(settings.retainBytes, 'retainBytes'),
       retainMs: checkNumber(settings.retainMs, 'retainMs'),
     })
-    return decodeStreamSettings(await this.command('set', args, options))
+    return decodeStreamSettings(await this.command(stream, 'set', args, options))
   }
 
   async remove(
@@ -150,7 +135,7 @@ class EngineStreams implements EventStreams {
   ): Promise<boolean> {
     const { group } = options
     const args = encodeStreamRemove(streamBytes(stream), group === undefined ? emptyBytes : groupBytes(group))
-    return decodeStreamChanged(await this.command('remove', args, options))
+    return decodeStreamChanged(await this.command(stream, 'remove', args, options))
   }
 
   async status(
@@ -193,58 +178,6 @@ function eventOf({ burial, key, id, ...event }: PlacedRecord, partitions: number
     partition: partitionOf(key, event.sequence, partitions),
     burial: burial && { ...burial, reason: text(burial.reason) },
   }
-}
-
-function appendArgs(stream: string, events: readonly NewStreamEvent[]): Uint8Array {
-  if (!Array.isArray(events) || events.length === 0) {
-    throw new NitroError('InvalidArgument', 'the events to append must be a list with at least one')
-  }
-  return encodeAppendArgs(streamBytes(stream), events.map(recordOf))
-}
-
-function recordOf({ value, key, id }: NewStreamEvent): StreamRecord {
-  return { value: valueBytes(value), key: nameOf(key, 'key'), id: nameOf(id, 'id') }
-}
-
-function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefined {
-  return given === undefined ? undefined : checkKeyLength(toBytes(given, what), what, streamLimits.keyBytes)
-}
-
-function streamBytes(name: string): Uint8Array {
-  if (/^[^/\0]+\/[^\0]+$/.test(name)) return checkKeyLength(utf8(name), 'stream', streamLimits.nameBytes)
-  throw new NitroError('InvalidArgument', `${name} is no name of a stream: that has a namespace, as in shop/orders`)
-}
-
-function groupBytes(name: string): Uint8Array {
-  if (name === '') throw new NitroError('InvalidArgument', 'the name of a group is empty')
-  return checkKeyLength(toBytes(name, 'group'), 'group', streamLimits.groupBytes)
-}
-
-function groupOf(
-  stream: string,
-  group: string,
-  { guard }: Pick<StreamGroupOptions, 'guard'>,
-): { readonly stream: Uint8Array; readonly group: Uint8Array; readonly held: Grant | undefined } {
-  return { stream: streamBytes(stream), group: groupBytes(group), held: guard && grantOf(guard) }
-}
-
-function grantOf(guard: Condition): Grant {
-  if (guard.target === 'held') return guard.grant
-  throw new NitroError('InvalidArgument', 'guard must be what guard() of a lock or an assignment gives')
-}
-
-function moveArgs(
-  stream: string,
-  group: string,
-  moves: readonly StreamMove[],
-  options: Pick<StreamGroupOptions, 'guard'>,
-): Uint8Array {
-  const checked = moves.map(({ partition, next, attempts }) => ({
-    partition: requireNumber(partition, 'partition'),
-    next: requireNumber(next, 'next'),
-    attempts: checkNumber(attempts, 'attempts'),
-  }))
-  return encodeMoveArgs({ ...groupOf(stream, group, options), moves: checked })
 }
 
 function partitionBits(partitions: readonly number[]): Uint8Array {

@@ -7,6 +7,7 @@ import type { UpdatePorts } from './conditional.ts'
 import { readCut } from './cut-reads.ts'
 import { owned } from './entry.ts'
 import { expected } from './operations.ts'
+import { explainedTxn } from './stream-operations.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
 export function txn(): Txn {
@@ -131,7 +132,12 @@ class TxnBuilder implements Op<Outcome> {
     const { engine, ports } = store
     const beganMs = ports.clock.monotonicMs()
     const { txn: request } = this.operation
-    const payload = await engine.command('kv', 'txn', encodeTxnArgs(request), options)
+    let payload: Uint8Array
+    try {
+      payload = await engine.command('kv', 'txn', encodeTxnArgs(request), options)
+    } catch (error) {
+      throw explainedTxn(error, request)
+    }
     const answer = await readCut(engine, request, decodeTxnResult(owned(payload)), { ...ports, beganMs, options })
     return { ...this.outcome(answer), revision: answer.revision }
   }

@@ -101,7 +101,7 @@ describe('commands', () => {
     ['an unknown flag', '040101', 'UnsupportedFormat'],
     ['a user past the end', '020501', 'MalformedFrame'],
     ['a user without a revision', '020161', 'MalformedFrame'],
-    ['an unknown built-in', '000901', 'UnsupportedFormat'],
+    ['an unknown built-in', '006301', 'UnsupportedFormat'],
     ['what only the leader says', '000501', 'InvalidArgument'],
     ['a fold, which only the leader proposes', '000804', 'InvalidArgument'],
     ['an unknown method of a built-in', '000107', 'UnsupportedFormat'],

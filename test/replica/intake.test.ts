@@ -40,6 +40,7 @@ function setUp(leaderId: number) {
       ports,
       reads: reads as unknown as ReadBarrier,
       impossible: new Set<string>(),
+      isLacking: () => false,
       now: () => 0,
       wake: () => undefined,
     },

@@ -16,8 +16,9 @@ import type {
   Store,
   Sync,
 } from '../../api/index.ts'
-import { createLeases, createPrograms, createStore, createStreams } from '../../store/index.ts'
+import { createLeases, createPrograms, createStore } from '../../store/index.ts'
 import type { UpdatePorts } from '../../store/index.ts'
+import { createStreams } from '../../store/streams.ts'
 import type { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import { guardedAdmin } from './guarded-admin.ts'
 import type { LocalAuth } from './node-auth.ts'

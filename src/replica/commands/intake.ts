@@ -2,7 +2,7 @@
  * Where commands and reads enter a group. Commands are checked and wait for the next turn; reads wait for their read barrier.
  */
 import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
-import { authFlag, builtinName, checkCommand, datedOpen, flagOfProgram } from '../../../execution/index.ts'
+import { authFlag, builtinName, checkCommand, datedOpen, flagOfProgram, streamsFlag } from '../../../execution/index.ts'
 import type { Caller, CommandHeader } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
@@ -10,6 +10,7 @@ import type { Standing } from '../members/standing.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
+import { StreamReads } from './stream-reads.ts'
 
 export interface IntakeOptions {
   readonly standing: Standing
@@ -18,6 +19,8 @@ export interface IntakeOptions {
   readonly ports: ReplicaPorts
   /** Programs that this cluster can't have. */
   readonly impossible: ReadonlySet<string>
+  /** Whether a member is known to lack a flag. */
+  readonly isLacking: (flag: number) => boolean
   /** The time of the log, in ms, as far as this node knows it. */
   readonly now: () => number
   /** Begins a turn soon. */
@@ -66,10 +69,17 @@ class WaitingQuery implements BarrierWaiter {
 }
 
 export class Intake {
+  readonly streamReads: StreamReads
   private readonly options: IntakeOptions
 
   constructor(options: IntakeOptions) {
     this.options = options
+    this.streamReads = new StreamReads({
+      ...options.ports,
+      machine: () => options.standing.machine,
+      unflagged: () => this.unflagged(streamsFlag, 'streams'),
+      answer: (method, args, owner, tag, caller) => this.answer('streams', method, args, owner, tag, caller),
+    })
   }
 
   /** Puts a command on its way; `owner` hears of the outcome exactly once. */
@@ -122,7 +132,14 @@ export class Intake {
 
   /** Refuses what a flag brings until it is on: members of a release that lacks the flag would halt at such a command. */
   private refuseUnflagged(flag: number, program: string): void {
-    if (this.options.standing.machine?.activation.flagOn(flag) !== true) throw notActive(program)
+    if (this.options.standing.machine?.activation.flagOn(flag) !== true) throw this.unflagged(flag, program)
+  }
+
+  /** Asking again is worth it unless a member is known to hold the flag back. Earlier flags are waited for in any case. */
+  private unflagged(flag: number, program: string): NitroError {
+    if (flag < streamsFlag || !this.options.isLacking(flag)) return notActive(program)
+    const message = `${program} need flag ${flag}, which a member lacks: "nitrostate status" shows which one`
+    return new NitroError('UnknownProgram', message, { details: { program } })
   }
 
   /** Runs a query at the wished consistency; `owner` hears of the outcome exactly once. */
@@ -132,11 +149,13 @@ export class Intake {
     args: Uint8Array,
     consistency: Consistency,
     timeoutMs: number,
-    owner: CommandOwner,
+    asker: CommandOwner,
     tag: number,
     caller: Caller,
   ): void {
     const { impossible, ports, reads, standing, wake } = this.options
+    const owner =
+      program === 'streams' ? this.streamReads.begin({ method, args, consistency, timeoutMs, caller }, asker) : asker
     if (standing.halted) return owner.failed(tag, stopping())
     // Whoever asks is told that there are no users.
     if (program !== 'auth' && impossible.has(program)) return owner.failed(tag, notWithBft(program))

@@ -123,13 +123,14 @@ export class Vault {
   /** A machine with this node's programs. */
   newMachine(readBlock: BlockReader): Machine {
     const { consensus, programs, flags, checkPrograms, limits, sizes } = this.options
-    const { capacity } = sizes
+    const { capacity, streamSizes } = sizes
     return new Machine({
       programs,
       flags,
       limits,
       checkPrograms,
       capacity,
+      streamSizes,
       guard: this.ports.guard,
       readBlock,
       lendsAnswers: true,

@@ -26,6 +26,7 @@ import { Lateness } from '../ports/lateness.ts'
 import { takePeerMessage } from './peer-messages.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
+import { isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier } from '../commands/reads.ts'
@@ -141,6 +142,7 @@ export class Group implements Standing {
     this.intake = new Intake({
       ...{ standing: this, proposals: this.proposals, reads: this.reads, ports },
       impossible: this.ordering.impossible,
+      isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
       now: () => this.ordering.now(),
       wake: () => this.ordering.wake(),
       failed: (error) => this.fail(error),
@@ -255,7 +257,9 @@ export class Group implements Standing {
     if (this.applier.tick()) this.parts.log.rest()
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
     if (this.ordering.reachesLeader) this.leaderlessSinceMs = ports.clock.monotonicMs()
-    else if (ports.clock.monotonicMs() - this.leaderlessSinceMs > 4 * electionMs) this.proposals.failLeaderless()
+    const isLeaderless = ports.clock.monotonicMs() - this.leaderlessSinceMs > 4 * electionMs
+    if (isLeaderless) this.proposals.failLeaderless()
+    this.intake.streamReads.tick(isLeaderless)
     const { applier, ordering, proposals, watches } = this
     setGauges({ applier, links, ordering, proposals, watches }, ports.metrics, this.told)
   }
@@ -312,6 +316,7 @@ export class Group implements Standing {
     this.applier.resume()
     this.reads.applied()
     this.watches.wake()
+    this.intake.streamReads.wakeAll()
     this.configured(index, term)
   }
 
@@ -359,6 +364,7 @@ export class Group implements Standing {
     this.proposals.failAll()
     this.ordering.failForwarded(closed)
     this.reads.failAll(closed)
+    this.intake.streamReads.failAll(closed)
     this.ordering.failChanges(closed)
     this.watches.stop(closed)
     this.folds?.stop()

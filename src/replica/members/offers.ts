@@ -53,6 +53,17 @@ export function offersOf(
   return known.length === offers.length ? known : undefined
 }
 
+/** Whether this node, or a member that it is linked with, does not have a flag. */
+export function isLacking(
+  flag: number,
+  { members }: Configuration,
+  { machine }: Pick<Standing, 'machine'>,
+  peers: Peers,
+): boolean {
+  const hellos = members.flatMap(({ id }) => peers.helloOf(id) ?? [])
+  return [machine?.activation.offer, ...hellos.map(offerOf)].some((offer) => offer?.flags.includes(flag) === false)
+}
+
 /** An offer, or a change, as bytes. */
 export function encodeOffer(offer: ProgramSet): Uint8Array {
   const writer = new ByteWriter(256)

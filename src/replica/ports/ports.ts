@@ -13,7 +13,7 @@ import type {
   Secrets,
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
-import type { Machine, MethodGuard } from '../../../execution/index.ts'
+import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../storage/index.ts'
 import type { Folding } from './folding.ts'
@@ -101,6 +101,8 @@ export interface ReplicaSizes {
   readonly capacity?: number
   /** The least log time between two marks, where members may lie. The same for all of them; for tests. */
   readonly marksEveryMs?: number
+  /** Other sizes for streams. The same for all members; for tests. */
+  readonly streamSizes?: Partial<StreamSizes>
 }
 
 /** Defaults of {@link ReplicaTiming}: 50 ms heartbeats, elections after 0.5 to 1 s. */

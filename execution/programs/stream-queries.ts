@@ -1,0 +1,79 @@
+/** The queries of the streams program. */
+import { ByteWriter, NitroError, fromLatin1, latin1 } from '../../base/index.ts'
+import { okResult, okStatus } from '../format/result.ts'
+import {
+  decodeStreamList,
+  decodeStreamRead,
+  decodeStreamStatus,
+  writeStreamFacts,
+  writeStreamHead,
+  writeStreams,
+} from '../format/stream-query-codec.ts'
+import type { StreamRow } from '../format/stream-query-codec.ts'
+import { checkStreamName } from '../streams/checks.ts'
+import { Reading } from '../streams/reading.ts'
+import type { Stream } from '../streams/stream.ts'
+import type { Streams } from '../streams/streams.ts'
+
+const groupsPerPage = 100
+const streamsPerPage = 1000
+
+/** The events of a read are gathered here. */
+const gathered = new ByteWriter(1024)
+
+/** Answers a query; undefined when there is no such method. */
+export function queryStreams(streams: Streams, method: string, args: Uint8Array): Uint8Array | undefined {
+  if (method === 'read') return read(streams, args)
+  if (method === 'status') return status(streams, args)
+  return method === 'list' ? list(streams, args) : undefined
+}
+
+function read(streams: Streams, bytes: Uint8Array): Uint8Array {
+  const args = decodeStreamRead(bytes)
+  const stream = streams.find(checkStreamName(args.stream))
+  if (args.number !== 0 && args.number !== stream?.number) {
+    throw new NitroError('NotFound', '', { details: { stream: args.stream.slice() } })
+  }
+  gathered.clear()
+  const reading = stream && new Reading(stream, args, gathered)
+  reading?.run(streams.blocks)
+  const { number = 0, first = 1, next = 1 } = stream ?? {}
+  const upTo = reading?.upTo ?? Math.max(1, args.byTime ? 0 : args.from)
+  const writer = new ByteWriter(64 + gathered.length)
+  writer.u8(okStatus)
+  writeStreamHead(
+    writer,
+    { number, partitions: stream?.settings.partitions ?? 0, first, next, upTo },
+    reading?.count ?? 0,
+  )
+  writer.raw(gathered.view())
+  return writer.view()
+}
+
+function status(streams: Streams, bytes: Uint8Array): Uint8Array {
+  const args = decodeStreamStatus(bytes)
+  const stream = streams.find(checkStreamName(args.stream))
+  const [only, after] = [latin1(args.group), latin1(args.after)]
+  const groups = [...(stream?.groups ?? [])].filter(([name]) => (only === '' ? name > after : name === only))
+  groups.sort(([a], [b]) => (a < b ? -1 : 1))
+  const found = groups.slice(0, groupsPerPage).map(([name, places]) => ({ name: fromLatin1(name), places }))
+  const writer = new ByteWriter(256)
+  const more = groups.length > found.length
+  writeStreamFacts(writer, stream && { ...rowOf(stream), settings: stream.settings, found, more })
+  return okResult(writer.view())
+}
+
+function list(streams: Streams, bytes: Uint8Array): Uint8Array {
+  const args = decodeStreamList(bytes)
+  const [prefix, after] = [latin1(args.prefix), latin1(args.after)]
+  const all = streams.all().filter(({ name }) => name > after && name.startsWith(prefix))
+  const page = all.slice(0, Math.min(args.limit || streamsPerPage, streamsPerPage))
+  const writer = new ByteWriter(256)
+  const rows = page.map((stream) => Object.assign(rowOf(stream), { name: fromLatin1(stream.name) }))
+  writeStreams(writer, { streams: rows, more: all.length > page.length })
+  return okResult(writer.view())
+}
+
+function rowOf({ number, first, next, bytes, groups }: Stream): StreamRow {
+  return { number, first, next, bytes, groups: groups.size }
+}

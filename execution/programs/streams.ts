@@ -1,0 +1,219 @@
+/**
+ * The commands of the streams program. Each is checked whole before it changes anything, so that a transaction can check all its
+ * operations first. None takes a revision: events are no keys.
+ */
+import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
+import { streamMethods } from '../format/command.ts'
+import { okResult } from '../format/result.ts'
+import {
+  decodeBuryArgs,
+  decodeMoveArgs,
+  decodeStreamRemove,
+  decodeStreamSet,
+  writeStreamSettings,
+} from '../format/stream-codec.ts'
+import type { MoveArgs, SequenceRun, StreamMove } from '../format/stream-codec.ts'
+import { partitionOf, streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
+import type { StreamOperation } from '../format/txn.ts'
+import type { Leases } from '../leases/leases.ts'
+import { checkEvents, checkGroupName, checkStreamName, deadLettersOf, tooMany } from '../streams/checks.ts'
+import type { Stream } from '../streams/stream.ts'
+import { isAhead } from '../streams/streams.ts'
+import type { EntryTimes, NewEvents, Streams } from '../streams/streams.ts'
+import type { Sync } from '../sync/sync.ts'
+
+/** The parts of the machine that the program works on. */
+export interface StreamContext {
+  readonly streams: Streams
+  readonly leases: Leases
+  readonly sync: Sync
+}
+
+/** Carries out what was checked, and gives the payload of its result. */
+export type Checked = () => Uint8Array
+
+/** Applies a command with the arguments in `bytes[at, end)` and returns its result. */
+export function runStreams(
+  context: StreamContext,
+  method: number,
+  bytes: Uint8Array,
+  at: number,
+  end: number,
+): Uint8Array {
+  const reader = new ByteReader(bytes, at, end)
+  const commands = new StreamCommands(context)
+  switch (method) {
+    case streamMethods.append:
+      return okResult(commands.append(reader)())
+    case streamMethods.move:
+      return okResult(commands.move(reader))
+    case streamMethods.bury:
+      return okResult(commands.bury(reader))
+    case streamMethods.set:
+      return okResult(commands.set(reader))
+    default:
+      return okResult(commands.remove(reader))
+  }
+}
+
+/** What one command of the log does with streams. */
+export class StreamCommands {
+  private readonly context: StreamContext
+  private readonly streams: Streams
+  /** The streams that what was checked will make. */
+  private readonly coming = new Set<string>()
+
+  constructor(context: StreamContext) {
+    this.context = context
+    this.streams = context.streams
+  }
+
+  /**
+   * Checks an operation of a transaction. There a group must get ahead by each move, or the answer is `NotHeld`: what the transaction
+   * does for an event is then done once, also if a transaction whose answer was lost is sent anew.
+   */
+  operation({ method, args }: StreamOperation): Checked {
+    if (method === 'append') return this.append(new ByteReader(args))
+    const move = decodeMoveArgs(new ByteReader(args))
+    if ('begin' in move) throw new NitroError('InvalidArgument', 'a group is not made in a transaction')
+    const { stream, group } = this.groupOf(move, move.moves)
+    const behind = move.moves.find((one) => !isAhead(stream.groups.get(group) ?? [], one))
+    if (behind === undefined) return () => changed(this.streams.move(stream, group, move.moves))
+    throw new NitroError('NotHeld', 'the group is there already', { details: { partition: behind.partition } })
+  }
+
+  append(reader: ByteReader): Checked {
+    const name = checkStreamName(reader.blob())
+    const count = reader.uint()
+    const events = { count, bytes: reader.raw(reader.remaining) }
+    checkEvents(events, false)
+    this.checkRoom(name)
+    return () => appended(this.appendTo(name, events))
+  }
+
+  move(reader: ByteReader): Uint8Array {
+    const args = decodeMoveArgs(reader)
+    if ('begin' in args) return changed(this.begin(args))
+    const { stream, group } = this.groupOf(args, args.moves)
+    return changed(this.streams.move(stream, group, args.moves))
+  }
+
+  bury(reader: ByteReader): Uint8Array {
+    const { event, ...args } = decodeBuryArgs(reader)
+    const { sequence } = event.burial
+    const partition = partitionOf(event.key, sequence, this.streamOf(args).settings.partitions)
+    const move = { partition, next: sequence + 1, attempts: 0 }
+    const { stream, group } = this.groupOf(args, [move])
+    if (!isAhead(stream.groups.get(group) ?? [], move)) return changed(false)
+    const writer = new ByteWriter(event.value.length + 256)
+    writeStreamRecord(writer, event)
+    const events = { count: 1, bytes: writer.view() }
+    checkEvents(events, true)
+    const dead = deadLettersOf(stream.name, group)
+    this.checkRoom(dead)
+    this.appendTo(dead, events)
+    return changed(this.streams.move(stream, group, [move]))
+  }
+
+  set(reader: ByteReader): Uint8Array {
+    const { stream: bytes, partitions, retainBytes, retainMs } = decodeStreamSet(reader)
+    const name = checkStreamName(bytes)
+    const stream = this.streams.find(name)
+    const before = stream?.settings ?? streamDefaults
+    if (partitions > streamLimits.partitions) throw invalid({ partitions, limit: streamLimits.partitions })
+    if (stream !== undefined && partitions !== 0 && partitions !== before.partitions) {
+      throw invalid({ partitions, has: before.partitions })
+    }
+    const settings = {
+      partitions: partitions || before.partitions,
+      retainBytes: retainBytes || before.retainBytes,
+      retainMs: retainMs || before.retainMs,
+    }
+    this.checkRoom(name)
+    if (stream === undefined) this.streams.make(name, settings)
+    else this.streams.set(stream, settings, this.times)
+    const writer = new ByteWriter(32)
+    writeStreamSettings(writer, settings)
+    return writer.view()
+  }
+
+  remove(reader: ByteReader): Uint8Array {
+    const args = decodeStreamRemove(reader)
+    const stream = this.streams.find(checkStreamName(args.stream))
+    const group = latin1(args.group)
+    if (stream === undefined || (group !== '' && !stream.groups.has(group))) return changed(false)
+    if (group === '') this.streams.remove(stream)
+    else this.streams.removeGroup(stream, group)
+    return changed(true)
+  }
+
+  private get times(): EntryTimes {
+    return { logTime: this.context.leases.logTime, wallTime: this.context.sync.wallTime }
+  }
+
+  private appendTo(name: string, events: NewEvents): readonly SequenceRun[] {
+    const { streams } = this
+    return streams.append(streams.find(name) ?? streams.make(name, streamDefaults), events, this.times)
+  }
+
+  private checkRoom(name: string): void {
+    const { coming, streams } = this
+    if (streams.find(name) !== undefined) return
+    if (streams.count + coming.add(name).size > streams.sizes.streams) throw tooMany('streams', streams.sizes.streams)
+  }
+
+  private begin(args: MoveArgs & { readonly begin: number }): boolean {
+    const { streams } = this
+    const stream = this.streamOf(args)
+    const group = checkGroupName(stream.name, args.group)
+    if (stream.groups.has(group)) return false
+    if (stream.groups.size >= streams.sizes.groups) throw tooMany('groups', streams.sizes.groups)
+    streams.begin(stream, group, args.begin || stream.next)
+    return true
+  }
+
+  /** The stream of a command about a group, whose grant is held. */
+  private streamOf({ stream: name, held }: Pick<MoveArgs, 'stream' | 'held'>): Stream {
+    if (held !== undefined && this.context.sync.holder(held) === undefined) {
+      throw new NitroError('NotHeld', '', { details: { token: held.token } })
+    }
+    const stream = this.streams.find(checkStreamName(name))
+    if (stream === undefined) throw new NitroError('NotFound', '', { details: { stream: name.slice() } })
+    return stream
+  }
+
+  private groupOf(
+    args: Pick<MoveArgs, 'stream' | 'group' | 'held'>,
+    moves: readonly StreamMove[],
+  ): { readonly stream: Stream; readonly group: string } {
+    const stream = this.streamOf(args)
+    const group = latin1(args.group)
+    const places = stream.groups.get(group)
+    if (places === undefined) throw new NitroError('NotFound', '', { details: { group: args.group.slice() } })
+    for (const { partition, next } of moves) {
+      const place = places[partition]
+      if (place === undefined) throw invalid({ partition, has: places.length })
+      // A group may begin with a sequence that has not come yet.
+      if (next > Math.max(stream.next, place.next)) throw invalid({ next, limit: stream.next })
+    }
+    return { stream, group }
+  }
+}
+
+function appended(sequences: readonly SequenceRun[]): Uint8Array {
+  const writer = new ByteWriter(32)
+  writer.uint(sequences.length)
+  for (const { first, count } of sequences) {
+    writer.uint(first)
+    writer.uint(count)
+  }
+  return writer.view()
+}
+
+function changed(isChanged: boolean): Uint8Array {
+  return Uint8Array.of(isChanged ? 1 : 0)
+}
+
+function invalid(details: Readonly<Record<string, number>>): NitroError {
+  return new NitroError('InvalidArgument', '', { details })
+}

@@ -1,0 +1,51 @@
+/** What names and events must be like before they enter a stream. */
+import { ByteReader, NitroError, latin1 } from '../../base/index.ts'
+import { EventPlaces, streamLimits } from '../format/stream-event-codec.ts'
+import type { NewEvents } from './streams.ts'
+
+const event = new EventPlaces()
+
+/** The name of a stream as latin1. Throws `KeyTooLarge` or `InvalidArgument`. */
+export function checkStreamName(bytes: Uint8Array): string {
+  checkLength('KeyTooLarge', 'stream', bytes.length, streamLimits.nameBytes)
+  const name = latin1(bytes)
+  const slash = name.indexOf('/')
+  if (slash > 0 && slash < name.length - 1 && !name.includes('\0')) return name
+  throw new NitroError('InvalidArgument', '', { details: { stream: bytes.slice() } })
+}
+
+/** The name of a new group as latin1. Its dead letters must have a good name, too. Throws `KeyTooLarge` or `InvalidArgument`. */
+export function checkGroupName(stream: string, bytes: Uint8Array): string {
+  checkLength('KeyTooLarge', 'group', bytes.length, streamLimits.groupBytes)
+  const group = latin1(bytes)
+  checkLength('KeyTooLarge', 'stream of dead letters', deadLettersOf(stream, group).length, streamLimits.nameBytes)
+  if (group !== '' && !group.includes('\0')) return group
+  throw new NitroError('InvalidArgument', '', { details: { group: bytes.slice() } })
+}
+
+/** The name of the stream to which a group gives events up. */
+export function deadLettersOf(stream: string, group: string): string {
+  return `${stream}.dead.${group}`
+}
+
+/** Throws `MalformedFrame`, `KeyTooLarge` or `ValueTooLarge`. Events say why they were buried exactly if they are `buried`. */
+export function checkEvents({ bytes, count }: NewEvents, buried: boolean): void {
+  const reader = new ByteReader(bytes)
+  for (let left = count; left > 0; left--) {
+    event.read(reader)
+    if (event.isBuried !== buried) throw new NitroError('MalformedFrame', 'stream: only a burial has a reason')
+    checkLength('ValueTooLarge', 'event', event.valueBytes, streamLimits.eventBytes)
+    checkLength('ValueTooLarge', 'reason', event.reasonBytes, streamLimits.reasonBytes)
+    checkLength('KeyTooLarge', 'key', event.keyEnd - event.keyAt, streamLimits.keyBytes)
+    checkLength('KeyTooLarge', 'id', event.idEnd - event.idAt, streamLimits.keyBytes)
+  }
+  reader.finish()
+}
+
+export function tooMany(name: string, limit: number): NitroError {
+  return new NitroError('LimitExceeded', '', { details: { name, limit } })
+}
+
+function checkLength(code: 'KeyTooLarge' | 'ValueTooLarge', name: string, bytes: number, limit: number): void {
+  if (bytes > limit) throw new NitroError(code, '', { details: { name, bytes, limit } })
+}

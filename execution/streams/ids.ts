@@ -1,0 +1,42 @@
+/** The last ids of a stream's events. They are not stored: a start finds them in the events. */
+import { hash128Into, latin1 } from '../../base/index.ts'
+
+/** Longer ids are known by their hashes, so that an id takes some 100 bytes however long it is. */
+const plainBytesMax = 40
+const hash = new Uint32Array(4)
+
+/** What stands for the id in `bytes[at, end)`. Hashes begin with a character that no byte is. */
+export function idAt(bytes: Uint8Array, at: number, end: number): string {
+  if (end - at <= plainBytesMax) return latin1(bytes, at, end)
+  hash128Into(hash, 0, bytes, at, end)
+  const halves = [...hash].flatMap((lane) => [lane >>> 16, lane & 0xffff])
+  return String.fromCharCode(0x100, ...halves)
+}
+
+export class RecentIds {
+  private readonly capacity: number
+  private readonly sequences = new Map<string, number>()
+  /** A ring of ids, and one of their sequences. An id may be in it twice: then the map knows the later one. */
+  private readonly ids: string[] = []
+  private readonly given: number[] = []
+  private place = 0
+
+  constructor(capacity: number) {
+    this.capacity = capacity
+  }
+
+  /** The sequence of the last event with this id; 0 if there is none. */
+  sequenceOf(id: string): number {
+    return this.sequences.get(id) ?? 0
+  }
+
+  add(id: string, sequence: number): void {
+    const { ids, given, place, sequences } = this
+    const oldest = ids[place]
+    if (oldest !== undefined && sequences.get(oldest) === given[place]) sequences.delete(oldest)
+    ids[place] = id
+    given[place] = sequence
+    sequences.set(id, sequence)
+    this.place = (place + 1) % this.capacity
+  }
+}

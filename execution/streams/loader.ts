@@ -1,0 +1,113 @@
+/** Restores streams from stored records, which come in key order: all blocks, then of each stream its head, groups and pieces. */
+import { ByteReader, concatBytes, equalHash, latin1 } from '../../base/index.ts'
+import { EventPlaces } from '../format/stream-event-codec.ts'
+import { damaged } from '../keys/record.ts'
+import { stored } from './blocks.ts'
+import type { StreamBlock } from './blocks.ts'
+import { RecentIds, idAt } from './ids.ts'
+import { pieceKey, readStreamKey, streamRecordKinds } from './keys.ts'
+import { RunCursor, addRunsHash } from './runs.ts'
+import type { Runs } from './runs.ts'
+import type { StreamsStanding } from './standing.ts'
+import { decodeGroup, decodeHead } from './stream.ts'
+import type { Stream } from './stream.ts'
+import type { Streams } from './streams.ts'
+
+/** What the events of a stream have shown so far. */
+interface Found {
+  readonly blocks: StreamBlock[]
+  ids: RecentIds | undefined
+  /** The sequence behind the last event; 0 before the first. */
+  next: number
+}
+
+export class StreamLoader {
+  private readonly streams: Streams
+  /** By the number of a stream whose head has not come yet, or whose pieces are coming. */
+  private readonly found = new Map<number, Found>()
+  private readonly whole: Stream[] = []
+  private current: Stream | undefined
+  private pieces: Uint8Array[] = []
+  private readonly event = new EventPlaces()
+
+  constructor(streams: Streams) {
+    this.streams = streams
+  }
+
+  /** Throws `StateDamaged`. */
+  loadBlock(id: number, bytes: Uint8Array): void {
+    const { stream, block, runs } = this.streams.blocks.load(id, bytes)
+    this.scan(stream, runs).blocks.push(block)
+  }
+
+  /** Throws `StateDamaged` or `UnsupportedFormat`. */
+  load(key: Uint8Array, value: Uint8Array): void {
+    const { stream: number, kind, rest } = readStreamKey(key)
+    const { current } = this
+    const content = (): ByteReader => new ByteReader(this.streams.heads.current().load(key, value))
+    if (kind === streamRecordKinds.head) {
+      this.finishStream()
+      this.current = stored('the head of a stream', () => decodeHead(number, content()))
+    } else if (current?.number !== number) throw damaged('the head of a stream is missing')
+    else if (kind === streamRecordKinds.group) {
+      const places = stored('a group of a stream', () => decodeGroup(current.settings.partitions, content()))
+      current.groups.set(rest, places)
+    } else if (latin1(key) === pieceKey(number, this.pieces.length)) this.pieces.push(value.slice())
+    else throw damaged('a piece of a stream is missing')
+  }
+
+  /** Verifies all against the metadata. Throws `StateDamaged`. */
+  finish(standing: StreamsStanding | undefined): void {
+    this.finishStream()
+    const { blocks, heads } = this.streams
+    if (this.found.size > 0) throw damaged('the head of a stream is missing')
+    heads.current().check(standing?.recordCount ?? 0, standing?.recordSum)
+    if (standing === undefined) return
+    if (blocks.count !== standing.blockCount)
+      throw damaged(`${blocks.count} of ${standing.blockCount} blocks of streams`)
+    if (!equalHash(blocks.sum, standing.blockSum)) throw damaged('blocks of streams have a wrong hash')
+    this.streams.loaded(this.whole, standing)
+  }
+
+  private finishStream(): void {
+    const { current: stream, pieces } = this
+    if (stream === undefined) return
+    const { end } = stream
+    end.loaded(concatBytes(pieces), pieces.length)
+    const hash = new Uint32Array(4)
+    stored('the open end of a stream', () => addRunsHash(hash, end))
+    if (!equalHash(hash, end.hash)) throw damaged('the open end of a stream has a wrong hash')
+    const { blocks, ids, next } = this.scan(stream.number, end)
+    if (next !== stream.next) throw damaged('events of a stream are missing')
+    stream.blocks = blocks
+    stream.ids = ids
+    stream.bytes = blocks.reduce((sum, { length }) => sum + length, end.length)
+    this.found.delete(stream.number)
+    this.whole.push(stream)
+    this.current = undefined
+    this.pieces = []
+  }
+
+  /** Takes the next runs of a stream, and notes the ids in them. */
+  private scan(stream: number, runs: Runs): Found {
+    const found = this.found.get(stream) ?? { blocks: [], ids: undefined, next: 0 }
+    this.found.set(stream, found)
+    if (found.next !== 0 && found.next !== runs.first) throw damaged('events of a stream are missing')
+    const { event } = this
+    const run = new RunCursor(runs)
+    stored('an event of a stream', () => {
+      while (run.next()) {
+        const reader = new ByteReader(runs.bytes, run.eventsAt, run.end)
+        for (let i = 0; i < run.count; i++) {
+          event.read(reader)
+          if (event.idAt < 0) continue
+          found.ids ??= new RecentIds(this.streams.sizes.ids)
+          found.ids.add(idAt(runs.bytes, event.idAt, event.idEnd), run.first + i)
+        }
+        reader.finish()
+      }
+    })
+    found.next = run.first
+    return found
+  }
+}

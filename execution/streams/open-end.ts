@@ -1,0 +1,77 @@
+/**
+ * The last events of a stream, which do not fill a block yet. They are in memory, and on disk in pieces of one size. A flush writes the
+ * pieces that have changed, so it writes little more than what is new, and what it leaves does not depend on when flushes were.
+ */
+import { ByteWriter, emptyBytes, fromLatin1 } from '../../base/index.ts'
+import type { Hash128, KvChange } from '../../base/index.ts'
+import { pieceKey } from './keys.ts'
+import { addRunHash } from './runs.ts'
+import type { Runs } from './runs.ts'
+
+const runHead = new ByteWriter(32)
+
+export class OpenEnd implements Runs {
+  first = 1
+  length = 0
+  /** The log time of the first event. */
+  sinceMs = 0
+  readonly hash: Hash128 = new Uint32Array(4)
+  /** Bytes are only added to it, and it is never used again: a flush under way keeps views of it. */
+  private memory = emptyBytes
+  /** How many of the bytes are on disk. */
+  private storedBytes = 0
+  /** How many pieces are on disk, be they of these bytes or of earlier ones. */
+  private storedPieces = 0
+
+  get bytes(): Uint8Array {
+    return this.memory.subarray(0, this.length)
+  }
+
+  /** Adds a run and returns its length. Memory doubles up to `fullBytes`, and then grows as far as needed. */
+  add(first: number, atMs: number, count: number, events: Uint8Array, fullBytes: number): number {
+    runHead.clear()
+    runHead.uint(atMs)
+    runHead.uint(count)
+    runHead.uint(events.length)
+    const at = this.length
+    const end = at + runHead.length + events.length
+    if (end > this.memory.length) {
+      const grown = new Uint8Array(Math.max(end, Math.min(2 * end, fullBytes)))
+      grown.set(this.bytes)
+      this.memory = grown
+    }
+    this.memory.set(runHead.view(), at)
+    this.memory.set(events, at + runHead.length)
+    this.length = end
+    addRunHash(this.hash, this.memory, at, end, first)
+    return end - at
+  }
+
+  /** Begins anew, with this sequence. */
+  clear(first: number): void {
+    this.first = first
+    this.memory = emptyBytes
+    this.length = this.storedBytes = 0
+    this.hash.fill(0)
+  }
+
+  /** Takes over what is on disk. */
+  loaded(bytes: Uint8Array, pieces: number): void {
+    this.memory = bytes
+    this.length = this.storedBytes = bytes.length
+    this.storedPieces = pieces
+  }
+
+  /** Adds what to store so that the disk has these bytes, and no piece beside them. */
+  seal(stream: number, pieceBytes: number, changes: KvChange[]): void {
+    const { bytes, length } = this
+    const pieces = Math.ceil(length / pieceBytes)
+    const from = length === this.storedBytes ? pieces : Math.floor(this.storedBytes / pieceBytes)
+    for (let piece = from; piece < Math.max(pieces, this.storedPieces); piece++) {
+      const value = piece < pieces ? bytes.subarray(piece * pieceBytes, (piece + 1) * pieceBytes) : undefined
+      changes.push({ key: fromLatin1(pieceKey(stream, piece)), value })
+    }
+    this.storedBytes = length
+    this.storedPieces = pieces
+  }
+}

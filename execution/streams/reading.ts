@@ -1,0 +1,97 @@
+/** Finds the events that a read asks for, and copies them into its answer. */
+import { ByteReader } from '../../base/index.ts'
+import type { ByteWriter } from '../../base/index.ts'
+import { EventPlaces, streamLimits } from '../format/stream-event-codec.ts'
+import type { StreamReadArgs } from '../format/stream-query-codec.ts'
+import type { StreamBlock, StreamBlocks } from './blocks.ts'
+import { RunCursor } from './runs.ts'
+import type { Runs } from './runs.ts'
+import type { Stream } from './stream.ts'
+
+/** A read that wants few partitions looks at no more than this, and then tells how far it has come. */
+const lookedBytesMax = 2 * streamLimits.readBytes
+
+const event = new EventPlaces()
+
+/** One read. */
+export class Reading {
+  /** How many events are written. */
+  count = 0
+  /** The sequence from which on nothing was looked at. */
+  upTo: number
+  private readonly stream: Stream
+  private readonly args: StreamReadArgs
+  private readonly writer: ByteWriter
+  private readonly maxBytes: number
+
+  /** The events go to `writer`, which is empty, each behind its sequence and time. */
+  constructor(stream: Stream, args: StreamReadArgs, writer: ByteWriter) {
+    this.stream = stream
+    this.args = args
+    this.writer = writer
+    this.maxBytes = Math.min(args.maxBytes, streamLimits.readBytes)
+    this.upTo = Math.max(args.byTime ? 0 : args.from, stream.first)
+  }
+
+  /** Throws `StateDamaged`. */
+  run(blocks: StreamBlocks): void {
+    const { stream } = this
+    let looked = 0
+    for (let at = this.firstBlock(); at < stream.blocks.length; at++) {
+      const block = stream.blocks[at] as StreamBlock
+      if (looked >= lookedBytesMax || !this.copy(blocks.read(block))) return
+      looked += block.length
+    }
+    if (this.upTo < stream.next) this.copy(stream.end)
+  }
+
+  /** The index of the first block that is not wholly before what is wanted. */
+  private firstBlock(): number {
+    const { blocks, end } = this.stream
+    const { byTime, from } = this.args
+    let [low, high] = [0, blocks.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      const isBefore = byTime
+        ? (blocks[middle] as StreamBlock).lastAtMs < from
+        : (blocks[middle + 1] ?? end).first <= from
+      if (isBefore) low = middle + 1
+      else high = middle
+    }
+    this.upTo = Math.max(this.upTo, (blocks[low] ?? end).first)
+    return low
+  }
+
+  /** False when the answer is full. */
+  private copy(runs: Runs): boolean {
+    const { byTime, from } = this.args
+    const { writer } = this
+    const { bytes } = runs
+    for (const run = new RunCursor(runs); run.next();) {
+      const next = run.first + run.count
+      if (byTime && run.atMs < from) this.upTo = next
+      if (next <= this.upTo) continue
+      const reader = new ByteReader(bytes, run.eventsAt, run.end)
+      for (let sequence = run.first; sequence < next; sequence++) {
+        event.read(reader)
+        if (sequence < this.upTo) continue
+        if (this.isWanted(bytes, sequence)) {
+          if (this.count > 0 && writer.length + event.end - event.at > this.maxBytes) return false
+          writer.uint(sequence)
+          writer.uint(run.atMs)
+          writer.raw(bytes.subarray(event.at, event.end))
+          this.count++
+        }
+        this.upTo = sequence + 1
+      }
+    }
+    return true
+  }
+
+  private isWanted(bytes: Uint8Array, sequence: number): boolean {
+    const { partitions } = this.args
+    if (partitions.length === 0) return true
+    const partition = event.partition(bytes, sequence, this.stream.settings.partitions)
+    return ((partitions[partition >> 3] ?? 0) & (1 << (partition & 7))) !== 0
+  }
+}

@@ -1,0 +1,34 @@
+/** The part of the metadata that is about streams. It is written once there was a stream. */
+import type { ByteReader, ByteWriter, Hash128 } from '../../base/index.ts'
+
+/** The facts about streams, which are the same on every node. */
+export interface StreamsStanding {
+  /** How many streams were ever made, how many appends there were, and how many blocks. */
+  readonly made: number
+  readonly appends: number
+  readonly nextBlock: number
+  /** Heads and groups. A head has the hash of its open end. */
+  readonly recordCount: number
+  readonly recordSum: Hash128
+  readonly blockCount: number
+  readonly blockSum: Hash128
+}
+
+export function writeStreamsStanding(writer: ByteWriter, standing: StreamsStanding): void {
+  const { made, appends, nextBlock, recordCount, blockCount, recordSum, blockSum } = standing
+  for (const number of [made, appends, nextBlock, recordCount, blockCount]) writer.u64(number)
+  for (const lane of [...recordSum, ...blockSum]) writer.u32(lane)
+}
+
+export function readStreamsStanding(reader: ByteReader): StreamsStanding {
+  const readHash = (): Hash128 => Uint32Array.of(reader.u32(), reader.u32(), reader.u32(), reader.u32())
+  return {
+    made: reader.u64(),
+    appends: reader.u64(),
+    nextBlock: reader.u64(),
+    recordCount: reader.u64(),
+    blockCount: reader.u64(),
+    recordSum: readHash(),
+    blockSum: readHash(),
+  }
+}

@@ -1,0 +1,34 @@
+/** Words for what the streams program refuses. Its answers are replicated, so they have details and no message. */
+import { NitroError, isNitroError, text } from '../../base/index.ts'
+import type { ErrorDetails } from '../../base/index.ts'
+
+/** The error with a message that names its cause; others as they are. */
+export function explained(error: unknown, stream: string): unknown {
+  if (!isNitroError(error)) return error
+  const { code, details, executed } = error
+  const message = messageOf(code, details, stream)
+  return message === undefined ? error : new NitroError(code, message, { details, executed })
+}
+
+function messageOf(code: string, details: ErrorDetails, stream: string): string | undefined {
+  const shown = (field: string): string => {
+    const value = details[field]
+    return value instanceof Uint8Array ? text(value) : String(value)
+  }
+  const has = (field: string): boolean => field in details
+  if (code === 'NotFound' && has('group')) return `${stream} has no group ${shown('group')}`
+  if (code === 'NotFound' && has('stream')) return `there is no stream ${shown('stream')}, or it was removed`
+  if (code === 'LimitExceeded' && ['streams', 'groups'].includes(shown('name'))) {
+    return `there can be at most ${shown('limit')} ${shown('name')}`
+  }
+  if (code.endsWith('TooLarge') && has('name') && has('bytes')) {
+    return `${shown('name')}: ${shown('bytes')} bytes; the limit is ${shown('limit')}`
+  }
+  if (code !== 'InvalidArgument') return undefined
+  if (has('has')) {
+    const wanted = has('partition') ? `so there is no partition ${shown('partition')}` : `not ${shown('partitions')}`
+    return `${stream} has ${shown('has')} partitions, ${wanted}`
+  }
+  if (has('partitions')) return `${shown('partitions')} partitions; the limit is ${shown('limit')}`
+  return has('next') ? `${stream} ends before ${shown('limit')}: a group can't be at ${shown('next')}` : undefined
+}

@@ -1,0 +1,99 @@
+/** What transactions can do with streams, and the arguments that they share with requests of their own. */
+import { NitroError, isNitroError, utf8 } from '../../base/index.ts'
+import {
+  decodeAppended,
+  decodeStreamChanged,
+  encodeAppendArgs,
+  encodeMoveArgs,
+  streamLimits,
+} from '../../execution/codec.ts'
+import type { Grant, StreamRecord, Txn } from '../../execution/codec.ts'
+import type {
+  BytesLike,
+  Condition,
+  EventStreams,
+  NewStreamEvent,
+  StreamGroupOptions,
+  StreamMove,
+} from '../api/index.ts'
+import { checkKeyLength, checkNumber, requireNumber, toBytes } from './input.ts'
+import { expected } from './operations.ts'
+
+export const appended: EventStreams['appended'] = (stream, events) => ({
+  operation: { kind: 'stream', method: 'append', args: appendArgs(stream, events) },
+  result: (answer) => decodeAppended(expected(answer, 'stream').payload),
+})
+
+export const moved: EventStreams['moved'] = (stream, group, moves, options = {}) => ({
+  operation: { kind: 'stream', method: 'move', args: moveArgs(stream, group, moves, options) },
+  result: (answer) => decodeStreamChanged(expected(answer, 'stream').payload),
+})
+
+/** The error of a transaction. Until streams are in force, their operations are malformed to members, as they are to older releases. */
+export function explainedTxn(error: unknown, txn: Txn): unknown {
+  if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' || !hasStreams(txn)) return error
+  return new NitroError('UnknownProgram', 'streams need flag 5', { details: { program: 'streams' } })
+}
+
+function hasStreams({ success, failure }: Txn): boolean {
+  return [...success, ...failure].some((op) => op.kind === 'stream' || (op.kind === 'txn' && hasStreams(op.txn)))
+}
+
+export function appendArgs(stream: string, events: readonly NewStreamEvent[]): Uint8Array {
+  if (!Array.isArray(events) || events.length === 0) {
+    throw new NitroError('InvalidArgument', 'the events to append must be a list with at least one')
+  }
+  return encodeAppendArgs(streamBytes(stream), events.map(recordOf))
+}
+
+function recordOf({ value, key, id }: NewStreamEvent): StreamRecord {
+  const bytes = toBytes(value, 'event')
+  if (bytes.length > streamLimits.eventBytes) {
+    const details = { name: 'event', bytes: bytes.length, limit: streamLimits.eventBytes }
+    throw new NitroError('ValueTooLarge', `an event of ${details.bytes} bytes; the limit is ${details.limit}`, {
+      details,
+    })
+  }
+  return { value: bytes, key: nameOf(key, 'key'), id: nameOf(id, 'id') }
+}
+
+function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefined {
+  return given === undefined ? undefined : checkKeyLength(toBytes(given, what), what, streamLimits.keyBytes)
+}
+
+export function streamBytes(name: string): Uint8Array {
+  if (/^[^/\0]+\/[^\0]+$/.test(name)) return checkKeyLength(utf8(name), 'stream', streamLimits.nameBytes)
+  throw new NitroError('InvalidArgument', `${name} is no name of a stream: that has a namespace, as in shop/orders`)
+}
+
+export function groupBytes(name: string): Uint8Array {
+  if (name === '') throw new NitroError('InvalidArgument', 'the name of a group is empty')
+  return checkKeyLength(toBytes(name, 'group'), 'group', streamLimits.groupBytes)
+}
+
+export function groupOf(
+  stream: string,
+  group: string,
+  { guard }: Pick<StreamGroupOptions, 'guard'>,
+): { readonly stream: Uint8Array; readonly group: Uint8Array; readonly held: Grant | undefined } {
+  return { stream: streamBytes(stream), group: groupBytes(group), held: guard && grantOf(guard) }
+}
+
+function grantOf(guard: Condition): Grant {
+  if (guard.target === 'held') return guard.grant
+  throw new NitroError('InvalidArgument', 'guard must be what guard() of a lock or an assignment gives')
+}
+
+export function moveArgs(
+  stream: string,
+  group: string,
+  moves: readonly StreamMove[],
+  options: Pick<StreamGroupOptions, 'guard'>,
+): Uint8Array {
+  const checked = moves.map(({ partition, next, attempts }) => ({
+    partition: requireNumber(partition, 'partition'),
+    next: requireNumber(next, 'next'),
+    attempts: checkNumber(attempts, 'attempts'),
+  }))
+  return encodeMoveArgs({ ...groupOf(stream, group, options), moves: checked })
+}
