@@ -14,7 +14,7 @@ import {
 import type { VersionVector, Span } from '../graph/graph.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { LocalSpan } from './collect.ts'
-import { collectSpans } from './collect.ts'
+import { collectSpans, dotsOf } from './collect.ts'
 import type { DocState, Place } from './state.ts'
 import { shapesOf } from './state.ts'
 import type { SequenceContent } from './sequence.ts'
@@ -24,6 +24,20 @@ const noRows: readonly Row[] = []
 /** The update of everything that a version lacks. */
 export function updateSince(state: DocState, known: VersionVector, base?: Uint8Array, ground?: Uint8Array): Uint8Array {
   return encodeSpans(state, collectSpans(state.graph, state.graph.spansSince(known)), base, ground)
+}
+
+/**
+ * The events of a replica from `seq` on, if they are the last ones here and follow each other, as those of somebody who types. Gives the
+ * same bytes as {@link updateSince}, without versions, whose cost grows with the number of replicas.
+ */
+export function updateOfLast(state: DocState, rid: number, seq: number): Uint8Array | undefined {
+  const { graph } = state
+  const run = graph.runs - 1
+  const length = graph.nextSeq(rid) - seq
+  if (length <= 0 || graph.ridOfRun(run) !== rid || graph.seqOfRun(run) > seq) return undefined
+  const lv = graph.length - length
+  const parents = dotsOf(graph, graph.parentsOf(lv))
+  return encodeSpans(state, [{ rid, seq, length, parents, pieces: [{ lv, length }] }], undefined)
 }
 
 /** The update of everything that a version includes. */
@@ -74,6 +88,7 @@ function rowsIn(state: DocState, spans: readonly LocalSpan[]): Row[] {
     if (last !== undefined) to = Math.max(to, last.lv + last.length)
   }
   const all = state.journal.read(from, to)
+  if (all.length === 0) return all
   const lvs = Int32Array.from(all, ({ position }) => position)
   const rows: Row[] = []
   let start = 0

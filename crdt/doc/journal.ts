@@ -55,6 +55,7 @@ export class Journal {
   /** All rows with LVs in [from, to), in order. */
   read(from: number, to: number): Row[] {
     const found: Row[] = []
+    if (from > this.last) return found
     const open = { bytes: this.open.view(), count: this.count, first: this.first, last: this.last }
     for (const chunk of [...this.full, open]) {
       if (chunk.count === 0 || chunk.last < from || chunk.first >= to) continue

@@ -99,7 +99,7 @@ export class TypingReader {
     if (this.place === undefined || bytes[0] !== updateVersion || bytes[1] !== 0 || bytes[2] !== 1) return -1
     this.bytes = bytes
     this.at = 3
-    this.rid = this.uint()
+    this.rid = this.replica()
     this.seq = this.uint() - 1
     if (this.rid < 0 || this.seq < 0 || known.nextSeq(this.rid) !== this.seq) return -1
     if (bytes[this.at++] !== 1 || bytes[this.at++] !== 0) return -1
@@ -118,7 +118,7 @@ export class TypingReader {
     let own = -1
     let before = -1
     for (let i = 0; i < replicas; i++) {
-      const rid = this.uint()
+      const rid = this.replica()
       const first = this.uint()
       if (rid <= before || first < 0 || (first > 0 && own >= 0)) return false
       before = rid
@@ -194,6 +194,20 @@ export class TypingReader {
       if (byte < 0x80) return value
     }
     return -1
+  }
+
+  /** The id of a replica in its shortest form, or -1. Ids are drawn from 32 bits, so nearly all of them take five bytes. */
+  private replica(): number {
+    const { bytes, at } = this
+    let low = 0
+    for (let i = 0; i < 4; i++) {
+      const byte = bytes[at + i] ?? 0
+      if (byte < 0x80) return this.uint()
+      low |= (byte & 0x7f) << (7 * i)
+    }
+    const high = bytes[at + 4] ?? 0
+    this.at = at + 5
+    return high === 0 || high > 0xf ? -1 : high * 0x1000_0000 + low
   }
 
   /** Skips the table of places and the empty table of rows, if both are as in the last update. */

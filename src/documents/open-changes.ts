@@ -3,6 +3,7 @@
  * writer's events are numbered, so a change is the events up to a number, and what is open is what follows the writer's last anchored
  * event.
  */
+import { updateOfLast } from '../../crdt/document.ts'
 import type { Doc } from '../../crdt/document.ts'
 import { documentLimits } from '../../execution/codec.ts'
 import type { Journal } from './journal.ts'
@@ -143,10 +144,12 @@ export class OpenChanges {
   }
 
   private updateOf(doc: Doc, changes: readonly OpenChange[]): Uint8Array {
-    const [first] = changes
-    if (changes.length === 1 && first?.update !== undefined) return first.update
+    const [{ writer, update }] = changes as readonly [OpenChange]
+    if (changes.length === 1 && update !== undefined) return update
     const isAll = changes.length === this.changes.length
-    return (isAll ? doc : doc.at(this.versionAfter(doc, changes))).since(this.anchoredVersion(doc))
+    const isOfOne = isAll && changes.every((change) => change.writer === writer)
+    const last = isOfOne ? updateOfLast(doc.core.state, writer.replica, writer.anchored) : undefined
+    return last ?? (isAll ? doc : doc.at(this.versionAfter(doc, changes))).since(this.anchoredVersion(doc))
   }
 
   /** The log has a parcel. */

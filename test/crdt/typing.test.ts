@@ -4,12 +4,14 @@ import { ByteReader } from '../../base/index.ts'
 import { decoding } from '../../crdt/codec/errors.ts'
 import { readUpdate } from '../../crdt/codec/update.ts'
 import { Doc } from '../../crdt/doc/doc.ts'
-import { updateSince } from '../../crdt/doc/encode.ts'
+import { updateOfLast, updateSince } from '../../crdt/doc/encode.ts'
+import { Ledger } from '../../crdt/doc/ledger.ts'
 import { integrate, missingFor, prepare, receive } from '../../crdt/doc/receive.ts'
 import type { SequenceContent } from '../../crdt/doc/sequence.ts'
 import { DocState, shapesOf } from '../../crdt/doc/state.ts'
 import type { Place } from '../../crdt/doc/state.ts'
 import { TypingReader } from '../../crdt/doc/typing.ts'
+import { codeOf } from './support.ts'
 
 /** A receiver with both readers. */
 class Receiver {
@@ -63,7 +65,7 @@ const step: fc.Arbitrary<Step> = fc.record({
 
 /** Bundles of three writers who sometimes see each other, in an order in which each comes after what it builds on. */
 function bundlesOf(steps: readonly Step[]): Uint8Array[] {
-  const docs = [1, 2, 300].map((replica) => new Doc({ replica }))
+  const docs = [1, 300, 0xffff_fff0].map((replica) => new Doc({ replica }))
   const bundles: Uint8Array[] = []
   const seen = docs.map(() => 0)
   for (const { who, at, insert, removed, sees } of steps) {
@@ -132,6 +134,39 @@ describe('the quick reader of typing', () => {
     expect(taken).toBeGreaterThan(3)
   })
 
+  it.each([0, 2 ** 28 - 1, 2 ** 28, 2 ** 31, 2 ** 32 - 1])('reads the replica id %d', (replica) => {
+    const writer = new Doc({ replica })
+    const type = (): Uint8Array => writer.transact((doc) => doc.text('t').insert(0, 'a')) as Uint8Array
+    const receiver = new Receiver()
+    receiver.general(type())
+    expect(receiver.quick(type())).toBe(true)
+    expect(receiver.bytes).toEqual(writer.since(new Map()))
+  })
+
+  it('judges for a ledger as the general one does, whichever byte is damaged', () => {
+    const writer = new Doc({ replica: 0xf123_4567 })
+    const type = (doc: Doc, name: string): Uint8Array =>
+      doc.transact(() => doc.text(name).insert(0, 'ab')) as Uint8Array
+    const [first, second] = [type(writer, 't'), type(writer, 't')]
+    const elsewhere = type(new Doc({ replica: 1 }), 'u')
+    // The quick reader only knows the text that the last update was about.
+    const verdict = (before: readonly Uint8Array[], last: Uint8Array, update: Uint8Array): unknown => {
+      const ledger = new Ledger()
+      for (const bytes of before) ledger.admit(ledger.judge(bytes))
+      new Ledger().judge(last)
+      let judged: unknown
+      return codeOf(() => (judged = ledger.judge(update))) ?? judged
+    }
+    for (const [before, sound] of [[[], first] as const, [[first], second] as const]) {
+      for (let at = 0; at < sound.length; at++) {
+        for (const byte of [0, 1, 2, 0x0f, 0x10, 0x7f, 0x80, 0x8f, 0xff]) {
+          const damaged = sound.slice().fill(byte, at, at + 1)
+          expect(verdict(before, first, damaged), `${at} ${byte}`).toEqual(verdict(before, elsewhere, damaged))
+        }
+      }
+    }
+  })
+
   it('leaves a text of an older epoch alone', () => {
     const writer = new Doc({ replica: 1 })
     const reader = new Doc({ replica: 2 })
@@ -140,5 +175,30 @@ describe('the quick reader of typing', () => {
     reader.fence('text', 't')
     expect(reader.apply(late)).toEqual([])
     expect(reader.text('t').toString()).toBe('')
+  })
+})
+
+describe('the update of the last events of a writer', () => {
+  it('has the bytes of all that a version without them lacks, or is not given', () => {
+    let given = 0
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 12 }), fc.array(fc.nat(3), { maxLength: 8 }), (steps, deeds) => {
+        const bundles = bundlesOf(steps)
+        const doc = new Doc({ replica: 7 })
+        for (const deed of deeds) {
+          if (deed === 0) doc.applyAll(bundles.splice(0, 3))
+          else if (deed === 1) doc.counter('c').add(1)
+          else doc.text('t').insert(0, 'xy')
+          doc.commit()
+          for (let seq = 0; seq < (doc.version().get(7) ?? 0); seq++) {
+            const last = updateOfLast(doc.core.state, 7, seq)
+            if (last === undefined) continue
+            given++
+            expect(last).toEqual(doc.since(new Map(doc.version()).set(7, seq)))
+          }
+        }
+      }),
+    )
+    expect(given).toBeGreaterThan(200)
   })
 })
