@@ -88,11 +88,11 @@ export class Anchoring {
     this.writer = { replica: options.replica, anchored: 0, sent: 0, journal: parts.journal }
     parts.journal?.begin(options.replica)
     loadAgain().catch(() => undefined)
-    this.sender = new Sender(
-      parts.ports,
-      () => this.next(),
-      (error) => this.end(error),
-    )
+    this.sender = new Sender(parts.ports, {
+      hasAny: () => this.changes.size > 0,
+      next: () => this.next(),
+      ended: (error) => this.end(error),
+    })
   }
 
   private optionsOf(): DocOptions {
@@ -130,11 +130,14 @@ export class Anchoring {
   ): void {
     const parts = Math.min(upTo - from, Math.ceil(update.length / (documentLimits.updateBytes / 2)))
     for (let i = 0; i < parts; i++) {
-      const at = (part: number): number => from + Math.floor(((upTo - from) * part) / parts)
       this.changes.add({
-        ...{ writer, from: at(i), upTo: at(i + 1), bytes: Math.ceil(update.length / parts), isInitial: false },
+        writer,
+        from: from + Math.floor(((upTo - from) * i) / parts),
+        upTo: from + Math.floor(((upTo - from) * (i + 1)) / parts),
+        bytes: Math.ceil(update.length / parts),
         update: parts === 1 ? update : undefined,
         receipts: i + 1 === parts ? receipts : [],
+        isInitial: false,
       })
     }
     this.sender.wake()
@@ -165,6 +168,7 @@ export class Anchoring {
 
   private tellWaiting(): void {
     const { waiting } = this
+    if (waiting.length === 0) return
     this.waiting = []
     for (const tell of waiting) tell()
   }

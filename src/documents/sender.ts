@@ -2,6 +2,9 @@
  * When open changes leave for the log. The first one leaves at once. Later ones leave together, 100 ms after the last sending, or at once
  * if somebody waits for them, but never before the last sending is answered. Without an answer the sending is repeated with growing pauses,
  * for as long as it takes.
+ *
+ * "At once" is when the code that runs has come to its end: nothing reaches the network earlier, and what that code changes besides is in
+ * the same command.
  */
 import { fraction, isNitroError } from '../../base/index.ts'
 import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
@@ -28,6 +31,16 @@ export interface Sending {
   run(): Promise<void>
   /** The log refused it for good. What is open afterwards is sent again. May reject as `run` does: then all of it is tried again. */
   refused(error: Error): Promise<void>
+}
+
+/** What there is to send. */
+export interface Sendable {
+  /** Whether anything is open. */
+  hasAny(): boolean
+  /** What is to be sent; undefined if nothing is open. */
+  next(): Sending | undefined
+  /** Nothing can ever be sent again. */
+  ended(error: Error): void
 }
 
 const gapMs = 100
@@ -57,30 +70,32 @@ const refusals: ReadonlySet<string> = new Set([
 
 export class Sender {
   private readonly ports: DocumentPorts
-  private readonly next: () => Sending | undefined
-  private readonly ended: (error: Error) => void
+  private readonly open: Sendable
   private timer: Timer | undefined
   private sentMs = -Infinity
   private pauseMs = 0
   private underWay: Promise<void> | undefined
   private held = 0
   private isAwaited = false
+  private isLeaving = false
   private isClosed = false
 
-  /** `next` gives what is to be sent, undefined if nothing is open; `ended` is told when nothing can ever be sent again. */
-  constructor(ports: DocumentPorts, next: () => Sending | undefined, ended: (error: Error) => void) {
+  constructor(ports: DocumentPorts, open: Sendable) {
     this.ports = ports
-    this.next = next
-    this.ended = ended
+    this.open = open
   }
 
-  /** Something is open. */
+  /** Something may be open. */
   wake(): void {
-    if (this.isBusy) return
-    if (this.isAwaited && this.pauseMs === 0) return this.send()
+    if (this.isBusy || this.isLeaving) return
+    if (!this.open.hasAny()) {
+      this.isAwaited = false
+      return
+    }
+    if (this.isAwaited && this.pauseMs === 0) return this.leave()
     if (this.timer !== undefined) return
     const waitMs = this.sentMs + Math.max(gapMs, this.pauseMs) - this.ports.clock.monotonicMs()
-    if (waitMs <= 0) return this.send()
+    if (waitMs <= 0) return this.leave()
     this.timer = this.ports.scheduler.after(waitMs, () => {
       this.timer = undefined
       this.wake()
@@ -123,9 +138,15 @@ export class Sender {
     return this.underWay !== undefined || this.held > 0 || this.isClosed
   }
 
+  private leave(): void {
+    this.isLeaving = true
+    void Promise.resolve().then(() => this.send())
+  }
+
   private send(): void {
+    this.isLeaving = false
     if (this.isBusy || this.ports.network?.isUp() === false) return
-    const sending = this.next()
+    const sending = this.open.next()
     this.isAwaited = false
     if (sending === undefined) return
     this.sentMs = this.ports.clock.monotonicMs()
@@ -160,7 +181,7 @@ export class Sender {
 
   private stop(error: Error): true {
     this.close()
-    this.ended(error)
+    this.open.ended(error)
     return true
   }
 }

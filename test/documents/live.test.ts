@@ -70,6 +70,7 @@ describe('changes on their way into the log', () => {
     const first = note.change((doc) => doc.text('body').insert(0, 'a'))
     expect(first.state).toBe('local')
     expect(textOf(note)).toBe('a')
+    await Promise.resolve()
     for (const letter of 'bcd') note.change((doc) => doc.text('body').insert(0, letter))
     const last = note.change((doc) => doc.counter('edits').add(1))
     expect(note.open).toBe(5)
@@ -101,6 +102,17 @@ describe('changes on their way into the log', () => {
     for (let key = 0; key < 50; key++) await time.until(note.change((doc) => doc.counter('keys').add(1)).anchored())
     expect(time.monotonicMs() - startMs).toBeLessThan(100)
     expect(log.merges.length).toBe(50)
+  })
+
+  test('changes that are made together leave together, also by many who each wait for their own', async () => {
+    const { time, log, process } = scene()
+    const note = await time.until(process().doc('n'))
+    const typist = async (letter: string): Promise<void> => {
+      for (let key = 0; key < 3; key++) await note.change((doc) => doc.text('body').insert(0, letter)).anchored()
+    }
+    await time.until(Promise.all(['a', 'b', 'c', 'd'].map(typist)))
+    expect(log.merges.map(({ fresh }) => fresh)).toEqual([4, 4, 4])
+    expect(log.value('n')).toEqual({ body: 'dcba'.repeat(3) })
   })
 
   test('what one process changes, another one is told of', async () => {

@@ -63,7 +63,9 @@ describe('a change that the log refuses', () => {
     const scene = new Scene()
     const { log } = scene
     const note = await scene.open()
-    const receipts = [type(note, 'a'), type(note, 'b'), type(note, 'c'), type(note, 'd')]
+    const receipts = [type(note, 'a')]
+    await Promise.resolve()
+    receipts.push(type(note, 'b'), type(note, 'c'), type(note, 'd'))
     const tooMuch = new NitroError('LimitExceeded', 'too much')
     // The first one has gone. Then come b, c and d together, then b, and c.
     const refuse = log.command.bind(log)
