@@ -99,6 +99,8 @@ export class DocCore {
   frozen = false
   /** The longest value or key that a change may have, in bytes: it can't be sent in parts. */
   valueBytesMax = Infinity
+  /** Is told before a user empties a root, whose content no earlier version brings back. */
+  beforeFence: (() => void) | undefined
   private readonly wallMs: () => number
   private typing = new TypingReader()
   private open: OpenBundle | undefined

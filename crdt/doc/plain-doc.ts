@@ -155,6 +155,7 @@ export class PlainDoc implements Places {
    */
   fence(kind: Kind, name: string, epoch?: number): void {
     const { place } = this.handle(kind, name)
+    this.core.beforeFence?.()
     this.core.fence(place, epoch ?? place.epoch + 1)
   }
 
@@ -217,10 +218,19 @@ export class PlainDoc implements Places {
 
   /** Takes in many updates as one change, which is faster than one by one. Throws as {@link apply}; earlier updates stay. */
   applyAll(updates: readonly Uint8Array[]): Patch[] {
+    return this.take(updates, new Patcher())
+  }
+
+  /** Internal: {@link applyAll} for a document that nobody has seen yet. What has changed is not worked out, and listeners hear nothing. */
+  load(updates: readonly Uint8Array[]): void {
+    this.take(updates, undefined)
+  }
+
+  private take(updates: readonly Uint8Array[], patcher: Patcher | undefined): Patch[] {
     const onBase = (update: Update): void => {
       if (!includes(this.version(), baseVersion(update))) throw compacted()
     }
-    return this.core.apply(updates, onBase, new Patcher())
+    return this.core.apply(updates, onBase, patcher)
   }
 
   /**

@@ -47,8 +47,8 @@ export function checkLength(bytes: number): void {
 /** Runs the function of a change. Throws what it throws, and `InvalidArgument` if it goes on later. */
 export function runChange<T>(run: (doc: T) => unknown, doc: T): void {
   checkFunction(run, 'a change')
-  const given = Object(run(doc)) as PromiseLike<unknown>
-  if (typeof given.then !== 'function') return
+  const given = run(doc) as PromiseLike<unknown> | undefined
+  if (typeof given?.then !== 'function') return
   // What it fails with has no meaning any more.
   given.then(undefined, () => undefined)
   check(false, 'the function of a change must not be async: read first, then change at once')

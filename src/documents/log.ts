@@ -98,7 +98,7 @@ export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updat
   }
   const isEmpty = base === undefined || base.document.length === 0
   const doc = isEmpty ? new Doc(options) : Doc.decode(base.document, options)
-  if (updates.length > 0) doc.applyAll(updates.map(({ update }) => update))
+  doc.load(updates.map(({ update }) => update))
   return doc
 }
 

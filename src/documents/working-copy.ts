@@ -23,8 +23,6 @@ export class WorkingCopy {
   /** How many events this writer has made. */
   private made = 0
   private isChanging = false
-  /** The document as a change gets it. */
-  private given: Doc
   /** How the document was before a change that has fenced something, whose content `Doc.at` does not bring back. */
   private beforeFence: Doc | undefined
   private readonly undos = new Set<FollowedUndo>()
@@ -36,17 +34,16 @@ export class WorkingCopy {
 
   constructor(doc: Doc) {
     this.present = doc
-    this.given = this.givenOf(doc)
-    doc.core.frozen = true
+    this.guard(doc)
   }
 
-  private givenOf(doc: Doc): Doc {
-    doc.core.valueBytesMax = valueBytesMax
-    const fence = (...args: Parameters<Doc['fence']>): void => {
-      this.beforeFence ??= this.before(doc)
-      doc.fence(...args)
+  private guard(doc: Doc): void {
+    const { core } = doc
+    core.frozen = true
+    core.valueBytesMax = valueBytesMax
+    core.beforeFence = () => {
+      if (!core.frozen) this.beforeFence ??= this.before(doc)
     }
-    return Object.create(doc, { fence: { value: fence } }) as Doc
   }
 
   /** The document without the change that is being made. */
@@ -72,7 +69,7 @@ export class WorkingCopy {
     doc.core.frozen = false
     let update: Uint8Array | undefined
     try {
-      runChange(run, this.given)
+      runChange(run, doc)
       update = doc.commit()
       if (update !== undefined && doc.events === before + 1) checkLength(update.length)
     } catch (error) {
@@ -123,8 +120,7 @@ export class WorkingCopy {
   private put(doc: Doc): void {
     this.unlisten()
     this.present = doc
-    this.given = this.givenOf(doc)
-    doc.core.frozen = true
+    this.guard(doc)
     this.listen()
     for (const undo of this.undos) undo.follow(doc)
   }
@@ -148,6 +144,7 @@ export class WorkingCopy {
   /** Tells the listener of changes. */
   tell(): void {
     const { news } = this
+    if (news.length === 0) return
     this.news = []
     for (const change of news) this.listener?.(change)
   }
