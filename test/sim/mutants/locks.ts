@@ -51,8 +51,9 @@ export const locks: readonly Mutant[] = [
       },
       {
         file: 'execution/programs/txn.ts',
-        find: "import type { Sync } from '../sync/sync.ts'\n",
-        replace: "import type { Sync } from '../sync/sync.ts'\nimport { resourceName } from '../format/sync-key.ts'\n",
+        find: "import type { State } from '../keys/state.ts'\n",
+        replace:
+          "import type { State } from '../keys/state.ts'\nimport { resourceName } from '../format/sync-key.ts'\n",
       },
     ],
     breaks: ['guarded writes'],
