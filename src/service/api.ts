@@ -13,6 +13,8 @@ import type { Description } from './definition/describe.ts'
 import type { Discovery, Instance, Instances, ServiceSummary } from './discovery/discovery.ts'
 import type { Host } from './host.ts'
 import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
+import type { Records, RecordsOptions } from './records/api.ts'
+import type { RecordStore } from './records/store.ts'
 import type { Settings } from './settings/api.ts'
 
 /** Options of `createApp`. Where one is absent, the variable `NITROSTATE_APP_...` of its name counts, where there is one. */
@@ -42,6 +44,8 @@ export interface AppOptions {
   readonly timeoutMs?: number | undefined
   /** How long calls under way may go on after `close()`, in milliseconds. Default 10,000. */
   readonly drainMs?: number | undefined
+  /** Where records lie: `postgresRecords(pool)`. Default: in the cluster. */
+  readonly records?: RecordStore | undefined
   /** Encodings in addition to JSON, MessagePack, text and bytes. */
   readonly codecs?: readonly Codec[] | undefined
   readonly plugins?: readonly Plugin[] | undefined
@@ -214,6 +218,8 @@ export interface App extends AsyncDisposable {
    * Follows a configuration, once all its sources have values. Throws `InvalidArgument` if the schema refuses them, or a source is broken.
    */
   config<T = unknown>(options?: ConfigOptions<T>): Promise<Config<T>>
+  /** A table of records, which all apps of the namespace share. Throws `InvalidArgument` for a wrong name or option. */
+  records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In>
   /** Settings that lie in the cluster: those of the app, or of another name. Throws `InvalidArgument` for what is no name. */
   settings(name?: string): Settings
   /** The cluster's store, sync, leases, auth. */

@@ -37,6 +37,9 @@ import type { Host } from './host.ts'
 import { readOptions } from './options.ts'
 import type { AppSettings } from './options.ts'
 import { ownSource } from './own-source.ts'
+import type { Records, RecordsOptions } from './records/api.ts'
+import { engineRecords } from './records/engine.ts'
+import { Tables } from './records/records.ts'
 import { EndpointTable } from './serve/endpoints.ts'
 import type { Settings } from './settings/api.ts'
 import { StoredSettings } from './settings/settings.ts'
@@ -61,6 +64,7 @@ class ServiceApp implements App {
   private readonly dials: Dials
   private readonly calling: Calling
   private readonly configs: Configs
+  private readonly tables: Tables
   /** Finds mistakes in handlers when they are given. */
   private readonly checked: EndpointTable
   private readonly given: Given[] = []
@@ -91,6 +95,13 @@ class ServiceApp implements App {
       around: plugins.flatMap(({ call }) => call ?? []),
       source: () => this.source(),
       dial: (to, options) => this.dial(to, options),
+    })
+    this.tables = new Tables({
+      ...{ ...this.ports, logger },
+      place: async () => ({
+        namespace: (await this.standing()).namespace,
+        store: settings.records ?? engineRecords((await this.state()).store),
+      }),
     })
     this.configs = new Configs({
       ...{ ...this.ports, host, logger, store: async () => (await this.reached(() => this.state())).store },
@@ -171,6 +182,10 @@ class ServiceApp implements App {
 
   instances(service: string): Promise<Instances> {
     return this.calling.instances(service)
+  }
+
+  records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In> {
+    return this.tables.records(table, options)
   }
 
   async config<T = unknown>(options: ConfigOptions<T> = {}): Promise<Config<T>> {
@@ -304,6 +319,7 @@ class ServiceApp implements App {
     }
     for (const { drain } of last) if (drain !== undefined) await each(() => drain(this))
     await each(() => this.answering?.drain())
+    await each(() => this.tables.close())
     this.isOver = true
     this.configs.close()
     await each(() => this.calling.close())

@@ -25,7 +25,7 @@ const texts = {
 
 const others: Readonly<Record<Exclude<keyof AppOptions, keyof typeof texts>, true>> = {
   ...{ cluster: true, listen: true, discovery: true, metadata: true, timeoutMs: true, drainMs: true, codecs: true },
-  ...{ plugins: true, allowOrigin: true, limits: true, logger: true, metrics: true, ports: true },
+  ...{ plugins: true, allowOrigin: true, limits: true, logger: true, metrics: true, ports: true, records: true },
 }
 
 const prefix = 'NITROSTATE_APP_'
@@ -52,6 +52,7 @@ export interface AppSettings {
   readonly cluster: AppOptions['cluster']
   readonly listen: AppOptions['listen']
   readonly discovery: AppOptions['discovery']
+  readonly records: AppOptions['records']
   readonly allowOrigins: ReadonlySet<string>
   readonly limits: ServiceLimits
   readonly metrics: AppOptions['metrics']
@@ -89,6 +90,7 @@ export function readOptions(
     cluster: checkCluster(options.cluster ?? endpointsOf(environment)),
     listen,
     discovery: checkDiscovery(options.discovery),
+    records: checkRecords(options.records),
     metadata: checkMetadata(options.metadata ?? {}),
     timeoutMs: checkMs(options.timeoutMs ?? 10_000, 'timeoutMs', 1),
     drainMs: checkMs(options.drainMs ?? 10_000, 'drainMs', 0),
@@ -162,6 +164,11 @@ function checkCluster(cluster: AppOptions['cluster']): AppOptions['cluster'] {
 function checkDiscovery(discovery: AppOptions['discovery']): AppOptions['discovery'] {
   if (discovery === undefined || typeof (Object(discovery) as { open?: unknown }).open === 'function') return discovery
   throw wrongOption('discovery', discovery, 'made by fixed, dns or mdns')
+}
+
+function checkRecords(records: AppOptions['records']): AppOptions['records'] {
+  if (records === undefined || typeof (Object(records) as { table?: unknown }).table === 'function') return records
+  throw wrongOption('records', records, 'made by postgresRecords')
 }
 
 function checkMetadata(metadata: unknown): Readonly<Record<string, string>> {

@@ -1,0 +1,22 @@
+/** Reads a span of rows or entries page by page. */
+import type { Page, Span } from './store.ts'
+
+/** Behind all that begin with some bytes: neither an id in UTF-8 nor a sortable value begins with this one. */
+export const behindAll = '\xff'
+
+/** The pages of a span. Each has twice as many items as the one before, from the span's `limit` up to `pageRows`. */
+export async function* pagesOf(
+  read: (span: Span) => Promise<Page>,
+  whole: Span,
+  pageRows: number,
+): AsyncGenerator<Page['items'], void, undefined> {
+  let span = { ...whole, limit: Math.min(whole.limit, pageRows) }
+  while (span.start < span.end) {
+    const { items, more } = await read(span)
+    yield items
+    const last = items.at(-1)
+    if (!more || last === undefined) return
+    const rest = span.reverse ? { end: last.key } : { start: `${last.key}\0` }
+    span = { ...span, ...rest, limit: Math.min(2 * span.limit, pageRows) }
+  }
+}

@@ -1,0 +1,83 @@
+/** Random writes and queries, beside a list that is filtered and sorted in the plainest way. */
+import { deepStrictEqual as same } from 'node:assert'
+import type { RecordQuery } from '../../../src/service/index.ts'
+import { seededRandom } from '../../net/schedulers.ts'
+import { rising } from './indexes.ts'
+import { all } from './scene.ts'
+import type { Loose, RecordCase } from './scene.ts'
+
+const seed = 11
+const rounds = 6
+const fields = ['kind', 'group', 'rank'] as const
+/** How many values each field takes: some are equal in most records, some in few. */
+const spread = { kind: 2, group: 6, rank: rising.length }
+const idsOfRecords = ['a', 'ab', 'b', 'c'].flatMap((start) =>
+  ['', '0', '1', '2', '3', '4', '5'].map((end) => start + end),
+)
+
+/** A record, with the places of its values in {@link rising}. */
+interface Plain {
+  readonly id: string
+  readonly ranks: Readonly<Record<string, number>>
+  readonly untilMs: number
+}
+
+function valueOf(ranks: Plain['ranks']): Loose {
+  return Object.fromEntries(Object.entries(ranks).map(([field, rank]) => [field, rising[rank]]))
+}
+
+function expected(records: readonly Plain[], where: Plain['ranks'], query: RecordQuery<Loose>): readonly string[] {
+  const { order = '', prefix = '', reverse } = query
+  const found = records
+    .filter(
+      ({ id, ranks }) => id.startsWith(prefix) && Object.entries(where).every(([field, rank]) => ranks[field] === rank),
+    )
+    .toSorted((a, b) => (a.ranks[order] ?? 0) - (b.ranks[order] ?? 0) || (a.id < b.id ? -1 : 1))
+    .map(({ id }) => id)
+  return reverse === true ? found.toReversed() : found
+}
+
+export const modelCase: RecordCase = {
+  name: `random queries, read in two parts, give what a sorted list gives (seed ${seed})`,
+  async run(scene) {
+    const random = seededRandom(seed)
+    const draw = (bound: number): number => (random.u32() >>> 8) % bound
+    const ranksOf = (some: readonly (typeof fields)[number][]): Plain['ranks'] =>
+      Object.fromEntries(some.map((field) => [field, draw(spread[field])]))
+    const things = scene.app().records<Loose>('things', { indexes: fields })
+    const plain = new Map<string, Plain>()
+
+    const write = (): Promise<unknown> => {
+      const id = idsOfRecords[draw(idsOfRecords.length)] ?? ''
+      plain.delete(id)
+      if (draw(6) === 0) return things.delete(id)
+      const [ranks, ttlMs] = [ranksOf(fields), draw(4) === 0 ? 1 + draw(2_000) : undefined]
+      plain.set(id, { id, ranks, untilMs: scene.nowMs + (ttlMs ?? Infinity) })
+      return things.put(id, valueOf(ranks), { ttlMs })
+    }
+    const ask = async (): Promise<unknown> => {
+      const where = ranksOf(fields.filter((field) => draw(field === 'rank' ? 12 : 3) === 0))
+      const query = {
+        where: valueOf(where),
+        order: fields[draw(5)],
+        prefix: ['a', 'ab', 'b1'][draw(8)],
+        reverse: draw(2) === 0,
+      }
+      const living = [...plain.values()].filter(({ untilMs }) => untilMs > scene.nowMs)
+      const limit = draw(5)
+      const first = await all(things.find({ ...query, limit }))
+      const found = [...first, ...(await all(things.find({ ...query, after: first.at(-1)?.cursor })))]
+      const asked = { query, first: first.length, ids: found.map(({ id }) => id) }
+      same(asked, { query, first: Math.min(limit, found.length), ids: expected(living, where, query) })
+      return found.map(({ id, value, cursor, expiresAt }) => ({ id, value, cursor, expiresAt }))
+    }
+
+    const answers: unknown[] = []
+    for (let round = 0; round < rounds; round++) {
+      await Promise.all(Array.from({ length: 20 }, write))
+      scene.nowMs += 1_000
+      answers.push(await Promise.all(Array.from({ length: 30 }, ask)))
+    }
+    return answers
+  },
+}

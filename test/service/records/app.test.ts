@@ -1,0 +1,57 @@
+/** Records as apps have them: alone, under permissions, and with a database that fails. */
+import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
+import { createApp, postgresRecords } from '../../../src/service/index.ts'
+import type { App, AppOptions } from '../../../src/service/index.ts'
+import { ids } from '../../compliance/records/scene.ts'
+import { TrustWorld } from '../../node/trust/world.ts'
+
+const options = { schema: z.object({ email: z.string(), age: z.number() }), indexes: ['email', 'age'] } as const
+const ada = { email: 'ada@example.org', age: 36 }
+
+function appOf(given?: AppOptions): App {
+  const app = createApp(given)
+  onTestFinished(() => app.close())
+  return app
+}
+
+test('an app without a cluster keeps records until its end', async () => {
+  const app = appOf()
+  const users = app.records('users', options)
+  await users.put('ada', ada)
+  expectTypeOf((await users.get('ada'))?.value).toEqualTypeOf<typeof ada | undefined>()
+  expect(await ids(users.find({ where: { email: ada.email }, order: 'age' }))).toEqual(['ada'])
+  const late = users.put('bob', ada)
+  await app.close()
+  await expect(late).resolves.toHaveProperty('version')
+  await expect(users.get('ada')).rejects.toMatchObject({ code: 'Closed' })
+})
+
+test('services share the records of their namespace, and nobody else has them', async () => {
+  const world = new TrustWorld()
+  onTestFinished(() => world.close())
+  const node = await world.node()
+  const as = async (service: string): Promise<App> =>
+    appOf({ cluster: await world.client(node, await world.identity(node, { service })), namespace: 'shop' })
+  await (await as('shop/signup')).records<typeof ada>('users').put('ada', ada, { ttlMs: 60_000 })
+  const users = (await as('shop/billing')).records('users', options)
+  const foreign = (await as('bank/billing')).records('users', options)
+  expect(await ids(users.find({ order: 'age' }))).toEqual(['ada'])
+  for (const refused of [() => foreign.get('ada'), () => foreign.put('eve', ada), () => ids(foreign.find())]) {
+    await expect(refused()).rejects.toMatchObject({ code: 'PermissionDenied' })
+  }
+  expect(await users.delete('ada')).toBe(true)
+})
+
+test('a write whose answer from PostgreSQL is lost may have happened', async () => {
+  const query = (text: string): Promise<{ rows: [] }> =>
+    text.includes('INSERT') ? Promise.reject(new Error('Connection terminated')) : Promise.resolve({ rows: [] })
+  const users = appOf({ records: postgresRecords({ query }) }).records('users', options)
+  const lost = { code: 'Unavailable', executed: 'maybe', message: 'PostgreSQL: Connection terminated' }
+  await expect(users.put('ada', ada)).rejects.toMatchObject(lost)
+})
+
+test('what is no pool, and a pool in place of its records, are refused', () => {
+  expect(() => postgresRecords('postgres://db' as never)).toThrow('a Pool of the package pg')
+  expect(() => createApp({ records: { query() {} } as never })).toThrow('made by postgresRecords')
+})

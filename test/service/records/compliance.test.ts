@@ -1,0 +1,22 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Node } from '../../../src/node/index.ts'
+import { engineRecords } from '../../../src/service/records/engine.ts'
+import { RecordScene, recordCases } from '../../compliance/records/index.ts'
+import { World } from '../../node/world.ts'
+
+const world = new World()
+let node: Node
+
+beforeAll(async () => {
+  node = await world.open('n1')
+  await node.ready()
+})
+afterAll(async () => {
+  await node.close()
+  world.stop()
+})
+
+test.each(recordCases.map((one, at) => [one.name, one, at] as const))('%s', async (_name, one, at) => {
+  await new RecordScene({ store: engineRecords(node.store) }, `case${at}`).run(one)
+  expect(await node.leases.list()).toEqual([])
+})
