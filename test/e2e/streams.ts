@@ -7,8 +7,10 @@
 import { runParts } from './harness/index.ts'
 import { compileApps } from './service/app-process.ts'
 import { broadcast } from './streams/broadcast.ts'
+import { records } from './streams/records.ts'
 
 await compileApps(new URL('streams/apps', import.meta.url))
 await runParts('streams', {
   broadcast,
+  records,
 })

@@ -1,0 +1,104 @@
+/** A real PostgreSQL of a script's own: in an empty folder, on a free port of this machine. */
+import { spawn, spawnSync } from 'node:child_process'
+import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import type { PostgresPool } from '../../../src/service/index.ts'
+import { atExit, expect, freePorts, until } from '../harness/index.ts'
+
+const debian = '/usr/lib/postgresql'
+const superuser = 'nitro'
+
+const require = createRequire(import.meta.url)
+
+/** What is used of the package `pg`, which has no types of its own. */
+interface Pool extends PostgresPool {
+  on(event: 'error', listener: () => void): Pool
+  end(): Promise<void>
+}
+
+interface PoolConfig {
+  readonly user?: string
+  /** Connections at most. */
+  readonly max?: number
+  /** As on the command line of the server. */
+  readonly options?: string
+}
+
+export interface Postgres {
+  /** A pool that ends with the server. */
+  pool(config?: PoolConfig): Pool
+  /** Ends the server at once, and leaves the pools. */
+  stop(): Promise<void>
+  close(): Promise<void>
+}
+
+/** The folder of `initdb` and `postgres`. */
+function binaries(): string {
+  const told = spawnSync('pg_config', ['--bindir'], { encoding: 'utf8' })
+  const versions = existsSync(debian) ? readdirSync(debian).toSorted((a, b) => Number(b) - Number(a)) : []
+  const folders = [
+    ...(process.env['PATH'] ?? '').split(delimiter),
+    ...(told.status === 0 ? [told.stdout.trim()] : []),
+    ...versions.map((version) => join(debian, version, 'bin')),
+  ]
+  const found = folders.find((folder) => ['initdb', 'postgres'].every((name) => existsSync(join(folder, name))))
+  expect(found !== undefined, 'there is no initdb: is postgresql installed?')
+  return found
+}
+
+/** PostgreSQL refuses to run as root. */
+function account(): { readonly uid: number; readonly gid: number } | undefined {
+  if (process.getuid?.() !== 0) return undefined
+  const numberOf = (option: string): number => {
+    const { status, stdout } = spawnSync('id', [option, 'postgres'], { encoding: 'utf8' })
+    expect(status === 0, 'root needs the user postgres to run PostgreSQL')
+    return Number(stdout)
+  }
+  return { uid: numberOf('-u'), gid: numberOf('-g') }
+}
+
+/** Resolves when it answers. */
+export async function startPostgres(): Promise<Postgres> {
+  const { Pool } = require('pg') as { readonly Pool: new (config: object) => Pool }
+  const [folder, as] = [binaries(), account()]
+  // Not in the script's directory, which no other user may enter.
+  const data = mkdtempSync(join(tmpdir(), 'nitrostate-postgres-'))
+  const remove = atExit(() => rmSync(data, { recursive: true, force: true, maxRetries: 5 }))
+  if (as !== undefined) chownSync(data, as.uid, as.gid)
+  const options = { ...as, cwd: data, env: { PATH: process.env['PATH'], LC_ALL: 'C' } }
+  const making = ['-D', data, '-U', superuser, '--auth=trust', '--encoding=UTF8', '--no-sync']
+  const made = spawnSync(join(folder, 'initdb'), making, { ...options, encoding: 'utf8' })
+  expect(made.status === 0, `initdb: ${made.error?.message ?? made.stderr}`)
+
+  const [port = 0] = await freePorts(1)
+  const serving = ['-D', data, '-h', '127.0.0.1', '-p', String(port), '-c', 'unix_socket_directories=']
+  const server = spawn(join(folder, 'postgres'), serving, { ...options, stdio: ['ignore', 'ignore', 'pipe'] })
+  let log = ''
+  server.stderr.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-4_000)))
+  const ended = new Promise((resolve) => server.once('close', resolve))
+  // After this signal it ends its own processes, too.
+  const end = atExit(() => void server.kill('SIGQUIT'))
+  const pools: Pool[] = []
+  const postgres: Postgres = {
+    pool(config) {
+      const pool = new Pool({ host: '127.0.0.1', port, user: superuser, database: 'postgres', ssl: false, ...config })
+      // Connections that are idle break when the server ends.
+      pools.push(pool.on('error', () => undefined))
+      return pool
+    },
+    async stop() {
+      end()
+      await ended
+    },
+    async close() {
+      await Promise.all(pools.map((pool) => pool.end()))
+      await postgres.stop()
+      remove()
+    },
+  }
+  const first = postgres.pool({ max: 1 })
+  await until('PostgreSQL answers', () => first.query('SELECT 1'), { why: () => log })
+  return postgres
+}

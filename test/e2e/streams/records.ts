@@ -1,0 +1,109 @@
+/** The suite of records on three servers and on PostgreSQL, and what only a real database shows. */
+import { deepStrictEqual, rejects } from 'node:assert'
+import { createApp, postgresRecords } from '../../../src/service/index.ts'
+import type { App, PostgresPool } from '../../../src/service/index.ts'
+import { engineRecords } from '../../../src/service/records/engine.ts'
+import { RecordScene, recordCases } from '../../compliance/records/index.ts'
+import type { RecordPlace } from '../../compliance/records/index.ts'
+import { ids } from '../../compliance/records/scene.ts'
+import { expect } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { startPostgres } from './postgres.ts'
+import type { Postgres } from './postgres.ts'
+
+/** Runs the part. */
+export async function records(report: Report, cluster: Cluster): Promise<void> {
+  report.section('records, on three servers and on PostgreSQL')
+  const postgres = await startPostgres()
+  try {
+    await report.check('apps that begin at once on an empty database make its tables', () => begin(postgres))
+    await suite(report, cluster, postgres)
+    await report.check('an index that is declared while twenty write has all records', () => crowd(postgres))
+    await report.check('a user of PostgreSQL needs rights to the two tables, and no others', () => rights(postgres))
+    await report.check('without PostgreSQL, calls say so', async () => {
+      const app = appOn(postgres.pool())
+      await postgres.stop()
+      const away = { code: 'Unavailable', executed: 'no', message: /^PostgreSQL: .*ECONNREFUSED/ }
+      await rejects(app.records<number>('numbers').put('a', 1), away)
+      await app.close()
+    })
+  } finally {
+    await postgres.close()
+  }
+}
+
+function appOn(pool: PostgresPool): App {
+  return createApp({ records: postgresRecords(pool) })
+}
+
+async function suite(report: Report, cluster: Cluster, postgres: Postgres): Promise<void> {
+  const client = await cluster.client()
+  const store = postgresRecords(postgres.pool())
+  const strict = postgres.pool({ options: '-c default_transaction_isolation=repeatable\\ read' })
+  const places: Readonly<Record<string, RecordPlace>> = {
+    engine: {
+      store: engineRecords(client.store),
+      app: ({ clock, ...others }) => createApp({ ...others, cluster: client, ports: { clock } }),
+    },
+    postgres: { store, app: ({ clock, ...others }) => createApp({ ...others, records: store, ports: { clock } }) },
+    'postgres-small-pages-repeatable-read': { store: postgresRecords(strict) },
+  }
+  for (const [at, one] of recordCases.entries()) {
+    await report.check(one.name, async () => {
+      const runs = Object.entries(places).map(([name, place]) =>
+        new RecordScene(place, `${name}-${at}`).run(one).catch((error: unknown) => {
+          throw new Error(`on ${name}: ${error instanceof Error ? error.stack : String(error)}`)
+        }),
+      )
+      const [first, ...others] = await Promise.all(runs)
+      for (const answers of others) deepStrictEqual(answers, first)
+    })
+  }
+}
+
+async function begin(postgres: Postgres): Promise<void> {
+  const pool = postgres.pool()
+  const apps = Array.from({ length: 8 }, () => appOn(pool))
+  await Promise.all(apps.map((app, at) => app.records<number>('numbers').put(`n${at}`, at)))
+  const found = await ids(apps[0]?.records('numbers').find() as AsyncIterable<{ id: string }>)
+  await Promise.all(apps.map((app) => app.close()))
+  expect(found.length === apps.length, `found are ${found.join(', ')}`)
+}
+
+/** The writers' locks overlap all the time, and they go on until the index is whole. */
+async function crowd(postgres: Postgres): Promise<string> {
+  const [old, young] = [appOn(postgres.pool({ max: 20 })), appOn(postgres.pool())]
+  const indexed = young.records<{ n: number }>('crowd', { indexes: ['n'] })
+  const recordsMax = 5_000
+  const state = { count: 0, isWhole: false }
+  const write = async (): Promise<void> => {
+    while (!state.isWhole && state.count < recordsMax) {
+      const n = state.count++
+      await old.records<{ n: number }>('crowd').put(String(n), { n })
+      if (n !== 200) continue
+      await ids(indexed.find({ order: 'n', limit: 1 }))
+      state.isWhole = true
+    }
+  }
+  await Promise.all(Array.from({ length: 21 }, write))
+  const found = await ids(indexed.find({ order: 'n' }))
+  await Promise.all([old.close(), young.close()])
+  expect(state.count < recordsMax, 'the index had to wait until the writers were done')
+  expect(
+    found.length === state.count && found.every((id, at) => id === String(at)),
+    `${found.length} of ${state.count} records are found`,
+  )
+  return `${state.count} records`
+}
+
+async function rights(postgres: Postgres): Promise<void> {
+  const owner = postgres.pool()
+  await owner.query('CREATE ROLE shop LOGIN; REVOKE CREATE ON SCHEMA public FROM PUBLIC')
+  const app = appOn(postgres.pool({ user: 'shop' }))
+  const users = app.records<{ age: number }>('users', { indexes: ['age'] })
+  await rejects(users.get('ada'), { code: 'PermissionDenied', message: /nitrostate_records/ })
+  await owner.query('GRANT SELECT, INSERT, UPDATE, DELETE ON nitrostate_records, nitrostate_entries TO shop')
+  await users.put('ada', { age: 36 })
+  deepStrictEqual(await ids(users.find({ where: { age: 36 } })), ['ada'])
+  await app.close()
+}
