@@ -1,6 +1,6 @@
 /** What a process does with documents in one of its lives: it opens them, changes them under numbers, and reports what comes of that. */
 import { isNitroError } from '../../../../base/index.ts'
-import type { DocumentChanges, LiveDocument, RefusedChange } from '../../../api/index.ts'
+import type { DocumentChanges, LiveDocument, Receipt, RefusedChange } from '../../../api/index.ts'
 import type { Client } from '../../../client/index.ts'
 import type { DocumentFact } from '../../checkers/documents/facts.ts'
 import { changesIn, fillDocument, hasChange, markChange } from '../../checkers/documents/marks.ts'
@@ -124,15 +124,20 @@ export class Pen {
       run(doc, change)
       markChange(doc, change)
     }
+    this.make(note, change, () => note.change(made))
+  }
+
+  /** Makes a change, unless the document takes none any more. */
+  private make(note: LiveDocument, change: string, make: () => Receipt): void {
     try {
-      this.follow(note, change, note.change(made))
+      this.follow(note, change, make())
     } catch (error) {
       if (!isNitroError(error) || !passing.has(error.code)) throw error
     }
   }
 
   /** Reports that a change was made, and later that the log has it. */
-  private follow(note: LiveDocument, change: string, receipt: ReturnType<LiveDocument['change']>): void {
+  private follow(note: LiveDocument, change: string, receipt: Receipt): void {
     const { name: by, world } = this
     const { key: document, createRevision: created } = note
     world.tell({ kind: 'document changed', by, document, created, change })
@@ -158,6 +163,6 @@ export class Pen {
     world.tell({ kind: 'changes refused', by, document, code, changes })
     const [change] = changes
     if (isGone || change === undefined || changes.length > 1 || world.random.chance(0.3)) return
-    this.follow(note, change, refusal.retry())
+    this.make(note, change, () => refusal.retry())
   }
 }
