@@ -2,6 +2,7 @@
  * The changes of one opening on a device. What comes while something is being written is written together afterwards.
  *
  *   item   u8 format, u8 kind, uint created, u32 writer, uint sent, count of writers, u32 each, count of updates, blob each
+ *   or     u8 format, u8 2, blob of a document on which the changes build
  *
  * The kind is 1 for what fills a document that is missing. `sent` is how many events may have left the device by then. The other writers
  * are those whose open changes this list has taken over.
@@ -10,6 +11,7 @@ import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import type { ChangeList } from './storage.ts'
 
 const itemFormat = 1
+const pastKind = 2
 
 /** What is in a list. */
 export interface Journaled {
@@ -21,6 +23,8 @@ export interface Journaled {
   readonly sent: number
   readonly instead: readonly number[]
   readonly updates: readonly Uint8Array[]
+  /** A document on which the updates build, if they had to wait. */
+  readonly past?: Uint8Array | undefined
 }
 
 export class Journal {
@@ -66,6 +70,16 @@ export class Journal {
     this.recording = []
     this.heard = []
     void this.flush()
+  }
+
+  /** Keeps a document on which the changes build, whatever becomes of the record. */
+  keepPast(document: Uint8Array): void {
+    const out = new ByteWriter(document.length + 16)
+    out.u8(itemFormat)
+    out.u8(pastKind)
+    out.blob(document)
+    void this.flush()
+    void this.run(() => this.list.append(out.view()))
   }
 
   /** Keeps in mind what came from the log, until the record has it or a change builds on it. */
@@ -162,14 +176,20 @@ export function readJournal(items: readonly Uint8Array[]): Journaled | undefined
   let created = 0
   let writer = 0
   let sent = 0
+  let past: Uint8Array | undefined
   const instead: number[] = []
   const updates: Uint8Array[] = []
   for (const item of items) {
     const reader = new ByteReader(item)
     const format = reader.u8()
     if (format !== itemFormat) throw new NitroError('UnsupportedFormat', `changes of format ${format} on this device`)
+    const kind = reader.u8()
+    if (kind === pastKind) {
+      past = reader.blob()
+      continue
+    }
     // Items that only note a sending don't say it.
-    isInitial = reader.u8() === 1 || isInitial
+    isInitial = kind === 1 || isInitial
     created = reader.uint() || created
     writer = reader.u32()
     sent = reader.uint()
@@ -177,5 +197,5 @@ export function readJournal(items: readonly Uint8Array[]): Journaled | undefined
     for (let left = reader.uint(); left > 0; left--) updates.push(reader.blob())
     reader.finish()
   }
-  return items.length === 0 ? undefined : { isInitial, created, writer, sent, instead, updates }
+  return items.length === 0 ? undefined : { isInitial, created, writer, sent, instead, updates, past }
 }

@@ -1,9 +1,10 @@
 /** How an open document is kept on a device: what others have left is taken in, and what the log has is written down. */
-import { emptyBytes } from '../../base/index.ts'
+import { emptyBytes, isNitroError } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import { Doc, redo } from '../../crdt/again.ts'
 import type { Anchoring } from './anchoring.ts'
 import type { Journaled } from './journal.ts'
+import type { OpenChange } from './open-changes.ts'
 import { ChangeReceipt } from './receipt.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Left, Shelf } from './shelf.ts'
@@ -20,6 +21,9 @@ export class Keeping {
   private isRewritten = false
   private isOver = false
   private timer: Timer | undefined
+  private waiting: Timer | undefined
+  /** The oldest change that was open when the lists last got their past. */
+  private stuck: OpenChange | undefined
   private readonly isQuiet: boolean
   private readonly lost: (copy: Doc) => void
 
@@ -67,6 +71,7 @@ export class Keeping {
         scratch = undefined
       } else if (next === other) this.takeLost(next)
       else this.takeWhole(next)
+      this.changed()
     }
   }
 
@@ -103,9 +108,11 @@ export class Keeping {
     const { writer, isInitial } = content
     // What fills a missing document has no place in one that is there.
     if (!isInitial) {
-      const doc = this.copyWith(content, (other) => this.taken.has(other))
-      if (doc === undefined) return false
       const { copy } = this.anchoring
+      // A list that is ahead of the copy waits: the log may have its changes. It can't have those that build on what is cut off.
+      const past = content.past !== undefined && isCutOff(copy.doc, content.updates) ? content.past : undefined
+      const doc = this.copyWith({ ...content, past }, (other) => this.taken.has(other))
+      if (doc === undefined) return false
       this.anchoring.created ||= content.created
       this.shelf.journal.replaces(writer)
       const from = Math.max(doc.from, countOf(copy.doc, writer))
@@ -122,14 +129,15 @@ export class Keeping {
    * be in the lists of `others`.
    */
   private copyWith(
-    { writer, updates }: Journaled,
+    { writer, updates, past: own = emptyBytes }: Journaled,
     others: (writer: number) => boolean = () => true,
   ): { readonly copy: Doc; readonly from: number } | undefined {
     const { older = emptyBytes, document = emptyBytes } = this.shelf.kept ?? {}
     const open = (past: Uint8Array) => (): Doc =>
       past.length === 0 ? new Doc({ replica: writer }) : Doc.decode(past, { replica: writer })
     const lists = this.shelf.left.filter(({ content }) => content.writer !== writer && others(content.writer))
-    for (const begin of [open(older), open(document), () => this.anchoring.copy.doc.fork(writer), open(emptyBytes)]) {
+    const present = (): Doc => this.anchoring.copy.doc.fork(writer)
+    for (const begin of [open(older), open(document), present, open(own), open(emptyBytes)]) {
       const copy = begin()
       const from = countOf(copy, writer)
       for (const { content } of lists) takeIn(copy, content.updates)
@@ -156,11 +164,43 @@ export class Keeping {
   rewritten(): void {
     this.isRewritten = true
     void this.save()
+    this.changed()
+  }
+
+  /**
+   * There are open changes. Those that have to wait get what they build on into their lists: another opening of this device may give the
+   * record one new history after the other meanwhile, and the record keeps only the last but one.
+   */
+  changed(): void {
+    if (this.waiting !== undefined || this.isOver) return
+    const [oldest] = this.anchoring.changes.all
+    if (oldest === undefined || oldest === this.stuck) return
+    this.waiting = this.ports.scheduler.after(saveMs, () => {
+      this.waiting = undefined
+      if (this.anchoring.changes.all[0] === oldest) this.keepPast()
+      else this.changed()
+    })
+  }
+
+  private keepPast(): void {
+    const { changes, copy } = this.anchoring
+    const [oldest] = changes.all
+    if (oldest === undefined || oldest === this.stuck || this.isOver) return
+    this.stuck = oldest
+    // Lists that were left get no more changes, so one past is enough for them.
+    const have = new Set(this.shelf.left.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)))
+    const lacking = changes
+      .writers()
+      .flatMap(({ journal }) => (journal === undefined || have.has(journal) ? [] : journal))
+    if (lacking.length === 0) return
+    const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
+    for (const journal of lacking) journal.keepPast(past)
   }
 
   /** More has come from the log, on which lists may build. */
   saveLater(): void {
     if (this.isOver) return
+    this.changed()
     this.timer ??= this.ports.scheduler.after(saveMs, () => {
       this.takeLeft()
       void this.save()
@@ -191,18 +231,31 @@ export class Keeping {
   forget(): void {
     this.isOver = true
     this.timer?.cancel()
+    this.waiting?.cancel()
     void this.shelf.forget()
   }
 
   async close(): Promise<void> {
+    this.keepPast()
     await this.save()
     this.isOver = true
+    this.waiting?.cancel()
     await this.shelf.close()
   }
 }
 
 function countOf(doc: Doc, writer: number): number {
   return doc.version().get(writer) ?? 0
+}
+
+/** Whether they build on history that the document has forgotten. */
+function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
+  try {
+    doc.fork(0).applyAll(updates)
+    return false
+  } catch (error) {
+    return isNitroError(error, 'HistoryCompacted')
+  }
 }
 
 /** Returns false if they build on another past, or on what is missing. */

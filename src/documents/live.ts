@@ -150,6 +150,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     const made = copy.change(run)
     if (made === undefined) receipt.settle(this.reached)
     else this.anchoring.add(made, receipt)
+    this.keeping?.changed()
     copy.tell()
     return receipt
   }

@@ -64,7 +64,11 @@ export class Scene {
     this.seed = seed
   }
 
-  process(disk: MemoryDisk | undefined = this.disk): { readonly documents: Documents; crash(): Promise<void> } {
+  process(disk: MemoryDisk | undefined = this.disk): {
+    readonly documents: Documents
+    cut(): void
+    crash(): Promise<void>
+  } {
     const { time, log } = this
     const storage = disk && new MemoryStorage(disk)
     const network = { isUp: () => log.network !== 'down', known: () => Promise.resolve() }
@@ -78,7 +82,7 @@ export class Scene {
       line.isCut = true
       await storage?.close()
     }
-    return { documents, crash }
+    return { documents, crash, cut: () => void (line.isCut = true) }
   }
 
   /** Everybody can reach the log again. */
