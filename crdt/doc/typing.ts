@@ -1,7 +1,8 @@
 /**
  * A fast reader for the bundles of a user who types: one span, one run of operations on the text that the last update was about, ASCII
- * only, no event missing and none known. Most updates that a document gets are like this, and hold only a handful of numbers. Any other
- * update, and any wrong one, is left to the general reader, with nothing done.
+ * only, no event missing and none known. Most updates that a document gets are like this, and hold only a handful of numbers. Where only
+ * the operations are otherwise, as several runs or other letters, the text reads these itself. Any other update, and any wrong one, is left
+ * to the general reader, with nothing done.
  *
  * The layout is that of `docs/reference/crdt-encoding.md`, with everything but the numbers fixed. A single span names each other replica
  * once, and so always by the last event that is listed for that replica:
@@ -9,7 +10,7 @@
  *   1 0 | replicas: own: id seq+1, others: id 0 seq | 1 place length-1 parents, others: place 0 | 1 0 12 name epoch | 0
  *   size | 1 head cursor 0 0 content 0
  */
-import { ByteWriter, emptyBytes } from '../../base/index.ts'
+import { ByteReader, ByteWriter, emptyBytes, isNitroError } from '../../base/index.ts'
 import { writeText } from '../codec/text.ts'
 import type { Update } from '../codec/update.ts'
 import { updateVersion } from '../codec/update.ts'
@@ -76,19 +77,42 @@ export class TypingReader {
     const { content } = place
     if (!this.readSpan(graph) || !this.samePlace()) return false
     if (floor !== undefined && !this.isAbove(graph, floor)) return false
-    if (place.epoch !== this.epoch || !(content instanceof TextContent) || !this.readRun()) return false
+    if (place.epoch !== this.epoch || !(content instanceof TextContent)) return false
+    if (!this.readSize()) return false
+    const section = this.at
+    const isOneRun = this.readRun()
+    const operations = isOneRun ? undefined : this.readSection(content, section)
     const { rid, seq, length, kind, position, start } = this
     // A deletion of more than there can be is left to the general reader.
-    const ahead = kind === opKind.insert ? 0 : kind === opKind.delete ? length : 1
-    if (ahead > 0 && position + ahead > content.log.inserted) return false
+    if (isOneRun ? this.reach > content.log.inserted : operations === undefined) return false
     if (touched.get(place) !== content) {
       patcher?.noteEdits(place, content)
       touched.set(place, content)
     }
     const lv = this.follows ? graph.follow(rid, length) : graph.add(rid, seq, length, this.parents)
-    if (kind === opKind.insert) content.receiveUnits(position, bytes, start, start + length, lv)
+    if (operations !== undefined) content.receive(operations, (event) => lv + event)
+    else if (kind === opKind.insert) content.receiveUnits(position, bytes, start, start + length, lv)
     else content.receiveDelete(kind as OpKind, position, length, lv)
     return true
+  }
+
+  /** The operations from `start` on; undefined if they are wrong, take something back, or delete more than there can be. */
+  private readSection(text: TextContent, start: number): ReturnType<TextContent['readOperations']> | undefined {
+    try {
+      const reader = new ByteReader(this.bytes, start)
+      const operations = text.readOperations(reader, this.length)
+      const { takesBack, furthest, inserted } = operations.runs
+      return reader.remaining > 0 || takesBack || furthest > inserted + text.log.inserted ? undefined : operations
+    } catch (error) {
+      if (isNitroError(error)) return undefined
+      throw error
+    }
+  }
+
+  /** How far the single run deletes; 0 for an insertion. */
+  private get reach(): number {
+    if (this.kind === opKind.insert) return 0
+    return this.position + (this.kind === opKind.delete ? this.length : 1)
   }
 
   /**
@@ -104,10 +128,8 @@ export class TypingReader {
     if (this.rid < 0 || this.seq < 0 || known.nextSeq(this.rid) !== this.seq) return -1
     if (bytes[this.at++] !== 1 || bytes[this.at++] !== 0) return -1
     this.length = this.uint() + 1
-    if (this.length < 1 || bytes[this.at++] !== (this.seq > 0 ? 1 : 0) || !this.samePlace() || !this.readRun())
-      return -1
-    if (this.kind === opKind.insert) return 0
-    return this.position + (this.kind === opKind.delete ? this.length : 1)
+    if (this.length < 1 || bytes[this.at++] !== (this.seq > 0 ? 1 : 0) || !this.samePlace()) return -1
+    return this.readSize() && this.readRun() ? this.reach : -1
   }
 
   /** Reads a single span that is all new and lacks nothing. */
@@ -162,10 +184,16 @@ export class TypingReader {
     return this.follows ? [{ rid: this.rid, seq: this.seq - 1 }] : this.parents.map((lv) => graph.dotOf(lv))
   }
 
-  /** Reads the section of a text: one run of all events, with the content that it inserts. */
+  /** Reads the size of a section, which has to be all the rest. */
+  private readSize(): boolean {
+    const size = this.uint()
+    return size > 0 && size === this.bytes.length - this.at
+  }
+
+  /** Reads the section of a text after its size: one run of all events, with the content that it inserts. */
   private readRun(): boolean {
     const { bytes, length } = this
-    if (this.uint() !== bytes.length - this.at || bytes[this.at++] !== 1) return false
+    if (bytes[this.at++] !== 1) return false
     const head = this.uint()
     const cursor = this.uint()
     const kind = head & 3

@@ -134,6 +134,21 @@ describe('the quick reader of typing', () => {
     expect(taken).toBeGreaterThan(3)
   })
 
+  it('takes several runs, other letters and marks, and leaves what is taken back to the general one', () => {
+    const writer = new Doc({ replica: 1 })
+    const [text, undo, receiver] = [writer.text('t'), writer.undoStack(), new Receiver()]
+    receiver.general(writer.transact(() => text.insert(0, 'typed')) as Uint8Array)
+    const mixed = writer.transact(() => {
+      text.insert(0, '€ ')
+      text.delete(3, 2)
+      text.mark(0, 2, 'bold', true)
+    }) as Uint8Array
+    for (let end = 0; end < mixed.length; end++) expect(receiver.quick(mixed.slice(0, end))).toBe(false)
+    expect(receiver.quick(mixed)).toBe(true)
+    expect(receiver.bytes).toEqual(writer.since(new Map()))
+    expect(receiver.quick(writer.transact(() => undo.undo()) as Uint8Array)).toBe(false)
+  })
+
   it.each([0, 2 ** 28 - 1, 2 ** 28, 2 ** 31, 2 ** 32 - 1])('reads the replica id %d', (replica) => {
     const writer = new Doc({ replica })
     const type = (): Uint8Array => writer.transact((doc) => doc.text('t').insert(0, 'a')) as Uint8Array
