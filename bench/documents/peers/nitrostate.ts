@@ -3,6 +3,8 @@ import type { LiveDocument } from '../../../src/api/index.ts'
 import { openClients } from '../../cluster/nitrostate.ts'
 import type { Peer, SharedText } from '../sharing.ts'
 
+const arrivalTimeoutMs = 30_000
+
 class OurText implements SharedText {
   private readonly document: LiveDocument
   private readonly body: ReturnType<LiveDocument['text']>
@@ -42,6 +44,9 @@ export const peer: Peer = {
   async connect(addresses) {
     const [client] = await openClients(addresses, 1)
     if (client === undefined) throw new Error('no client')
+    // A client that has come to a follower goes on dialing the leader, which would count as a part of what it does first.
+    const signal = AbortSignal.timeout(arrivalTimeoutMs)
+    while ((await client.admin.status()).role !== 'leader') signal.throwIfAborted()
     return {
       open: async (name) => new OurText(await client.store.doc(name)),
       close: () => client.close(),
