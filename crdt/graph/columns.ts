@@ -24,7 +24,8 @@ export class IntColumn {
   reserve(needed: number): void {
     if (needed <= this.data.length) return
     const grown = new Int32Array(Math.max(needed, this.data.length * 2, 8))
-    grown.set(this.data.subarray(0, this.length))
+    // A view of the part in use would cost more than the copy: for it a short array first has to leave the heap.
+    grown.set(this.data)
     this.data = grown
   }
 

@@ -26,7 +26,7 @@ export class UnitStore {
     if (needed <= data.length && (isWide || !wide)) return
     const capacity = needed <= data.length ? data.length : Math.max(needed, data.length * 2)
     const grown = wide || isWide ? new Uint16Array(capacity) : new Uint8Array(capacity)
-    grown.set(data.subarray(0, this.length))
+    grown.set(data)
     this.data = grown
   }
 

@@ -145,7 +145,7 @@ export function encodeMergeArgs({ key, created, fresh, only, lease, update }: Me
   writer.uint(only)
   writer.uint(lease)
   writer.blob(update)
-  return writer.take()
+  return writer.view()
 }
 
 /** The arguments of documents.merge, as views. Throws `MalformedFrame`. */
@@ -341,5 +341,7 @@ export function documentEventOf({ kind, key, entry }: DecodedEvent): DocumentEve
 function readList<T>(reader: ByteReader, read: () => T): T[] {
   const count = reader.uint()
   if (count > reader.remaining) throw new NitroError('MalformedFrame', `${count} items in ${reader.remaining} bytes`)
-  return Array.from({ length: count }, read)
+  const items: T[] = []
+  while (items.length < count) items.push(read())
+  return items
 }

@@ -19,6 +19,10 @@ import type { KeyEntry } from '../keys/key-index.ts'
 import { documentName } from './documents.ts'
 import type { TxnContext } from './txn.ts'
 
+/** The most that an answer needs beside its base, and beside each update. */
+const headBytesMax = 64
+const updateHeadBytesMax = 12
+
 /** Answers the query documents.read. Throws `StateDamaged`. */
 export function readDocument({ state: { revision }, documents, limits }: TxnContext, args: Uint8Array): Uint8Array {
   const { key, after } = decodeDocumentRead(args)
@@ -36,16 +40,19 @@ export function readDocument({ state: { revision }, documents, limits }: TxnCont
   const all = tail?.updates ?? []
   const first = isNext ? firstAfter(documents, all, after) : 0
   let end = first
-  for (let bytes = 0; end < all.length; end++) {
-    bytes += valueBytes(state.records, all[end] as KeyEntry)
-    if (bytes > documentLimits.readBytes && end > first) break
+  let bytes = 0
+  for (; end < all.length; end++) {
+    const more = valueBytes(state.records, all[end] as KeyEntry)
+    if (bytes + more > documentLimits.readBytes && end > first) break
+    bytes += more
   }
+  writer.reserve(headBytesMax + (base?.document.length ?? 0) + bytes + (end - first) * updateHeadBytesMax)
   writeDocumentHead(writer, { revision, created, changed, lease, base, more: end < all.length }, end - first)
   for (let at = first; at < end; at++) {
     const entry = all[at] as KeyEntry
     writeDocumentUpdate(writer, state.records.mod(entry.record), state.readValue(entry))
   }
-  return writer.take()
+  return writer.view()
 }
 
 /** Answers the query documents.list: as many steps as documents, whatever their tails. */

@@ -32,6 +32,8 @@ export interface DocumentsCode {
 }
 
 let provided: DocumentsCode | undefined
+/** Kept for further clients, because to import a module again takes a tenth of a millisecond. */
+let imported: Pick<DocumentsCode, 'Documents'> | undefined
 
 /** Gives the code of documents ahead of the first one. Virtual time needs that, because loading takes real time. */
 export function provideDocuments(code: DocumentsCode): void {
@@ -62,7 +64,7 @@ export class LazyDocuments implements DocumentStore {
   private async loaded(): Promise<Documents> {
     const { logger = silentLogger, storage, random = systemRandom, ...ports } = this.ports
     const parts = { engine: this.engine, ports: { ...ports, random } }
-    const code = provided ?? import('../documents/index.ts')
+    const code = provided ?? imported ?? import('../documents/index.ts').then((loaded) => (imported = loaded))
     if (storage === undefined) return new (await code).Documents(parts)
     const more = provided ?? import('../documents/upkeep.ts')
     const [{ Documents }, { Upkeep }, opened] = await Promise.all([code, more, storage()])
