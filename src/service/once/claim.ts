@@ -3,8 +3,9 @@
  * write has the revision of the claim as a condition, so the state machine decides, and no clock.
  */
 import { NitroError } from '../../../base/index.ts'
-import type { Condition, Entry, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../api/index.ts'
+import type { Entry, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../api/index.ts'
 import { del, get, key as testOf, put, txn as newTxn } from '../../store/index.ts'
+import { handlerTxn, ownResult, withNote } from '../noting-txn.ts'
 import type { AnswerLeases } from './leases.ts'
 import { isWithoutLease } from './leases.ts'
 import { answerOf, decodeRecord, encodeRecord } from './record.ts'
@@ -31,7 +32,8 @@ export class Claim {
   }
 
   /** Begins a transaction that notes the answer of the call. */
-  readonly txn = (result: () => Uint8Array): StoreTxn => new ClaimedTxn(this, newTxn(), result) as unknown as StoreTxn
+  readonly txn = (result: () => Uint8Array): StoreTxn =>
+    handlerTxn((asked, options) => this.commit(asked, result, options))
 
   /** Notes what the handler has answered. Resolves with the answer that counts: if others have answered meanwhile, theirs. */
   async keep(answer: Uint8Array): Promise<Uint8Array> {
@@ -68,32 +70,26 @@ export class Claim {
   }
 
   /** Commits a transaction of the handler together with the answer. */
-  async commit(asked: Txn, result: () => Uint8Array, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
+  private async commit(
+    asked: Txn,
+    result: () => Uint8Array,
+    options: RequestOptions | undefined,
+  ): Promise<TxnResult<[], []>> {
     const { store, key, revision } = this.facts
     if (this.answer !== undefined) throw isDone()
     const answer = result()
-    const { operation } = asked
-    const isDoneElse = operation.kind === 'txn' && operation.txn.failure.some(writes)
     const done = await this.onLease(answer.length, (lease) => {
-      const note = this.noteOf(answer, lease)
-      const noted = asked.then(note)
-      return store
-        .txn()
-        .if(testOf(key).mod.eq(revision))
-        .then(isDoneElse ? noted.else(note) : noted)
-        .else(get(key))
-        .commit(options)
+      const noted = withNote(asked, this.noteOf(answer, lease))
+      return store.txn().if(testOf(key).mod.eq(revision)).then(noted).else(get(key)).commit(options)
     })
     if (!done.succeeded) {
       if (this.noted(done.results[0]) !== undefined) throw isDone()
       this.isLost = true
       throw new NitroError('LeaseLost', 'another instance may run this call by now; the transaction has done nothing')
     }
-    const { succeeded, results } = done.results[0]
-    const isNoted = succeeded || isDoneElse
-    if (isNoted) this.answer = answer
-    const own = isNoted ? (results as readonly unknown[]).slice(0, -1) : results
-    return { succeeded, results: own, revision: done.revision } as unknown as TxnResult<[], []>
+    const own = ownResult(asked, done.results[0], done.revision)
+    if (own.isNoted) this.answer = answer
+    return own.result
   }
 
   private noteOf(answer: Uint8Array, lease: number): Op {
@@ -118,47 +114,4 @@ export class Claim {
 function isDone(): NitroError {
   const message = 'the answer of this call is noted already: with an idempotency key, a call has one transaction'
   return new NitroError('InvalidArgument', message)
-}
-
-/** Whether an operation changes anything. */
-function writes(operation: Op['operation']): boolean {
-  if (operation.kind !== 'txn') return operation.kind !== 'range'
-  return [...operation.txn.success, ...operation.txn.failure].some(writes)
-}
-
-/** A transaction as handlers build it. */
-class ClaimedTxn implements Op {
-  private readonly claim: Claim
-  private readonly plain: Txn
-  private readonly noted: () => Uint8Array
-
-  constructor(claim: Claim, plain: Txn, noted: () => Uint8Array) {
-    this.claim = claim
-    this.plain = plain
-    this.noted = noted
-  }
-
-  if(...conditions: readonly Condition[]): ClaimedTxn {
-    return new ClaimedTxn(this.claim, this.plain.if(...conditions), this.noted)
-  }
-
-  then(...ops: readonly Op[]): ClaimedTxn {
-    return new ClaimedTxn(this.claim, this.plain.then(...ops) as unknown as Txn, this.noted)
-  }
-
-  else(...ops: readonly Op[]): ClaimedTxn {
-    return new ClaimedTxn(this.claim, this.plain.else(...ops) as unknown as Txn, this.noted)
-  }
-
-  get operation(): Txn['operation'] {
-    return this.plain.operation
-  }
-
-  get result(): Txn['result'] {
-    return this.plain.result
-  }
-
-  commit(options?: RequestOptions): Promise<unknown> {
-    return this.claim.commit(this.plain, this.noted, options)
-  }
 }
