@@ -90,6 +90,18 @@ export const metricTable = {
     'Broadcast messages that handlers of this process have ended.',
   ],
   nitrostate_service_messages_failed_total: ['counter', 'Broadcast messages that their handlers ended with an error.'],
+  nitrostate_stream_events_appended_total: [
+    'counter',
+    'Events of this process that streams have taken, without those of transactions.',
+  ],
+  nitrostate_stream_events_handled_total: ['counter', 'Events that consumers of this process have handled.'],
+  nitrostate_stream_handlers_failed_total: ['counter', 'Attempts at an event that ended with an error.'],
+  nitrostate_stream_dead_letters_total: ['counter', 'Events that consumers of this process have given up.'],
+  nitrostate_stream_gaps_total: [
+    'counter',
+    'How often retention had dropped events before a partition was read up to them.',
+  ],
+  nitrostate_stream_lag_events: ['gauge', 'The lags of all consumers of this process together.'],
   nitrostate_event_loop_lateness_seconds: ['histogram', 'How late ticks ran.'],
 } as const satisfies Record<string, Row>
 

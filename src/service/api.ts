@@ -16,6 +16,7 @@ import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
 import type { RecordStore } from './records/store.ts'
 import type { Settings } from './settings/api.ts'
+import type { Stream, StreamOptions } from './streams/api.ts'
 
 /** Options of `createApp`. Where one is absent, the variable `NITROSTATE_APP_...` of its name counts, where there is one. */
 export interface AppOptions {
@@ -125,7 +126,7 @@ export interface Context {
   readonly replyHeaders: Map<string, string>
   /**
    * A transaction that also notes that this call is done, with `result` as its answer: if the call has an idempotency key, what the
-   * transaction writes is written once, however often the handler runs.
+   * transaction writes is written once, however often the handler runs. For an event of a stream, it moves the group behind it.
    */
   txn(result?: unknown): StoreTxn
 }
@@ -222,6 +223,8 @@ export interface App extends AsyncDisposable {
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In>
   /** Settings that lie in the cluster: those of the app, or of another name. Throws `InvalidArgument` for what is no name. */
   settings(name?: string): Settings
+  /** A stream of the app's namespace. The first append or consumer makes it. Throws `InvalidArgument`. */
+  stream<In = unknown, Out = In>(name: string, options?: StreamOptions<In, Out>): Stream<In, Out>
   /** The cluster's store, sync, leases, auth. */
   state(): Promise<Node | Client>
   services(): Promise<readonly ServiceSummary[]>

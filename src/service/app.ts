@@ -45,6 +45,8 @@ import type { Settings } from './settings/api.ts'
 import { StoredSettings } from './settings/settings.ts'
 import { openState, untilReached } from './state.ts'
 import type { State } from './state.ts'
+import type { Stream, StreamOptions } from './streams/api.ts'
+import { Streams } from './streams/streams.ts'
 import { dialLine, linkLimitsOf } from './wire/port.ts'
 import type { Line } from './wire/line.ts'
 
@@ -65,6 +67,9 @@ class ServiceApp implements App {
   private readonly calling: Calling
   private readonly configs: Configs
   private readonly tables: Tables
+  private readonly streams: Streams
+  /** What `standing()` and `state()` have given, for those who can't wait. */
+  private readonly known: { namespace: string | undefined; state: Node | Client | undefined }
   /** Finds mistakes in handlers when they are given. */
   private readonly checked: EndpointTable
   private readonly given: Given[] = []
@@ -106,6 +111,12 @@ class ServiceApp implements App {
     this.configs = new Configs({
       ...{ ...this.ports, host, logger, store: async () => (await this.reached(() => this.state())).store },
       usual: () => [this.settings(), env()],
+    })
+    this.known = { namespace: settings.namespace, state: undefined }
+    this.streams = new Streams({
+      ...{ ...this.ports, logger, metrics, timeoutMs, drainMs: settings.drainMs, known: this.known },
+      around: plugins.flatMap(({ handle }) => handle ?? []),
+      site: async () => ({ state: await this.state(), namespace: (await this.standing()).namespace }),
     })
   }
 
@@ -197,12 +208,17 @@ class ServiceApp implements App {
     return new StoredSettings({ ...this.ports, state: () => this.state(), names: () => this.standing() }, name)
   }
 
+  stream<In, Out>(name: string, options: StreamOptions<In, Out> = {}): Stream<In, Out> {
+    return this.streams.stream(name, options) as Stream<In, Out>
+  }
+
   async state(): Promise<Node | Client> {
     const { state } = await this.standing()
     if (state !== undefined) return state.value
     this.checkOpen()
     this.stored ??= openState(this.options, this.host.environment)
-    return (await this.stored).value
+    this.known.state = (await this.stored).value
+    return this.known.state
   }
 
   /** Waits while the cluster is out of reach. */
@@ -226,6 +242,7 @@ class ServiceApp implements App {
 
   private async lay(): Promise<Ground> {
     const ground = await layGround({ ...this.options, name: this.ownName }, this.host.environment, this.ports)
+    Object.assign(this.known, { namespace: ground.namespace, state: ground.state?.value })
     this.leaveIdentity = ground.identity?.renewed(() => this.calling.renewed())
     return ground
   }
@@ -270,6 +287,7 @@ class ServiceApp implements App {
         })
       }
       for (const { start } of plugins) await start?.(this)
+      await this.streams.ready()
       await this.answering?.open()
       for (const { ready } of plugins) await ready?.(this)
     } catch (error) {
@@ -306,6 +324,8 @@ class ServiceApp implements App {
   }
 
   private async end(): Promise<void> {
+    // A start may wait for consumers.
+    const consumed = this.streams.drain()
     // What has begun to open must be there before it can be closed.
     await this.starting?.catch(() => undefined)
     const last = [...this.options.plugins].reverse()
@@ -319,6 +339,8 @@ class ServiceApp implements App {
     }
     for (const { drain } of last) if (drain !== undefined) await each(() => drain(this))
     await each(() => this.answering?.drain())
+    await consumed
+    await this.streams.close()
     await each(() => this.tables.close())
     this.isOver = true
     this.configs.close()

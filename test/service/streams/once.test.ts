@@ -1,0 +1,165 @@
+/** What `context.txn()` writes is written once, and what a death costs. */
+import { expect, test } from 'vitest'
+import type { Context, Event } from '../../../src/service/index.ts'
+import { key, put } from '../../../src/store/index.ts'
+import { SeededRandom } from '../../../src/testing/index.ts'
+import { Scene, upTo } from './scene.ts'
+
+const options = { from: 'earliest', ttlMs: 2_000 } as const
+
+test('a transaction whose condition fails leaves the event to the next one; a second that would write is refused', async () => {
+  const scene = await Scene.begin()
+  const { app, client } = await scene.guest()
+  const stream = app.stream('s')
+  const told: unknown[] = []
+  const handle = async (_: unknown, { txn }: Context): Promise<void> => {
+    told.push(await txn().if(key('a').exists()).then(put('b', '')).commit())
+    told.push((await scene.world.node('n1')?.streams.status('shop/s'))?.groups[0]?.places[1]?.next)
+    told.push(await txn().then(put('a', '')).commit())
+    told.push(
+      await txn()
+        .then(put('c', ''))
+        .commit()
+        .catch((error: unknown) => error),
+    )
+    throw new Error('too late to matter')
+  }
+  stream.consume('g', handle, options)
+  await scene.answer(stream.append('x'))
+  await scene.world.run(2_000)
+  expect(told).toMatchObject([
+    { succeeded: false, results: [] },
+    1,
+    { succeeded: true, results: [{}] },
+    { code: 'InvalidArgument' },
+  ])
+  expect((await scene.answer(client.store.range({}))).entries.map((one) => one.keyText())).toContain('a')
+  expect((await scene.answer(stream.status())).groups[0]?.lag).toBe(0)
+})
+
+test.each(['its answer is lost', 'it arrives late'])('a transaction is applied once when %s', async (fault) => {
+  const scene = await Scene.begin()
+  const { app, process, pause } = await scene.guest()
+  const { network } = scene.world
+  const [from, to] = fault === 'it arrives late' ? [process.name, 'n1'] : ['n1', process.name]
+  const effects = app.stream('effects')
+  const errors: unknown[] = []
+  const handle = async ({ value }: Event<unknown>, { txn }: Context): Promise<void> => {
+    if (errors.length === 0) network.delay(from, to, 500, 500)
+    void pause(10).then(() => network.delay(from, to, 1, 1))
+    await txn()
+      .then(effects.appended(value))
+      .commit({ timeoutMs: errors.length === 0 ? 100 : 5_000 })
+      .catch((error: unknown) => {
+        errors.push(error)
+        throw error
+      })
+  }
+  app.stream('s').consume('g', handle, { from: 'earliest' })
+  await scene.answer(app.stream('s').append(['a', 'b'], { key: 'k' }))
+  await scene.world.run(5_000)
+  expect(errors).toMatchObject([{ code: 'Timeout', executed: 'maybe' }])
+  expect(await scene.values(effects)).toEqual(['a', 'b'])
+})
+
+test('a consumer that stood still while another took over writes nothing', async () => {
+  const scene = await Scene.begin()
+  const [slow, other] = [await scene.guest(), await scene.guest()]
+  const errors: unknown[] = []
+  const late = async (_: unknown, { txn }: Context): Promise<void> => {
+    slow.process.pauseFor(6_000)
+    await slow.pause(1)
+    await txn()
+      .then(slow.app.stream('effects').appended('slow'))
+      .commit()
+      .catch((error: unknown) => errors.push(error))
+  }
+  slow.app.stream('s').consume('g', late, options)
+  await scene.answer(other.app.stream('s').append('x'))
+  await scene.until(() => slow.process.paused)
+  const effects = other.app.stream('effects')
+  other.app.stream('s').consume('g', (_, { txn }) => txn().then(effects.appended('other')).commit(), options)
+  await scene.world.run(10_000)
+  expect([await scene.values(effects), errors]).toMatchObject([['other'], [{ code: 'LockLost' }]])
+})
+
+test('without transactions, a death repeats the events of 50 ms', async () => {
+  const scene = await Scene.begin()
+  const handled = new Map<number, number>()
+  const agesMs: number[] = []
+  let killedMs = 0
+  const process = await scene.immortal(({ app, pause }) => {
+    const handle = async ({ value }: Event<number>): Promise<void> => {
+      await pause(5)
+      if (handled.has(value)) agesMs.push(killedMs - (handled.get(value) as number))
+      handled.set(value, scene.nowMs)
+    }
+    app.stream<number>('s', { partitions: 2 }).consume('g', handle, options)
+  })
+  await scene.answer((await scene.guest()).app.stream('s', { partitions: 2 }).append(upTo(200)))
+  await scene.until(() => handled.size >= 112)
+  killedMs = scene.nowMs
+  void scene.kill(process)
+  await scene.until(() => handled.size === 200)
+  expect(agesMs.length).toBeGreaterThan(0)
+  expect(Math.max(...agesMs)).toBeLessThanOrEqual(50)
+})
+
+test('an event that ends its process is buried after five attempts, and the slow one beside it is not', async () => {
+  const scene = await Scene.begin()
+  const { app } = await scene.guest()
+  await scene.answer(app.stream('s', { partitions: 2 }).append(['killer', 'slow', 'next', 'next']))
+  const seen: unknown[] = []
+  let deaths = 0
+  await scene.immortal(({ app: own, process, pause }) => {
+    const handle = async ({ value }: Event<unknown>): Promise<void> => {
+      await pause(value === 'slow' ? 500 : 50)
+      if (value === 'killer' && ++deaths > 0) await scene.kill(process)
+      seen.push(value)
+    }
+    own.stream('s').consume('g', handle, options)
+  })
+  await scene.until(() => seen.filter((one) => one === 'next').length >= 2 && deaths >= 5)
+  await scene.world.run(10_000)
+  expect([deaths, seen.includes('slow')]).toEqual([5, true])
+  expect(await scene.read(app.stream('s.dead.g'))).toMatchObject([{ value: 'killer', burial: { attempts: 5 } }])
+})
+
+test.each([1])('effects are written once and in order whatever dies or is cut off, with seed %i', async (seed) => {
+  const scene = await Scene.begin(3, seed)
+  const { world } = scene
+  const random = new SeededRandom(`faults ${seed}`)
+  const { app } = await scene.guest()
+  const stream = app.stream<number>('s', { partitions: 4 })
+  await scene.answer(Promise.all(upTo(300).map((at) => stream.append(at, { key: `k${at % 10}` }))))
+  let [isOver, strikes] = [false, 0]
+  for (const _ of upTo(3)) {
+    await scene.immortal(({ app: own, process, pause }) => {
+      const strike = (): void => {
+        if (isOver || !random.chance(0.05)) return
+        const what = random.pick(['kill', 'pause', 'cut off', 'restart a member'])
+        strikes++
+        if (what === 'kill') void scene.kill(process)
+        else if (what === 'pause') process.pauseFor(random.between(500, 4_000))
+        else if (what === 'cut off') world.partition(process.name, world.names, 'blackhole')
+        else world.restart(random.pick(world.names))
+      }
+      const handle = async ({ value }: Event<number>, { txn }: Context): Promise<void> => {
+        await pause(random.between(0, 100))
+        const committed = txn().then(own.stream('effects').appended(value)).commit({ timeoutMs: 500 })
+        void pause(random.between(0, 10)).then(strike)
+        await committed
+      }
+      own.stream<number>('s').consume('g', handle, { ...options, attempts: 100 })
+    })
+  }
+  for (const _ of upTo(10)) {
+    await world.run(3_000)
+    world.heal()
+  }
+  isOver = true
+  await world.run(20_000)
+  const byKey = (all: readonly number[]): number[] => all.toSorted((a, b) => (a % 10) - (b % 10))
+  expect(byKey(await scene.values(app.stream<number>('effects')))).toEqual(byKey(upTo(300)))
+  expect(strikes).toBeGreaterThan(5)
+})
