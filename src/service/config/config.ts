@@ -4,7 +4,7 @@ import { NitroError, checkList, checkObject, messageOf } from '../../../base/ind
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
 import { readBy } from './reading.ts'
-import type { ConfigSource, Layer, SourcePorts } from './source.ts'
+import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
 
 export interface ConfigPorts extends Omit<SourcePorts, 'signal' | 'schema'> {
   /** What counts where no sources are named. */
@@ -65,11 +65,13 @@ class FollowedConfig<T> implements Config<T> {
   private readonly stop = new AbortController()
   /** What each source gives, in order; undefined before its first value. */
   private readonly layers: (Layer | undefined)[] = []
+  /** Those of each source. */
+  private readonly secrets: Secrets[] = []
   private accepted: Accepted<T> | undefined
   /** The merged values that the schema has refused last, so that the log tells it once. */
   private refused: unknown
-  /** Whether a source has changed since the values were merged. */
-  private isStale = false
+  /** Whether the values were never merged, or a source has changed since. */
+  private isStale = true
   private isRenewing = false
   private changed: Promise<void>
   private tell: () => void = () => undefined
@@ -91,13 +93,14 @@ class FollowedConfig<T> implements Config<T> {
       ...{ ...this.ports, signal: this.stop.signal },
       schema: schema === undefined ? {} : jsonSchemaOf(schema, 'input'),
     }
-    await Promise.all(sources.map((source, at) => source.follow((layer) => this.take(at, layer), ports)))
+    await Promise.all(sources.map((source, at) => source.follow((...given) => this.take(at, ...given), ports)))
     await this.renew()
     if (this.stop.signal.aborted) throw new NitroError('Closed', 'the app was closed')
   }
 
-  private take(at: number, layer: Layer): void {
+  private take(at: number, layer: Layer, secrets: Secrets = []): void {
     this.layers[at] = layer
+    this.secrets[at] = secrets
     this.isStale = true
     // Before the first value, all sources are waited for.
     if (this.accepted !== undefined && !this.isRenewing) void this.renew()
@@ -114,7 +117,7 @@ class FollowedConfig<T> implements Config<T> {
         this.refused = undefined
         if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
         try {
-          this.accept({ merged, value: await readBy(this.options.schema, merged) })
+          this.accept({ merged, value: await readBy(this.options.schema, merged, this.secrets.flat()) })
         } catch (error) {
           this.refused = merged
           if (this.isStale || isDeepStrictEqual(merged, refused)) continue

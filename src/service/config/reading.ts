@@ -4,7 +4,7 @@ import { parseJson } from '../codecs/json.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
 import { textsOf } from '../definition/check.ts'
 import { textsAt, withTexts } from './merge.ts'
-import type { LooseText } from './source.ts'
+import type { LooseText, Secrets } from './source.ts'
 
 /** What was tried with a text that the schema refuses: its JSON, and then the text again, so that the issues of both are told. */
 interface Attempt {
@@ -17,7 +17,7 @@ interface Attempt {
  * The value that a schema makes of a tree. Texts that it refuses are read as JSON. Throws `InvalidArgument` with all issues, and where the
  * refused texts stand.
  */
-export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: unknown): Promise<T> {
+export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: unknown, secrets: Secrets): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
   const read = (text: LooseText): unknown => (attempts.get(text)?.isJson === true ? jsonOf(text) : text.text)
   for (;;) {
@@ -35,7 +35,12 @@ export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: un
       else Object.assign(attempt, { isJson: false, asJson: textsOf([{ message }])[0] })
       isNew = true
     }
-    if (!isNew) throw refusal(result.issues, tree, attempts)
+    if (isNew) continue
+    throw refusal(
+      result.issues.map((issue) => withoutSecrets(issue, secrets)),
+      tree,
+      attempts,
+    )
   }
 }
 
@@ -50,6 +55,17 @@ function jsonOf({ text }: LooseText): unknown {
 
 function pathOf({ path = [] }: SchemaIssue): readonly PropertyKey[] {
   return path.map((part) => (typeof part === 'object' ? part.key : part))
+}
+
+/** Schemas quote what they refuse: a secret or a part of it, or an object around it, which shows by the name of its field. */
+function withoutSecrets(issue: SchemaIssue, secrets: Secrets): SchemaIssue {
+  const path = pathOf(issue)
+  const mayShow = (secret: readonly string[]): boolean => {
+    if (!secret.every((name, at) => at >= path.length || path[at] === name)) return false
+    const field = secret[path.length]
+    return field === undefined || issue.message.includes(`${JSON.stringify(field)}:`)
+  }
+  return secrets.some(mayShow) ? { path, message: 'the schema refuses a secret here' } : issue
 }
 
 function refusal(issues: readonly SchemaIssue[], tree: unknown, attempts: ReadonlyMap<LooseText, Attempt>): NitroError {

@@ -22,6 +22,9 @@ export class LooseText {
 /** Lays the values of a source over those of the sources before it. */
 export type Layer = (below: unknown) => unknown
 
+/** The paths of values that no error and no log may show. */
+export type Secrets = readonly (readonly string[])[]
+
 /** What a source can use. */
 export interface SourcePorts {
   readonly clock: Clock
@@ -43,5 +46,5 @@ export interface ConfigSource {
    * Hands its values to `take`, and again after each change. Resolves when it has done so for the first time. Rejects if there can be no
    * values. What goes wrong later is logged, and the last values stay.
    */
-  follow(take: (layer: Layer) => void, ports: SourcePorts): Promise<void>
+  follow(take: (layer: Layer, secrets?: Secrets) => void, ports: SourcePorts): Promise<void>
 }

@@ -5,7 +5,7 @@ import type { Auth, Entry, RequestOptions, Store } from '../../api/index.ts'
 import { del, key as testOf, put } from '../../store/index.ts'
 import { followKeys } from '../config/keys.ts'
 import { childOf, over, treeOf } from '../config/merge.ts'
-import type { Layer, SourcePorts } from '../config/source.ts'
+import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
 import { isBelow, leavesOf, nameOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
@@ -75,7 +75,7 @@ export class StoredSettings implements Settings {
     return this.change((leaves) => replaced(leaves, path, [{ path, content: { sealed } }]), options)
   }
 
-  delete(typed: string, options?: RequestOptions): Promise<SettingsChange> {
+  async delete(typed: string, options?: RequestOptions): Promise<SettingsChange> {
     const path = pathOf(typed)
     return this.change((leaves) => replaced(leaves, path, []), options)
   }
@@ -101,14 +101,15 @@ export class StoredSettings implements Settings {
     }, options)
   }
 
-  async follow(take: (layer: Layer) => void, ports: SourcePorts): Promise<void> {
+  async follow(take: (layer: Layer, secrets: Secrets) => void, ports: SourcePorts): Promise<void> {
     // The names may follow from an identity, which is known once the cluster is reached.
     await ports.store()
     const prefix = await this.prefix()
     const taken = async (entries: ReadonlyMap<string, Entry>): Promise<void> => {
       const { leaves } = stateOf([...entries.values()][0])
       const tree = treeOf(await this.opened(prefix, [...leaves.values()]))
-      take((below) => over(below, tree))
+      const secrets = [...leaves.values()].flatMap(({ path, content }) => ('sealed' in content ? [path] : []))
+      take((below) => over(below, tree), secrets)
     }
     await followKeys({ prefix: `${prefix}now`, what: 'the settings', take: taken }, ports)
   }

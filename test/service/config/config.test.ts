@@ -18,6 +18,11 @@ const Shop = z.object({
 })
 
 describe('sources', () => {
+  test('may be none, and then the defaults of the schema count', async () => {
+    const schema = z.object({ port: z.number().default(80) })
+    expect((await new Scene().follow({ schema, sources: [] })).value).toEqual({ port: 80 })
+  })
+
   test('are merged field by field, and later ones count', async () => {
     const scene = new Scene()
     scene.environment['DB_URL'] = 'from the environment'

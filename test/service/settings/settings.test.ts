@@ -1,3 +1,4 @@
+import * as v from 'valibot'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, latin1, utf8 } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
@@ -186,4 +187,25 @@ test('a configuration follows settings, secrets included, and goes on when a sec
   await settings.delete('db.password')
   expect((await values.next()).value).toEqual({ db: { url: 'y' } })
   scene.configs.close()
+})
+
+test('a secret that the schema refuses is neither in the error nor in the log', async () => {
+  const schema = v.object({ port: v.number(), db: v.object({ pin: v.pipe(v.string(), v.digits()) }) })
+  await settings.set('port', 'eighty')
+  await settings.set('db.pin', 'hunter2', { secret: true })
+  const scene = new Scene(world.time, node.store)
+  const error = await scene.configs.follow({ schema, sources: [settings] }).catch((thrown: unknown) => thrown)
+  expect(error).toMatchObject({ message: expect.stringMatching(/port: .*"eighty".*; db\.pin: .*secret/) })
+  expect(JSON.stringify([String(error), (error as NitroError).details])).not.toContain('hunter2')
+  await settings.set('port', 80)
+  await settings.set('db', { pin: '1234' }, { secret: true })
+  await scene.configs.follow({ schema, sources: [settings] })
+  await settings.set('db', { pin: 'hunter3' }, { secret: true })
+  await world.until(() => scene.log.length > 0)
+  expect(scene.log).toEqual([expect.stringMatching(/db\.pin: the schema refuses a secret here$/)])
+  scene.configs.close()
+})
+
+test('a wrong path rejects, as all else that goes wrong', async () => {
+  await expect(settings.delete('a..b')).rejects.toMatchObject({ code: 'InvalidArgument' })
 })
