@@ -1,6 +1,8 @@
 /** Calls of an app to its own service, which go the whole way but the network. */
-import { createApp } from '../../src/service/index.ts'
-import type { Subject } from '../harness/measure.ts'
+import { z } from 'zod'
+import { createApp, defaults } from '../../src/service/index.ts'
+import type { App, ConfigSource } from '../../src/service/index.ts'
+import type { Measure, Subject } from '../harness/measure.ts'
 
 const name = 'abcdefghij'.repeat(10)
 const ops = 100
@@ -24,8 +26,39 @@ export const service: Subject = {
         ...{ name: `service.call/bytes=100,inFlight=${ops}`, ops },
         run: async () => void (await Promise.all(Array.from({ length: ops }, call))),
       })
+      await merge(app, measure)
     } finally {
       await app.close()
     }
   },
+}
+
+/** From a change of the last of four sources to the reader of the value: 100 fields in ten groups are merged, compared and checked. */
+async function merge(app: App, measure: Measure): Promise<void> {
+  const each = <T>(start: string, count: number, value: T): Record<string, T> =>
+    Object.fromEntries(Array.from({ length: count }, (_, at) => [`${start}${at}`, value]))
+  const values = (groups: number, value: number): ConfigSource =>
+    defaults(each('group', groups, each('field', 10, value)))
+  let change: (value: number) => unknown = () => undefined
+  const changing: ConfigSource = {
+    async follow(take, ports) {
+      change = (field0) => defaults({ group0: { field0 } }).follow(take, ports)
+      await change(0)
+    },
+  }
+  const config = await app.config({
+    schema: z.object(each('group', 10, z.object(each('field', 10, z.number())))),
+    sources: [values(10, 1), values(5, 2), values(1, 3), changing],
+  })
+  const reader = config[Symbol.asyncIterator]()
+  await reader.next()
+  let count = 0
+  await measure({
+    ...{ name: 'service.merge/sources=4,fields=100', ops: 1 },
+    async run() {
+      change(++count)
+      await reader.next()
+    },
+  })
+  if (config.value['group0']?.['field0'] !== count) throw new Error('the configuration has missed a change')
 }
