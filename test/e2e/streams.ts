@@ -7,10 +7,12 @@
 import { runParts } from './harness/index.ts'
 import { compileApps } from './service/app-process.ts'
 import { broadcast } from './streams/broadcast.ts'
+import { config } from './streams/config.ts'
 import { records } from './streams/records.ts'
 
 await compileApps(new URL('streams/apps', import.meta.url))
 await runParts('streams', {
   broadcast,
+  config,
   records,
 })
