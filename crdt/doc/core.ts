@@ -101,8 +101,9 @@ export class DocCore {
   valueBytesMax = Infinity
   /** Is told before a user empties a root, whose content no earlier version brings back. */
   beforeFence: (() => void) | undefined
+  /** Remembers a place of {@link state}. */
+  typing = new TypingReader()
   private readonly wallMs: () => number
-  private typing = new TypingReader()
   private open: OpenBundle | undefined
   private patcher: Patcher | undefined
   /** Own events below this number have been given out by {@link commit}. */
@@ -254,22 +255,6 @@ export class DocCore {
   /** Marks all own events as given out. */
   allGiven(): void {
     this.given = this.state.graph.nextSeq(this.replica)
-  }
-
-  /** Goes on with another state that has the same events, some of them forgotten. Throws what is wrong with updates that wait. */
-  goOnWith(state: DocState): void {
-    const old = this.state
-    this.pending.renew((update) => prepare(state, update))
-    state.clock.observe(old.clock.high, old.clock.low)
-    this.state = state
-    this.typing = new TypingReader()
-    const handles = [...this.handles.values()]
-    this.handles.clear()
-    for (const handle of handles) {
-      handle.moveTo(state.forest.at(handle.place.path()))
-      this.handles.set(handle.place, handle)
-    }
-    for (const recorder of this.recorders) recorder.settled(old)
   }
 
   /** Whether there are own events that {@link commit} has not given out. */

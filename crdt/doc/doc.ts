@@ -3,11 +3,15 @@ import { NitroError } from '../../base/index.ts'
 import { completed } from '../graph/versions.ts'
 import type { ReplicaId } from '../kernel/dot.ts'
 import { baseAt, compactState } from './base.ts'
+import type { DocCore } from './core.ts'
 import { stableWithin } from './floor.ts'
 import type { Patch } from './patches.ts'
 import { PlainDoc, openAllKinds } from './plain-doc.ts'
 import type { Version } from './plain-doc.ts'
+import { prepare } from './receive.ts'
 import { floorWithin, settledUpdate } from './settle.ts'
+import type { DocState } from './state.ts'
+import { TypingReader } from './typing.ts'
 import { checkIsVersion, compacted, knownVersion, stableFloor } from './versions.ts'
 
 /** A document: named values that any number of replicas change without asking each other, see `plain-doc.ts`. */
@@ -57,7 +61,7 @@ export class Doc extends PlainDoc {
     if (floor.size === 0 || !this.reachesBack(floor)) return
     for (const recorder of core.recorders) recorder.forgetting()
     const next = this.opened(settledUpdate(state, this.at(floor).core.state, floor), this.options)
-    core.goOnWith(next.core.state)
+    goOnWith(core, next.core.state)
     this.base = next.base
   }
 
@@ -81,4 +85,20 @@ export class Doc extends PlainDoc {
   get compactedAt(): Version {
     return this.base?.version ?? new Map<ReplicaId, number>()
   }
+}
+
+/** Goes on with another state that has the same events, some of them forgotten. Throws what is wrong with updates that wait. */
+function goOnWith(core: DocCore, state: DocState): void {
+  const old = core.state
+  core.pending.renew((update) => prepare(state, update))
+  state.clock.observe(old.clock.high, old.clock.low)
+  core.state = state
+  core.typing = new TypingReader()
+  const handles = [...core.handles.values()]
+  core.handles.clear()
+  for (const handle of handles) {
+    handle.moveTo(state.forest.at(handle.place.path()))
+    core.handles.set(handle.place, handle)
+  }
+  for (const recorder of core.recorders) recorder.settled(old)
 }

@@ -34,10 +34,6 @@ export class Journal {
     this.chunkBytes = chunkBytes
   }
 
-  get byteLength(): number {
-    return this.full.reduce((sum, { bytes }) => sum + bytes.length, this.open.length)
-  }
-
   /** Adds an operation; LVs ascend. */
   push(place: number, lv: number, op: Omit<Row, 'place' | 'position'>): void {
     if (this.open.length >= this.chunkBytes) this.close()

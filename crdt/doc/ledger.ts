@@ -33,10 +33,10 @@ import { dotsOf } from './collect.ts'
 import { openEnvelope } from './envelope.ts'
 import { readFloor } from './ground.ts'
 import { Counts } from './ledger-counts.ts'
+import { LedgerTyping } from './ledger-typing.ts'
 import type { Prepared } from './receive.ts'
 import { maxBeyondEnd, prepare } from './receive.ts'
 import { DocState, shapesOf } from './state.ts'
-import { TypingReader } from './typing.ts'
 
 /** The most events that a document's history may hold for a ledger to take more. */
 export const ledgerEventsMax: number = 2 ** 24
@@ -274,7 +274,7 @@ export class Ledger {
 }
 
 /** Knows the text that the last update was about, whichever document it was of. */
-const typing = new TypingReader()
+const typing = new LedgerTyping()
 
 /** Places that updates were about; a document creates them to see whether they can be. They are dropped when they have become many. */
 let places = new DocState()

@@ -29,10 +29,10 @@ import type { DocState, Place } from './state.ts'
 const replicasMax = 8
 
 export class TypingReader {
-  private bytes: Uint8Array = emptyBytes
-  private at = 0
+  protected bytes: Uint8Array = emptyBytes
+  protected at = 0
   /** The text that the last update was about, and the bytes that name this text in an update. */
-  private place: Place | undefined
+  protected place: Place | undefined
   private epoch = 0
   private placeBytes: Uint8Array = emptyBytes
 
@@ -110,26 +110,9 @@ export class TypingReader {
   }
 
   /** How far the single run deletes; 0 for an insertion. */
-  private get reach(): number {
+  protected get reach(): number {
     if (this.kind === opKind.insert) return 0
     return this.position + (this.kind === opKind.delete ? this.length : 1)
-  }
-
-  /**
-   * Reads an update that only builds on its own replica's last event, for who has no document. Returns how far it deletes: 0 for an
-   * insertion, and -1 for any other update.
-   */
-  readAlone(bytes: Uint8Array, known: Pick<CausalGraph, 'nextSeq'>): number {
-    if (this.place === undefined || bytes[0] !== updateVersion || bytes[1] !== 0 || bytes[2] !== 1) return -1
-    this.bytes = bytes
-    this.at = 3
-    this.rid = this.replica()
-    this.seq = this.uint() - 1
-    if (this.rid < 0 || this.seq < 0 || known.nextSeq(this.rid) !== this.seq) return -1
-    if (bytes[this.at++] !== 1 || bytes[this.at++] !== 0) return -1
-    this.length = this.uint() + 1
-    if (this.length < 1 || bytes[this.at++] !== (this.seq > 0 ? 1 : 0) || !this.samePlace()) return -1
-    return this.readSize() && this.readRun() ? this.reach : -1
   }
 
   /** Reads a single span that is all new and lacks nothing. */
@@ -185,13 +168,13 @@ export class TypingReader {
   }
 
   /** Reads the size of a section, which has to be all the rest. */
-  private readSize(): boolean {
+  protected readSize(): boolean {
     const size = this.uint()
     return size > 0 && size === this.bytes.length - this.at
   }
 
   /** Reads the section of a text after its size: one run of all events, with the content that it inserts. */
-  private readRun(): boolean {
+  protected readRun(): boolean {
     const { bytes, length } = this
     if (bytes[this.at++] !== 1) return false
     const head = this.uint()
@@ -209,7 +192,7 @@ export class TypingReader {
   }
 
   /** A number below 2^28 in its shortest form, or -1. */
-  private uint(): number {
+  protected uint(): number {
     const { bytes } = this
     let byte = bytes[this.at++]
     if (byte === undefined) return -1
@@ -225,7 +208,7 @@ export class TypingReader {
   }
 
   /** The id of a replica in its shortest form, or -1. Ids are drawn from 32 bits, so nearly all of them take five bytes. */
-  private replica(): number {
+  protected replica(): number {
     const { bytes, at } = this
     let low = 0
     for (let i = 0; i < 4; i++) {
@@ -239,7 +222,7 @@ export class TypingReader {
   }
 
   /** Skips the table of places and the empty table of rows, if both are as in the last update. */
-  private samePlace(): boolean {
+  protected samePlace(): boolean {
     const { bytes, at, placeBytes } = this
     const { length } = placeBytes
     for (let i = 0; i < length; i++) if (bytes[at + i] !== placeBytes[i]) return false
