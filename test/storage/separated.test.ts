@@ -285,3 +285,24 @@ it('has all of a synced batch after a loss of power, whatever the disk kept of w
     await again.close()
   }
 })
+
+it('moves values that stay out of files whose other values are gone, and loses none', async () => {
+  const place = await inMemory()
+  const { files, kv: factory, path } = place
+  const small = { ...ports, files, kv: factory, longValueBytes: 50, valueFileBytes: 1000, pieceBytes: 100 }
+  const kv = await openSeparated(small, path, { create: true })
+  const wanted = new Map<string, string>()
+  for (let i = 0; i < 100; i++) {
+    // One that stays, in each file; now and then the batch that moves one replaces it, too.
+    const stays = [`stays${i}`, ...(i % 3 === 0 ? [`stays${i >> 1}`] : [])]
+    await kv.batch([...stays.map((key) => put(key, long(i, 50))), put('passes', long(i, 950))], { sync: true })
+    for (const key of stays) wanted.set(hex(utf8(key)), hex(long(i, 50)))
+  }
+  await kv.batch([put('passes', undefined)], { sync: true })
+  expect((await valueFiles(place)).length).toBeLessThan(20)
+  expect(await readAll(kv)).toEqual(wanted)
+  await kv.close()
+  const again = await openSeparated(small, path, { create: false })
+  expect(await readAll(again)).toEqual(wanted)
+  await again.close()
+})

@@ -22,25 +22,14 @@ import type {
   KvRecord,
   KvSnapshot,
 } from '../../../base/index.ts'
-import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
+import { NitroError, fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
+import { valuesToMove } from './places.ts'
+import type { ValueFile, ValueLocation } from './places.ts'
 import { decodeStored, encodeInline, encodePointer } from './pointer.ts'
 import type { Pointer } from './pointer.ts'
 
-interface ValueFile {
-  readonly number: number
-  readonly handle: FileHandle
-  /** Offset of the next value; no record ever named bytes after it. */
-  end: number
-  /** Number of values in the file that are in use. */
-  used: number
-  isSynced: boolean
-}
-
-interface ValueLocation {
-  readonly file: ValueFile
-  readonly offset: number
-  readonly length: number
-}
+/** So many files' worth may be wasted before values are moved. */
+const slackFiles = 4
 
 export interface SeparatedPorts {
   readonly files: Files
@@ -179,8 +168,9 @@ export class SeparatedKv implements Kv {
     return done
   }
 
-  private async write(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
+  private async write(given: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
     this.checkOpen()
+    const changes = options.sync ? [...this.moves(given), ...given] : given
     const stored: KvChange[] = []
     const places: (ValueLocation | undefined)[] = []
     for (const { key, value } of changes) {
@@ -205,6 +195,20 @@ export class SeparatedKv implements Kv {
     await this.removeUnused()
   }
 
+  /** Values to write again before the changes of a batch, and about as long as those, so that their files can go. */
+  private moves(changes: readonly KvChange[]): KvChange[] {
+    const full = [...this.files.values()].filter((file) => file !== this.current)
+    const bytes = changes.reduce((sum, { value }) => sum + (value?.length ?? 0), this.pieceBytes)
+    const keys = valuesToMove(full, this.places, slackFiles * this.ports.valueFileBytes, bytes).map(fromLatin1)
+    return keys.map((key) => ({ key, value: this.movable(key) }))
+  }
+
+  private movable(key: Uint8Array): Uint8Array {
+    const value = this.getSync(key)
+    if (value === undefined) throw this.damaged('the record of a long value is gone')
+    return value
+  }
+
   /** The file for the next value. A full file is made durable before the next file is begun. */
   private async fileForMore(): Promise<ValueFile> {
     const { current } = this
@@ -214,7 +218,7 @@ export class SeparatedKv implements Kv {
     const number = this.nextNumber++
     const handle = await this.ports.files.open(this.pathOf(number), { create: true })
     await this.ports.files.syncDirectory(this.path)
-    const file = { number, handle, end: 0, used: 0, isSynced: true }
+    const file = { number, handle, end: 0, usedBytes: 0, isSynced: true }
     this.files.set(number, file)
     this.current = file
     return file
@@ -246,18 +250,18 @@ export class SeparatedKv implements Kv {
   /** Notes the new place of a key's value; undefined if the value is not in a file. */
   private place(key: string, place: ValueLocation | undefined): void {
     const before = this.places.get(key)
-    if (before !== undefined) before.file.used--
+    if (before !== undefined) before.file.usedBytes -= before.length
     if (place === undefined) this.places.delete(key)
     else {
       this.places.set(key, place)
-      place.file.used++
+      place.file.usedBytes += place.length
     }
   }
 
   private async removeUnused(): Promise<void> {
     if (this.views > 0 || this.isClosed) return
     for (const file of this.files.values()) {
-      if (file.used > 0 || file === this.current) continue
+      if (file.usedBytes > 0 || file === this.current) continue
       this.files.delete(file.number)
       await file.handle.close()
       await this.ports.files.remove(this.pathOf(file.number))
@@ -335,7 +339,7 @@ export class SeparatedKv implements Kv {
     const other = this.files.get(number)
     if (other !== undefined || this.isClosed) await handle.close()
     this.checkOpen()
-    const file = other ?? { number, handle, end, used: 0, isSynced: true }
+    const file = other ?? { number, handle, end, usedBytes: 0, isSynced: true }
     this.files.set(number, file)
     return file
   }
