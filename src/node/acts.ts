@@ -68,6 +68,8 @@ const ownProcess: Actor = { user: '', by: 'process', address: '' }
 
 export interface ActsOptions {
   readonly logger: Logger
+  /** Gets each act after it is logged. */
+  readonly audit: { add(act: Act): void }
   readonly wallMs: () => number
   /** The index up to which this member has applied the log. */
   readonly appliedIndex: () => number | undefined
@@ -84,10 +86,12 @@ export class Acts {
   readonly ofProcess: During = (deed, work) => this.during(ownProcess, deed, work)
 
   /** Gets every administrative act. */
-  acted({ timeMs: _, ...act }: Act): void {
-    const { logger } = this.options
+  acted(whole: Act): void {
+    const { audit, logger } = this.options
+    const { timeMs: _, ...act } = whole
     if (act.outcome === 'done') logger.info(act, 'administrative act')
     else logger.warn(act, 'administrative act failed')
+    audit.add(whole)
   }
 
   /** Does something for somebody, and tells how it ended. */

@@ -37,6 +37,7 @@ import { CommandSession, QueryRetrier, WatchSession, checkTimeout } from '../wir
 import { useMsgpackr } from '../wire/node.ts'
 import { Acts } from './acts.ts'
 import { AdminService } from './admin-service.ts'
+import { Audit } from './audit.ts'
 import { Logins } from './auth/logins.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
@@ -182,6 +183,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   private readonly syncs = new Set<EngineSync>()
   private readonly trusted: NodeTrust
   private readonly acts: Acts
+  private readonly audit: Audit
   private leaderAddress = ''
 
   constructor(
@@ -222,9 +224,9 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     const { engine, session } = this
     this.sync = syncOver(engine, session, ports)
     this.programs = createPrograms<List>(this.engine, programs)
-    const { logger } = ports
     const appliedIndex = (): number | undefined => replica.group?.machine?.appliedIndex
-    this.acts = new Acts({ logger, wallMs: () => clock.wallMs(), appliedIndex })
+    this.audit = new Audit({ ...ports, member: replica.options.name, streams: this.streams })
+    this.acts = new Acts({ logger: ports.logger, audit: this.audit, wallMs: () => clock.wallMs(), appliedIndex })
     this.admin = localAdmin(this.service, this.acts.ofProcess)
     this.list = programs
     const asOwner: Engine = {
@@ -362,6 +364,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   }
 
   private async shut(reason: NitroError | undefined): Promise<void> {
+    this.audit.stop()
     this.sync.close()
     for (const sync of this.syncs) sync.close()
     this.sessions.close()
@@ -378,6 +381,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
 
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
     this.clients.tellLeader(true)
+    await this.audit.close()
     await this.replica.close(options)
     await this.stopped
   }

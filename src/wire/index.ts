@@ -39,3 +39,4 @@ export {
   type WireWatchRequest,
 } from './watch-frames.ts'
 export { WatchSession, type WatchSessionOptions } from './watch-session.ts'
+export { encodeMsgpack } from './msgpack.ts'

@@ -107,6 +107,8 @@ describe('an encrypted cluster', () => {
     const node = await world.node()
     const { invite, number } = await node.trust.invite({ user: 'ada' })
     const guess = { ...decodeInvite(invite), secret: new Uint8Array(16) }
+    // The invite itself is an act.
+    await node.streams.read('nitro/audit', { from: 1, waitMs: 10_000 })
     const { commitIndex } = await node.admin.status()
     const refusal = await enter(guess, nodeCertificates).catch((error: unknown) => error)
     expect(refusal).toMatchObject({ code: 'InviteInvalid', details: { reason: 'unknown' } })
