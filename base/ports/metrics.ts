@@ -27,6 +27,8 @@ export const metricTable = {
   nitrostate_store_revision: ['gauge', 'Current revision.'],
   nitrostate_store_sessions: ['gauge', 'Sessions known to the machine.'],
   nitrostate_store_leases: ['gauge', 'Leases that have not ended.'],
+  nitrostate_store_streams: ['gauge', 'Streams of events.'],
+  nitrostate_store_stream_bytes: ['gauge', 'Length of the events that all streams keep.'],
   nitrostate_documents_count: ['gauge', 'Documents in the store.'],
   nitrostate_documents_updates: ['gauge', 'Updates that are in no folded document yet.'],
   nitrostate_documents_updates_bytes: ['gauge', 'Length of these updates.'],

@@ -46,6 +46,8 @@ type Head = Pick<StreamBlock, 'id' | 'first' | 'lastAtMs' | 'lastLogMs'>
 export class StreamBlocks {
   nextId = 0
   count = 0
+  /** The length of the runs of all blocks. */
+  bytes = 0
   readonly sum: Hash128 = new Uint32Array(4)
   /** What the next flush stores or, without bytes, removes. */
   private unsealed = new Map<number, Stored | undefined>()
@@ -85,6 +87,7 @@ export class StreamBlocks {
 
   drop(block: StreamBlock): void {
     this.count--
+    this.bytes -= block.length
     subtractHash(this.sum, hashOf(block))
     this.uncache(block.id)
     if (!this.unsealed.delete(block.id)) this.unsealed.set(block.id, undefined)
@@ -119,6 +122,7 @@ export class StreamBlocks {
 
   private counted({ id, first, lastAtMs, lastLogMs }: Head, length: number, hash: Hash128): StreamBlock {
     this.count++
+    this.bytes += length
     addHash(this.sum, hash)
     const [lane0 = 0, lane1 = 0, lane2 = 0, lane3 = 0] = new Int32Array(hash.buffer)
     return { id, first, length, lastAtMs, lastLogMs, lane0, lane1, lane2, lane3 }

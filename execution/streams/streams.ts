@@ -72,6 +72,11 @@ export class Streams {
     return this.byName.size
   }
 
+  /** The length of all events, as they are kept. */
+  get bytes(): number {
+    return this.openBytes + this.blocks.bytes
+  }
+
   /** Whether there ever was a stream. */
   get wereUsed(): boolean {
     return this.made > 0

@@ -56,6 +56,8 @@ export function setGauges(parts: MeasuredParts, metrics: Metrics, told: ToldTota
   metrics.set('nitrostate_store_revision', machine.revision)
   metrics.set('nitrostate_store_sessions', machine.sessionCount)
   metrics.set('nitrostate_store_leases', machine.leaseCount)
+  metrics.set('nitrostate_store_streams', machine.streams.count)
+  metrics.set('nitrostate_store_stream_bytes', machine.streams.bytes)
 }
 
 /** Sets the gauges of role, leader and term, when one of them changed. */
