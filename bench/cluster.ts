@@ -13,6 +13,7 @@
  * leaders: that is where both systems spend least. `--loads` is for put and get, `--state-load` for transactions, ranges and
  * committed reads. Watches are number/prefixes/connections. etcd's streams, watches and keep-alives, are not measured.
  * With `--tls` a plain and an encrypted cluster are compared instead, in `--rounds` pairs, and then `--idle` connections to each.
+ * With `--consensus bft` it is Raft and BFT, in speed and memory, and then BFT with and without one member dead.
  */
 import { join } from 'node:path'
 import { encryptionGoal, measureIdle, pairsTable, runPairs } from './cluster/encrypted.ts'
@@ -26,6 +27,7 @@ import type { LoadOutcome, LoadShape, LoadTimes } from './cluster/measure.ts'
 import { startNitrostate } from './cluster/nitrostate.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import type { NitrostateOptions, NitrostateTarget } from './cluster/nitrostate.ts'
+import { compareProtocols } from './cluster/protocols.ts'
 import { costTable, fanOutTable, leaseTable, outcomeTable, ratioTable } from './cluster/report.ts'
 import type { Operation, Target } from './cluster/target.ts'
 import { withDirectory } from './harness/directory.ts'
@@ -74,7 +76,10 @@ await withDirectory(async (directory) => {
       nodeArgs: words(values['node-args']),
     })
   if (values.tls) return compareEncrypted(start)
-  if (values.consensus === 'bft') return compareProtocols(start)
+  if (values.consensus === 'bft') {
+    const plain = shapes.filter(({ operation }) => operation === 'put' || operation === 'get')
+    return compareProtocols({ start, shapes: plain, times, rounds: Number(values.rounds), print })
+  }
   if (sections.includes('loads')) {
     const ours = await measure(await start('loads'))
     const theirs = values['no-etcd'] ? [] : await measureEtcd(join(directory, 'etcd'))
@@ -94,30 +99,6 @@ await withDirectory(async (directory) => {
     print(`\n### Leases that are kept alive\n\n${leaseTable(outcomes)}`)
   }
 })
-
-function bftGoal({ operation, clients }: Pairs['shape']): string {
-  return operation === 'put' && clients === 1 ? 'p50 at most 4x' : ''
-}
-
-/** The same loads on three members that run Raft, and on four that run BFT, side by side. */
-async function compareProtocols(
-  start: (name: string, more: Partial<NitrostateOptions>) => Promise<NitrostateTarget>,
-): Promise<void> {
-  const clusters: NitrostateTarget[] = []
-  const rounds = Number(values.rounds)
-  try {
-    for (const consensus of ['raft', 'bft'] as const) clusters.push(await start(consensus, { consensus }))
-    const both = clusters as [NitrostateTarget, NitrostateTarget]
-    for (const target of both) await fillKeys(target)
-    const pairs: Pairs[] = []
-    for (const shape of shapes.filter(({ operation }) => /^(?:put|get)$/.test(operation))) {
-      pairs.push(await runPairs(both, shape, times, rounds))
-    }
-    print(`\n### BFT over Raft, median (lowest-highest) of ${rounds} pairs\n\n${pairsTable(pairs, bftGoal)}`)
-  } finally {
-    await Promise.all(clusters.map((target) => target.stop()))
-  }
-}
 
 /** The same loads on a plain and an encrypted cluster that run side by side. Both check permissions. */
 async function compareEncrypted(

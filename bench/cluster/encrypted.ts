@@ -16,17 +16,21 @@ export interface Pairs {
   readonly perSecond: readonly number[]
   readonly p50: readonly number[]
   readonly cpu: readonly number[]
+  /** What the second cluster did in each pair. */
+  readonly outcomes: readonly LoadOutcome[]
 }
 
 /** Runs a load on both, one after the other, and the other way round in the next pair. */
 export async function runPairs(clusters: Clusters, shape: LoadShape, times: LoadTimes, rounds: number): Promise<Pairs> {
   const pairs: { perSecond: number; p50: number; cpu: number }[] = []
+  const ofSecond: LoadOutcome[] = []
   for (let round = 0; round < rounds; round++) {
     const outcomes: LoadOutcome[] = []
     for (const at of round % 2 === 0 ? [0, 1] : [1, 0]) {
       outcomes[at] = await runLoad(clusters[at] as NitrostateTarget, shape, times)
     }
     const [plain, encrypted] = outcomes as [LoadOutcome, LoadOutcome]
+    ofSecond.push(encrypted)
     pairs.push({
       perSecond: encrypted.perSecond / plain.perSecond,
       p50: encrypted.p50Ms / plain.p50Ms,
@@ -34,14 +38,13 @@ export async function runPairs(clusters: Clusters, shape: LoadShape, times: Load
     })
   }
   const all = (of: keyof (typeof pairs)[number]): number[] => pairs.map((pair) => pair[of])
-  return { shape, perSecond: all('perSecond'), p50: all('p50'), cpu: all('cpu') }
+  return { shape, perSecond: all('perSecond'), p50: all('p50'), cpu: all('cpu'), outcomes: ofSecond }
 }
 
 function cpuOf({ members }: LoadOutcome): number {
   return members.reduce((sum, { cpuUs }) => sum + cpuUs, 0)
 }
 
-/** One row a load. */
 /** One row for each load; `goalOf` says what the ratio is to be, if anything. */
 export function pairsTable(all: readonly Pairs[], goalOf: (shape: Pairs['shape']) => string): string {
   const rows = all.map(({ shape, perSecond, p50, cpu }) => [

@@ -1,0 +1,72 @@
+/** What BFT costs: its loads and its memory beside Raft's, and its rate with one member dead. */
+import { markdownTable, significant } from '../harness/markdown.ts'
+import { spread } from '../harness/spread.ts'
+import { pairsTable, runPairs } from './encrypted.ts'
+import type { Clusters, Pairs } from './encrypted.ts'
+import { fillKeys } from './measure.ts'
+import type { LoadShape, LoadTimes } from './measure.ts'
+import type { NitrostateOptions, NitrostateTarget } from './nitrostate.ts'
+import { residentBytes } from './proc.ts'
+
+export interface ProtocolsOptions {
+  readonly start: (name: string, more: Partial<NitrostateOptions>) => Promise<NitrostateTarget>
+  readonly shapes: readonly LoadShape[]
+  readonly times: LoadTimes
+  readonly rounds: number
+  readonly print: (text: string) => void
+}
+
+/** The same loads on three members that run Raft, and on four that run BFT. Then the greatest load of puts on four, and on three of four. */
+export async function compareProtocols({ start, shapes, times, rounds, print }: ProtocolsOptions): Promise<void> {
+  const started: NitrostateTarget[] = []
+  const filled = async (name: string, consensus: 'raft' | 'bft'): Promise<NitrostateTarget> => {
+    const target = await start(name, { consensus })
+    started.push(target)
+    await fillKeys(target)
+    return target
+  }
+  const ofPairs = `median (lowest-highest) of ${rounds} pairs`
+  try {
+    const both = [await filled('raft', 'raft'), await filled('bft', 'bft')] as const
+    const memory = [memoryRow('with 10,000 keys', both)]
+    const pairs: Pairs[] = []
+    for (const shape of shapes) pairs.push(await runPairs(both, shape, times, rounds))
+    memory.push(memoryRow('after the loads', both))
+    print(`\n### BFT over Raft, ${ofPairs}\n\n${pairsTable(pairs, goalOf)}`)
+    print(`\n### BFT by itself\n\n${markdownTable(['load', 'requests/s', 'p50 ms', 'goal'], pairs.map(ownRow))}`)
+    const heads = ['when', 'Raft MB', 'BFT MB', 'more', 'goal']
+    print(`\n### Resident memory of the largest member\n\n${markdownTable(heads, memory)}`)
+
+    const puts = shapes.filter(({ operation }) => operation === 'put')
+    const greatest = puts.reduce((most, one) => (one.clients > most.clients ? one : most))
+    await both[0].stop()
+    await both[1].stop()
+    const clusters = [await filled('whole', 'bft'), await withOneDead(await filled('less', 'bft'))] as const
+    const table = pairsTable([await runPairs(clusters, greatest, times, rounds)], () => 'requests/s at least 0.5x')
+    print(`\n### BFT with one member dead over all four, ${ofPairs}\n\n${table}`)
+  } finally {
+    await Promise.all(started.map((target) => target.stop()))
+  }
+}
+
+async function withOneDead(target: NitrostateTarget): Promise<NitrostateTarget> {
+  await target.processes.at(-1)?.stop()
+  return { ...target, members: target.members.slice(0, -1) }
+}
+
+function goalOf({ operation, clients }: LoadShape): string {
+  return operation === 'put' && clients === 1 ? 'p50 at most 4x' : ''
+}
+
+function ownRow({ shape: { operation, clients, connections }, outcomes }: Pairs): string[] {
+  const goal = operation === 'put' && clients >= 1000 ? 'at least 20,000 requests/s' : ''
+  const figures = [outcomes.map(({ perSecond }) => perSecond), outcomes.map(({ p50Ms }) => p50Ms)]
+  return [`${operation}, ${clients}/${connections}`, ...figures.map((values) => spread(values)), goal]
+}
+
+function memoryRow(when: string, clusters: Clusters): string[] {
+  const [raft = 0, bft = 0] = clusters.map(
+    ({ members }) => Math.max(...members.map(({ pid }) => residentBytes(pid))) / 1e6,
+  )
+  return [when, ...[raft, bft, bft - raft].map((mb) => significant(mb)), 'at most 100']
+}
