@@ -125,8 +125,12 @@ function forker(liar: Liar): Lie {
   }
 }
 
-/** Signs whatever there is to sign in a view, both ways. */
+/** Signs whatever there is to sign in a view: both ways, and for the epoch before, too. */
 const signer = (liar: Liar): Lie => ({
+  says(message) {
+    if (message.type !== 'vote' || message.vote.epoch === 0 || !liar.random.chance(0.5)) return [message]
+    return [{ type: 'vote', vote: liar.signed({ ...message.vote, epoch: message.vote.epoch - 1 }) }, message]
+  },
   hears(message) {
     const vote =
       message.type === 'proposal' ? message.proposal.vote : message.type === 'vote' ? message.vote : undefined

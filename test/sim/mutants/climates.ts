@@ -107,10 +107,10 @@ export const climates = {
     disk: { plainMs: [0.01, 0.1], syncMs: [2, 30], stallRate: 0.1, stallMs: 150 },
     weights: only({ crash: 1, blackout: 2 }),
   },
-  /** Nobody lies, and the operator changes the members again and again, while routes are slow and cut. */
+  /** The operator changes the members again and again, while routes are slow and cut, and one member signs for past epochs. */
   epochs: {
     ...founders,
-    liars: {},
+    liars: { n2: 'signer' },
     reconfigure: true,
     operatorPauseMs: [50, 400],
     delayMs: [2, 20],
