@@ -2,7 +2,7 @@
 import type { SimplexPorts } from './options.ts'
 import { Round } from './round.ts'
 import { quorumOf } from './types.ts'
-import type { Base, Certificate, MemberId, Message, Vote } from './types.ts'
+import type { Base, Certificate, MemberId, Message, Note, Vote } from './types.ts'
 
 /** Votes of so many views that are over are known without verifying them again. */
 const viewsKept = 2
@@ -49,6 +49,11 @@ export class Ballots {
     for (const { certified, view } of this.rounds.values())
       if (view > this.finalView && certified !== undefined) return true
     return false
+  }
+
+  /** What this member has signed, and others may have heard of. Who goes on with another core must remember it. */
+  get ownVotes(): readonly Note[] {
+    return this.newest(Infinity).flatMap(({ counted }) => counted.map((vote) => ({ type: 'vote', vote }) as const))
   }
 
   /** The newest rounds up to a view, `most` of them. */

@@ -11,9 +11,11 @@
  * Nothing happens while there is nothing to order. The time of a block is the median of the clocks in the votes that opened its view, so a
  * view that has rested for long has an old time: then its leader gives the view up, and the next one opens with new votes.
  */
+import { Admission } from './admission.ts'
 import { Ballots } from './ballots.ts'
 import { Chain } from './chain.ts'
 import { Clocks } from './clocks.ts'
+import { Crews } from './crews.ts'
 import { Effects } from './effects.ts'
 import type { FinalBlock } from './effects.ts'
 import { Losses } from './losses.ts'
@@ -21,7 +23,6 @@ import { staleMs } from './options.ts'
 import type { SimplexOptions } from './options.ts'
 import { Pace } from './pace.ts'
 import { Succession, timesOf } from './succession.ts'
-import type { Judgement } from './succession.ts'
 import { Teller } from './teller.ts'
 import { Turns } from './turns.ts'
 import { epochOf, faultyOf } from './types.ts'
@@ -36,8 +37,10 @@ export class Simplex {
   readonly chain: Chain
   private readonly options: SimplexOptions
   readonly ballots: Ballots
+  readonly crews: Crews
   private readonly teller: Teller
   private readonly succession: Succession
+  private readonly admission: Admission
   private effects = new Effects()
   private nowMs: number
   private readonly pace: Pace
@@ -56,7 +59,9 @@ export class Simplex {
     this.succession = new Succession(this.ballots, this.chain)
     this.losses = new Losses(this.ballots, this.chain, options.content)
     this.turns = new Turns(members)
+    this.crews = new Crews(options, this.turns)
     this.clocks = new Clocks(ports, faultyOf(members.length))
+    this.admission = new Admission(this.succession, this.chain, this.clocks, options.content)
     this.voter = new Voter(options, this.ballots, () => this.effects)
     const others = members.filter((id) => id !== self)
     this.teller = new Teller(others, delayMs, this.chain, (to, message) => this.tell(to, message))
@@ -99,8 +104,7 @@ export class Simplex {
     return effects
   }
 
-  /** The leader of the present view. */
-  get leader(): MemberId {
+  private get leader(): MemberId {
     return this.turns.leaderOf(this.view)
   }
 
@@ -125,13 +129,6 @@ export class Simplex {
     return options.content.isWaiting || isGivenUp || ballots.isUnfinished || !chain.isWhole
   }
 
-  /** What this member has signed, and others may have heard of. Who goes on with another core must remember it. */
-  get ownVotes(): readonly Note[] {
-    return this.ballots
-      .newest(Infinity)
-      .flatMap(({ counted }) => counted.map((vote) => ({ type: 'vote', vote }) as const))
-  }
-
   /** Passes over earlier views, where this member may have voted without knowing it. */
   skipTo(view: number): void {
     this.view = this.ballots.firstView = Math.max(this.view, view)
@@ -142,6 +139,7 @@ export class Simplex {
   tick(nowMs: number): void {
     if (this.end !== undefined) return
     this.nowMs = nowMs
+    this.stepIn(nowMs)
     const { pace } = this
     if (!this.isBusy) return pace.rests(nowMs)
     pace.busy(nowMs)
@@ -155,6 +153,17 @@ export class Simplex {
     if (waitedMs >= delayMs / 4) this.teller.nudge(this.view, this.ballots)
     this.teller.tellAgain(this.ballots, pace.progressAtMs, nowMs)
     this.deliver()
+    this.countOwn()
+  }
+
+  /** Votes where this member has been a spare for long enough (`crews.ts`). */
+  stepIn(nowMs: number): void {
+    const view = this.crews.overdue(nowMs)
+    if (view === undefined || view <= this.finalView || this.end !== undefined) return
+    this.nowMs = nowMs
+    const certificate = this.ballots.of(view).certificates.notarize
+    if (certificate !== undefined) this.voter.finalize(certificate)
+    this.tryNotarize()
     this.countOwn()
   }
 
@@ -245,6 +254,7 @@ export class Simplex {
     const block = { ...place, ...times, batches, change }
     const vote = this.voter.signed('notarize', view, ports.hashOf(block))
     const proposal = (this.ballots.of(view).proposal = { block, proof, vote })
+    this.crews.meet(block, this.nowMs)
     this.notarize(proposal, vote, { type: 'proposal', proposal })
   }
 
@@ -277,16 +287,6 @@ export class Simplex {
 
   // ---- voting
 
-  private judge(proposal: Proposal): Judgement {
-    const { content } = this.options
-    const { block } = proposal
-    const judgement = this.succession.judge(proposal)
-    if (judgement !== 'yes') return judgement
-    const isEmpty = block.batches.length === 0 && block.change === undefined
-    if (!isEmpty && this.clocks.refuses(block)) return 'never'
-    return content.judge(block, this.chain.takenUpTo(block.parentHash))
-  }
-
   private tryNotarize(): void {
     const { proposal, isSplit } = this.ballots.of(this.view)
     if (this.voter.hasForgotten(this.view)) {
@@ -294,9 +294,9 @@ export class Simplex {
       return
     }
     if (proposal === undefined || isSplit || !this.voter.mayNotarize(this.view)) return
-    const judgement = this.judge(proposal)
+    const judgement = this.admission.judge(proposal)
     if (judgement === 'never') this.nullify()
-    if (judgement !== 'yes') return
+    if (judgement !== 'yes' || this.crews.meet(proposal.block, this.nowMs)) return
     const vote = this.voter.signed('notarize', this.view, proposal.vote.hash)
     this.notarize(proposal, vote, { type: 'vote', vote })
   }
@@ -350,7 +350,7 @@ export class Simplex {
     const round = this.ballots.of(view)
     round.certify(certificate)
     this.clocks.compare(certificate, round.own[kind])
-    if (kind === 'notarize' && view >= this.view) this.voter.finalize(certificate)
+    if (kind === 'notarize' && view >= this.view && !this.crews.standsBy(view)) this.voter.finalize(certificate)
     if (kind === 'finalize') {
       this.pace.progressed(this.nowMs)
       this.chain.final = hash

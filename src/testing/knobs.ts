@@ -232,6 +232,8 @@ export function drawLiars(from: SeededRandom): Partial<Knobs> {
       logRetainEntries: random.pick([4, 12, 60]),
       logRetainBytes: 64 << 10,
       logSegmentBytes: random.pick([2 << 10, 8 << 10]),
+      // Simulated clients are seldom quick enough for views with a crew.
+      quickBlocks: random.pick([1, 1, 2, 5]),
     },
     ...{ devices: 0, instances: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000 },
   }

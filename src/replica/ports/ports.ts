@@ -103,6 +103,8 @@ export interface ReplicaSizes {
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
+  /** From which quick block of one member on only a quorum works on a view, where members may lie. For tests. */
+  readonly quickBlocks?: number
 }
 
 /** Defaults of {@link ReplicaTiming}: 50 ms heartbeats, elections after 0.5 to 1 s. */

@@ -96,6 +96,7 @@ export class Changes {
       next: (view, taken) => batches.next(view, taken),
       judge: (block, taken) => (this.mayBe(block) ? batches.judge(block, taken) : 'never'),
       lacks: (ids) => batches.lacks(ids),
+      senderOf: (ids) => batches.senderOf(ids),
       ordered: (block) => batches.ordered(block),
     }
   }

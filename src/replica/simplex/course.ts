@@ -18,6 +18,7 @@ import type { Jump } from './jump.ts'
 export interface CourseOptions {
   readonly selfId: number
   readonly delayMs: number
+  readonly quickBlocks: number | undefined
   readonly nowMs: () => number
   readonly ports: SimplexPorts
   readonly electorate: Electorate
@@ -58,23 +59,12 @@ export class Course {
 
   /** Begins at a place of the log, with what this member has noted since. */
   begin(base: Base, notes: readonly Note[]): Simplex {
-    const { batches, delayMs, electorate, nowMs, ports, selfId: self } = this.options
+    const { batches, delayMs, electorate, nowMs, ports, quickBlocks, selfId: self } = this.options
     const [members, content] = [electorate.epochs.votersOf(base.epoch), electorate.changes.with(batches)]
     this.reserves.push(...notes.filter(({ type }) => type === 'reserve'))
     const known = [...this.reserves, ...notes]
-    this.core = new Simplex({ self, members, base, delayMs, ports, content }, known, nowMs())
+    this.core = new Simplex({ self, members, base, delayMs, quickBlocks, ports, content }, known, nowMs())
     return this.core
-  }
-
-  /**
-   * Whether a member waits for a message. A vote that makes a block final is awaited where the commands came from: their clients get
-   * answers from there.
-   */
-  isAwaited(member: number, message: Message): boolean {
-    if (message.type !== 'vote' || message.vote.kind !== 'finalize') return true
-    const block = this.core?.chain.get(message.vote.hash)
-    if (block === undefined || block.change !== undefined) return true
-    return block.batches.some((id) => this.options.batches.get(id)?.from === member)
   }
 
   /** Whether final blocks may be applied. */
@@ -119,7 +109,7 @@ export class Course {
       // Nothing was ordered before the founding.
       const isFirst = base.hash === latin1(electorate.epochs.clusterId)
       batches.blindUntil = isFirst ? 0 : base.view + viewsAllowed
-      const next = this.begin(base, core?.ownVotes ?? this.ownVotes)
+      const next = this.begin(base, core?.ballots.ownVotes ?? this.ownVotes)
       // It remembers no votes of views that were final for the one before, so it must not vote there.
       if (core?.epoch === base.epoch) next.skipTo(core.view)
     }

@@ -15,7 +15,6 @@ import type { Signatures } from './signatures.ts'
 import type { States } from './states.ts'
 
 export interface InboxOptions {
-  readonly selfId: number
   readonly delayMs: number
   readonly nowMs: () => number
   readonly course: Course
@@ -28,8 +27,6 @@ export interface InboxOptions {
   readonly lies: Evidence
   readonly states: States
   readonly cutOff: (member: number) => void
-  /** Runs work when what this member has to tell is on its way. */
-  readonly later: (run: () => void) => void
 }
 
 export class Inbox {
@@ -41,18 +38,14 @@ export class Inbox {
 
   /** Takes a frame. Throws `MalformedFrame`. */
   take(from: number, payload: Uint8Array): void {
-    const { batches, course, electorate, jump, later, lies } = this.options
-    const { nowMs, questions, reads, selfId, states } = this.options
+    const { batches, course, electorate, jump, lies } = this.options
+    const { nowMs, questions, reads, states } = this.options
     const { core } = course
     // Who needs a state before all else is told of states alone.
     if (core === undefined && jump.landedAt === undefined && !isOfStates(payload)) return
     try {
       readPost(payload, {
-        message: (message) => {
-          const hear = (): void => this.hear(course.core, from, message)
-          if (course.isAwaited(selfId, message)) hear()
-          else later(hear)
-        },
+        message: (message) => this.hear(course.core, from, message),
         batch: (bytes) => {
           if (batches.hear(bytes, from)) core?.contentChanged(nowMs())
         },

@@ -1,6 +1,6 @@
 /**
- * What members tell each other about the order, as frames. What is told within a turn leaves together at its end; what a member does not
- * wait for leaves with the next message to it, or some milliseconds later.
+ * What members tell each other about the order, as frames. What is told within a turn leaves together at its end; votes that a member
+ * does not wait for are held back (`held-votes.ts`).
  *
  *   0 messages   as the core makes them, one behind the other
  *   1 batch      as it travels
@@ -14,12 +14,12 @@
  *   9 read       a question or an answer of `reads.ts`
  */
 import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
-import type { Scheduler } from '../../../base/index.ts'
 import { readMessage, writeMessage } from '../../../consensus/simplex/index.ts'
-import type { MemberId, Message } from '../../../consensus/simplex/index.ts'
+import type { MemberId, Message, Simplex } from '../../../consensus/simplex/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { PeerChannel } from '../members/links.ts'
 import type { Peers } from '../members/peers.ts'
+import { HeldVotes } from './held-votes.ts'
 
 const kinds = {
   ...{ messages: 0, batch: 1, wanted: 2, gone: 3, evidence: 4 },
@@ -27,7 +27,6 @@ const kinds = {
 } as const
 const wantedMax = 256
 const idBytes = 32
-const patienceMs = 3
 
 export interface PostReader {
   message(message: Message): void
@@ -44,23 +43,17 @@ export interface PostReader {
 
 export interface PostOptions {
   readonly others: () => readonly MemberId[]
-  readonly scheduler: Scheduler
   readonly peers: Pick<Peers, 'connected' | 'send'>
-  /** Whether a member waits for a message. */
-  readonly isAwaited: (to: MemberId, message: Message) => boolean
-}
-
-interface Letter {
-  readonly writer: ByteWriter
-  isAwaited: boolean
+  readonly core: () => Simplex | undefined
+  readonly nowMs: () => number
 }
 
 export class Post {
   private readonly options: PostOptions
-  private readonly open = new Map<MemberId, Letter>()
+  private readonly open = new Map<MemberId, ByteWriter>()
+  private readonly held = new HeldVotes()
   /** Who was greeted, and has got everything since then. */
   private readonly greeted = new Set<MemberId>()
-  private isPlanned = false
 
   constructor(options: PostOptions) {
     this.options = options
@@ -68,30 +61,42 @@ export class Post {
 
   /** Adds a message; 0 stands for everybody. */
   add(to: MemberId, message: Message): void {
-    const writer = new ByteWriter(512)
-    writeMessage(writer, message)
+    const crews = this.options.core()?.crews
+    let bytes: Uint8Array | undefined
     for (const one of this.receivers(to)) {
-      const letter = this.open.get(one) ?? { writer: new ByteWriter(1024), isAwaited: false }
-      if (letter.writer.length === 0) letter.writer.u8(kinds.messages)
-      letter.writer.raw(writer.view())
-      letter.isAwaited ||= this.options.isAwaited(one, message)
-      this.open.set(one, letter)
+      const mayWait = to === 0 && crews?.isAwaited(one, message) === false
+      if (this.held.holds(one, message, mayWait ? this.options.nowMs() + crews.patienceMs : undefined)) continue
+      if (bytes === undefined) {
+        const writer = new ByteWriter(512)
+        writeMessage(writer, message)
+        bytes = writer.view()
+      }
+      this.letterTo(one).raw(bytes)
     }
   }
 
-  flush(): void {
-    for (const [to, { isAwaited, writer }] of this.open) {
-      if (!isAwaited) continue
-      this.open.delete(to)
-      this.tell(to, 'control', writer.take())
+  private letterTo(member: MemberId): ByteWriter {
+    let letter = this.open.get(member)
+    if (letter === undefined) {
+      this.open.set(member, (letter = new ByteWriter(640)))
+      letter.u8(kinds.messages)
     }
-    if (this.open.size === 0 || this.isPlanned) return
-    this.isPlanned = true
-    this.options.scheduler.after(patienceMs, () => {
-      this.isPlanned = false
-      for (const letter of this.open.values()) letter.isAwaited = true
-      this.flush()
-    })
+    return letter
+  }
+
+  /** Sends what was added, and the votes that were held back for long enough. */
+  flush(): void {
+    for (const { to, vote } of this.held.due(this.options.nowMs()))
+      writeMessage(this.letterTo(to), { type: 'vote', vote })
+    for (const [to, letter] of this.open) {
+      this.open.delete(to)
+      this.tell(to, 'control', letter.view())
+    }
+  }
+
+  /** When the next vote that is held back is to leave. */
+  get dueAtMs(): number {
+    return this.held.dueAtMs
   }
 
   /**
@@ -164,8 +169,9 @@ export class Post {
 
   /** About reads. Whoever asks waits for the votes, too. */
   read(to: MemberId, frame: Uint8Array): void {
-    const letter = this.open.get(to)
-    if (letter !== undefined) letter.isAwaited = true
+    const view = (this.options.core()?.view ?? 0) + 1
+    for (const { vote } of to === 0 ? [] : this.held.awaited(to, view))
+      writeMessage(this.letterTo(to), { type: 'vote', vote })
     this.tell(to, 'control', framed(kinds.read, frame))
   }
 

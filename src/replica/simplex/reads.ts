@@ -64,6 +64,7 @@ export class Reads {
   /** Answers the others, and asks them. */
   turn(core: Simplex, nowMs: number): void {
     const { epochs, random, selfId, sign, tell } = this.options
+    if (this.asked.size === 0 && this.waiting === undefined) return
     const view = core.ballots.promisedView
     for (const [member, nonce] of this.asked) {
       const writer = new ByteWriter(128)

@@ -120,10 +120,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       marked: (index, block) => this.states.marked(index, block),
     })
     const others = (): readonly number[] => this.electorate.others
-    this.post = new Post({
-      ...{ others, peers, scheduler: ports.scheduler },
-      isAwaited: (to, message) => this.course.isAwaited(to, message),
-    })
+    this.post = new Post({ others, peers, core: () => this.core, nowMs: () => this.nowMs() })
     this.questions = new Questions({ clock: ports.clock, others, post: this.post, batches, finalLog })
     this.jump = new Jump({
       ...this.signatures.ports,
@@ -145,7 +142,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     })
     const { committer, electorate, jump } = this
     this.course = new Course({
-      ...{ selfId: raftId, delayMs: this.delayMs, nowMs: () => this.nowMs() },
+      ...{ selfId: raftId, delayMs: this.delayMs, nowMs: () => this.nowMs(), quickBlocks: options.sizes.quickBlocks },
       ...{ electorate, batches, committer, finalLog, jump },
       ports: {
         ...{ ...this.signatures.ports, ...voteClock(this.logClock, ports.clock) },
@@ -163,14 +160,15 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       inLog: (context) => own.read(context),
     })
     this.inbox = new Inbox({
-      ...{ selfId: raftId, batches, electorate, jump, course: this.course, lies: this.lies },
+      ...{ batches, electorate, jump, course: this.course, lies: this.lies },
       ...{ questions: this.questions, reads: this.reads, signatures: this.signatures, states: this.states },
-      ...{ delayMs: this.delayMs, nowMs: () => this.nowMs(), later: (run) => this.ticker.later(run) },
+      ...{ delayMs: this.delayMs, nowMs: () => this.nowMs() },
       cutOff: (member) => this.cutOff(member),
     })
     this.ticker = new Ticker(ports, timing.tickMs, {
       turn: () => this.turn(),
       ticked: (lateMs) => this.ticked(lateMs),
+      due: () => this.core && this.settle(this.core),
       failed: (error) => options.events.failed(error),
     })
   }
@@ -273,8 +271,9 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     core.contentChanged(this.nowMs())
   }
 
-  /** Does what the core has handed out. */
+  /** Does what the core has handed out, and lets votes go that were held back for long enough. */
   private settle(core: Simplex): void {
+    core.stepIn(this.nowMs())
     while (core.hasEffects) {
       const effects = core.take()
       this.measures.add(effects, core.view)
@@ -287,6 +286,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (this.course.mayCommit(core)) this.commit(core)
     this.reads.settle(core)
     this.course.turn(core)
+    this.ticker.alarm(Math.min(this.post.dueAtMs, core.crews.standby?.untilMs ?? Infinity))
   }
 
   private saved(all: readonly Effects[]): void {

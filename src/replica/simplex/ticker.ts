@@ -4,6 +4,7 @@ import type { Clock, Scheduler } from '../../../base/index.ts'
 export interface TickerEvents {
   turn(): void
   ticked(lateMs: number): void
+  due(): void
   failed(error: unknown): void
 }
 
@@ -13,6 +14,7 @@ export class Ticker {
   private readonly tickMs: number
   private readonly events: TickerEvents
   private isScheduled = false
+  private isAlarmed = false
   private isStopped = false
   private tickAtMs = 0
 
@@ -42,13 +44,14 @@ export class Ticker {
     })
   }
 
-  /** Runs work in the next turn, when what this one has to tell is on its way. */
-  later(run: () => void): void {
-    const inNextTurn = (): void => {
-      this.guarded(run)
-      this.wake()
-    }
-    this.scheduler.endOfTurn(() => this.scheduler.endOfTurn(inNextTurn))
+  /** Makes sure that `due` is told at this time, unless it is to be told already. */
+  alarm(atMs: number): void {
+    if (this.isAlarmed || this.isStopped || atMs === Infinity) return
+    this.isAlarmed = true
+    this.scheduler.after(Math.max(1, Math.ceil(atMs - this.clock.monotonicMs())), () => {
+      this.isAlarmed = false
+      this.guarded(() => this.events.due())
+    })
   }
 
   /** Runs work whose failure ends this member. */

@@ -1,0 +1,29 @@
+/** Whether a member may vote for a block: by its place in the chain, by its time, and by what it names. */
+import type { Chain } from './chain.ts'
+import type { Clocks } from './clocks.ts'
+import type { Content } from './options.ts'
+import type { Judgement, Succession } from './succession.ts'
+import type { Proposal } from './types.ts'
+
+export class Admission {
+  private readonly succession: Succession
+  private readonly chain: Chain
+  private readonly clocks: Clocks
+  private readonly content: Pick<Content, 'judge'>
+
+  constructor(succession: Succession, chain: Chain, clocks: Clocks, content: Pick<Content, 'judge'>) {
+    this.succession = succession
+    this.chain = chain
+    this.clocks = clocks
+    this.content = content
+  }
+
+  judge(proposal: Proposal): Judgement {
+    const { block } = proposal
+    const judgement = this.succession.judge(proposal)
+    if (judgement !== 'yes') return judgement
+    const isEmpty = block.batches.length === 0 && block.change === undefined
+    if (!isEmpty && this.clocks.refuses(block)) return 'never'
+    return this.content.judge(block, this.chain.takenUpTo(block.parentHash))
+  }
+}

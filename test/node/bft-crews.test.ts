@@ -1,0 +1,75 @@
+/** While one member's clients write in quick succession, only a quorum works on their blocks. */
+import { afterEach, expect, test, vi } from 'vitest'
+import type { Node } from '../../src/node/index.ts'
+import { Links } from '../../src/replica/members/links.ts'
+import { Epochs } from '../../src/replica/simplex/epochs.ts'
+import { World } from './world.ts'
+
+const names = ['a', 'b', 'c', 'd']
+
+async function cluster() {
+  const world = new World()
+  world.usual = { consensus: 'bft' }
+  const nodes = (await world.form(...names)) as [Node, Node, Node, Node]
+  // By then all flags of the log are in force, and nothing else is ordered.
+  await world.pass(2_000)
+  const puts = async (count: number): Promise<void> => {
+    for (let at = 1; at <= count; at++) await nodes[0].store.put('k', `${at}`)
+  }
+  const close = async (): Promise<void> => {
+    await Promise.all(nodes.map((node) => node.close()))
+    world.stop()
+  }
+  return { world, nodes, puts, close }
+}
+
+afterEach(() => void vi.restoreAllMocks())
+
+test('a put then takes fewer than 15 frames and 14 signatures to verify', async () => {
+  const { puts, close } = await cluster()
+  await puts(8)
+  const [frames, verified] = [vi.spyOn(Links.prototype, 'sendParts'), vi.spyOn(Epochs.prototype, 'hasSigned')]
+  await puts(32)
+  expect(frames.mock.calls.length / 32).toBeLessThan(15)
+  expect(verified.mock.calls.length / 32).toBeLessThan(14)
+  await close()
+})
+
+test('the others have the last write soon after, whichever view it was in', async () => {
+  const { nodes, puts, world, close } = await cluster()
+  for (let count = 9; count <= 12; count++) {
+    await puts(count)
+    await world.pass(30)
+    const found = await Promise.all(nodes.map((node) => node.store.get('k', { consistency: 'committed' })))
+    expect(found.map((entry) => entry?.text())).toEqual(names.map(() => `${count}`))
+  }
+  await close()
+})
+
+test('a linearizable read at another member does not wait for votes that are held back', async () => {
+  const { nodes, puts, world, close } = await cluster()
+  for (const [at, reader] of [...nodes.slice(1), ...nodes.slice(1)].entries()) {
+    await puts(9 + at)
+    const beforeMs = world.time.monotonicMs()
+    expect((await reader.store.get('k'))?.text()).toBe(`${9 + at}`)
+    expect(world.time.monotonicMs() - beforeMs).toBeLessThan(10)
+  }
+  await close()
+})
+
+test('the spare steps in for a member of the crew that is cut off', async () => {
+  const { nodes, puts, world, close } = await cluster()
+  const tookMs: number[] = []
+  for (let count = 9; count <= 12; count++) {
+    await puts(count)
+    for (const name of ['a', 'b', 'd']) world.network.partition('c', name)
+    const beforeMs = world.time.monotonicMs()
+    await nodes[0].store.put('k', 'without c')
+    tookMs.push(world.time.monotonicMs() - beforeMs)
+    world.network.healAll()
+    await world.pass(2_000)
+  }
+  // Where it is the leader, the view is given up, which takes longer.
+  expect(tookMs.filter((ms) => ms >= 20 && ms < 60).length).toBeGreaterThanOrEqual(2)
+  await close()
+})
