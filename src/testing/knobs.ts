@@ -213,9 +213,10 @@ export function drawKnobs(random: SeededRandom): Knobs {
 }
 
 /** What is different where members may lie. Runs are shorter, since each message has signatures. Guests are the same on any protocol. */
-export function drawLiars(from: SeededRandom): Partial<Knobs> {
+export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
   const random = from.split('liars')
-  const nodes = random.chance(0.9) ? 4 : 7
+  const drawnNodes = random.chance(0.9) ? 4 : 7
+  const nodes = givenNodes ?? drawnNodes
   const founders = Array.from({ length: nodes }, (_, at) => `n${at + 1}`)
   const liars: Record<string, LieName> = {}
   for (let left = faultyOf(nodes); left > 0; left--)

@@ -79,7 +79,7 @@ const apartTtlMs = 180_000
 /** The knobs of a seed, with some overridden. */
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
-  const knobs = { ...drawKnobs(random), ...(given.consensus === 'bft' ? drawLiars(random) : {}), ...given }
+  const knobs = { ...drawKnobs(random), ...(given.consensus === 'bft' ? drawLiars(random, given.nodes) : {}), ...given }
   // Where sessions are few, so many more clients would take each other's all the time.
   return knobs.sessions < fewSessions ? { ...knobs, instances: 0, devices: 0 } : knobs
 }

@@ -1,6 +1,7 @@
 /** Clusters of which some members lie. `npm run sim -- --consensus bft` has many more runs. */
 import { expect, test } from 'vitest'
 import { cluster, simulate } from '../../src/testing/index.ts'
+import { knobsOf } from '../../src/testing/simulation.ts'
 import { standardPrograms } from '../../src/testing/workload/standard.ts'
 
 test('programs come into force although the first member tells nobody of commands', async () => {
@@ -8,6 +9,11 @@ test('programs come into force although the first member tells nobody of command
   four.startAll()
   expect(await four.until(() => four.watched.inForce.whole, 10_000)).toBe(true)
   expect(four.violations.found).toEqual([])
+})
+
+test('liars are drawn from the members that a run is given', () => {
+  const all = Array.from({ length: 50 }, (_, seed) => knobsOf(seed, { consensus: 'bft', nodes: 4 }).liars)
+  expect(new Set(all.map((liars) => Object.keys(liars).join()))).toEqual(new Set(['', 'n1', 'n2', 'n3', 'n4']))
 })
 
 test('one member of four may sign two blocks in each of its views', { timeout: 60_000 }, async () => {
