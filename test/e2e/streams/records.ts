@@ -6,7 +6,7 @@ import { engineRecords } from '../../../src/service/records/engine.ts'
 import { RecordScene, recordCases } from '../../compliance/records/index.ts'
 import type { RecordPlace } from '../../compliance/records/index.ts'
 import { ids } from '../../compliance/records/scene.ts'
-import { expect } from '../harness/index.ts'
+import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { startPostgres } from './postgres.ts'
 import type { Postgres } from './postgres.ts'
@@ -19,6 +19,9 @@ export async function records(report: Report, cluster: Cluster): Promise<void> {
     await report.check('apps that begin at once on an empty database make its tables', () => begin(postgres))
     await suite(report, cluster, postgres)
     await report.check('an index that is declared while twenty write has all records', () => crowd(postgres))
+    await report.check('a write that has waited for the declaration of an index keeps that index', () =>
+      waited(postgres),
+    )
     await report.check('a user of PostgreSQL needs rights to the two tables, and no others', () => rights(postgres))
     await report.check('without PostgreSQL, calls say so', async () => {
       const app = appOn(postgres.pool())
@@ -94,6 +97,25 @@ async function crowd(postgres: Postgres): Promise<string> {
     `${found.length} of ${state.count} records are found`,
   )
   return `${state.count} records`
+}
+
+/** The statement of the write begins before the declaration is committed, so its snapshot does not have it. */
+async function waited(postgres: Postgres): Promise<void> {
+  const [pool, held] = [postgres.pool(), postgres.pool({ max: 1 })]
+  const [old, young] = [appOn(pool), appOn(held)]
+  await old.records<{ n: number }>('waited').put('first', { n: 1 })
+  await held.query('BEGIN')
+  await young.records<{ n: number }>('waited', { indexes: ['n'] }).delete('none')
+  const written = old.records<{ n: number }>('waited').put('late', { n: 2 })
+  await until(
+    'the write waits',
+    async () => (await pool.query('SELECT FROM pg_locks WHERE NOT granted')).rows.length > 0,
+  )
+  await held.query('COMMIT')
+  await written
+  await Promise.all([old.close(), young.close()])
+  const { rows } = await pool.query('SELECT id FROM nitrostate_entries WHERE tab = $1', ['default/waited'])
+  deepStrictEqual(rows, [{ id: Buffer.from('late') }])
 }
 
 async function rights(postgres: Postgres): Promise<void> {
