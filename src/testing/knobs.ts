@@ -3,7 +3,7 @@
  * all combinations: few and many kinds of faults, close together and far apart (swarm testing).
  */
 import { faultyOf } from '../../consensus/simplex/index.ts'
-import type { MachineLimits } from '../../execution/index.ts'
+import type { StreamSizes } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../replica/index.ts'
 import { appFaultKinds, clientFaultKinds, deviceFaultKinds, faultKinds, lieNames } from './reached/rows.ts'
 import type {
@@ -69,6 +69,17 @@ export interface Knobs {
   readonly appPauseMs: readonly [min: number, max: number]
   /** How often each kind of fault of apps is chosen. */
   readonly appWeights: Readonly<Record<AppFaultKind, number>>
+  /** How many apps use streams, broadcasts and settings; 0 for none. They work as long as callers do, and meet the same faults. */
+  readonly streamApps: number
+  /** The mean pause of their workers. */
+  readonly streamEveryMs: number
+  /** The partitions of the stream that keeps everything, and how much the other one keeps. */
+  readonly partitions: number
+  readonly retention: { readonly retainBytes: number } | { readonly retainMs: number }
+  /** How long the partitions of a silent consumer wait for it. */
+  readonly consumerTtlMs: number
+  /** The sizes of blocks and open ends, and how many ids a stream knows. */
+  readonly streamSizes: Partial<StreamSizes>
   /** How many devices change documents, beside one client without a disk; 0 for runs without documents. */
   readonly devices: number
   /** The mean pause of their workers, how long they work before the end of the faults, and the time between two of their faults. */
@@ -107,8 +118,9 @@ export interface Knobs {
   readonly trustPauseMs: readonly [min: number, max: number]
 }
 
-export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): Partial<MachineLimits> {
-  return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
+/** The same knobs without apps and devices. */
+export function withoutGuests(knobs: Knobs): Knobs {
+  return { ...knobs, instances: 0, streamApps: 0, devices: 0 }
 }
 
 /** Ranges of the pause between faults, from long enough for normal work down to so short that there is hardly ever a quorum. */
@@ -182,6 +194,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
     stateClients: 2,
     ...drawSync(random.split('sync')),
     ...drawServices(random.split('services')),
+    ...drawStreams(random.split('streams')),
     ...drawDocuments(random.split('documents')),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
@@ -236,7 +249,7 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       // Simulated clients are seldom quick enough for views with a crew.
       quickBlocks: random.pick([1, 1, 2, 5]),
     },
-    ...{ devices: 0, instances: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000 },
+    ...{ devices: 0, instances: 0, streamApps: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000 },
   }
 }
 
@@ -276,6 +289,25 @@ function drawServices(
     callMs: 12_000,
     appPauseMs: random.pick(rhythms),
     appWeights: Object.fromEntries(weights) as Record<AppFaultKind, number>,
+  }
+}
+
+/** Draws the knobs of streams, also from a source of its own. */
+function drawStreams(
+  random: SeededRandom,
+): Pick<Knobs, 'streamApps' | 'streamEveryMs' | 'partitions' | 'retention' | 'consumerTtlMs' | 'streamSizes'> {
+  return {
+    streamApps: random.pick([0, 0, 0, 0, 0, 0, 0, 0, 2, 3]),
+    streamEveryMs: random.between(300, 900),
+    partitions: random.pick([1, 2, 3]),
+    retention: random.pick([{ retainBytes: 300 }, { retainBytes: 1_500 }, { retainMs: 1_500 }]),
+    consumerTtlMs: random.pick([1_000, 3_000]),
+    streamSizes: {
+      blockBytes: random.pick([100, 600, 64 << 10]),
+      pieceBytes: random.pick([16, 128]),
+      openBytes: random.pick([300, 16 << 20]),
+      ids: random.pick([3, 10_000]),
+    },
   }
 }
 

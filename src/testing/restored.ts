@@ -9,10 +9,10 @@ import { restoreSnapshot } from '../node/index.ts'
 import type { History, Operation } from './checkers/history.ts'
 import { cluster } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
-import { limitsOf } from './knobs.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from './member.ts'
 import type { SavedSnapshot } from './operator.ts'
+import { limitsOf, sizesOf } from './settings-of-knobs.ts'
 import { standardPrograms } from './workload/standard.ts'
 
 const formMs = 10_000
@@ -31,7 +31,7 @@ export async function checkRestored(
       seed,
       programs: standardPrograms,
       limits: limitsOf(knobs),
-      sizes: knobs.sizes,
+      sizes: sizesOf(knobs),
     },
     ...{ tickMs: knobs.tickMs, electionTimeoutMs: knobs.electionTimeoutMs, disk: knobs.disk, tls: run.tls },
   })

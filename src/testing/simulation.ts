@@ -17,18 +17,20 @@ import { planDeviceFaults } from './faults/devices.ts'
 import { Faults, planFaults } from './faults/schedule.ts'
 import type { PlannedFault } from './faults/schedule.ts'
 import { planTrustFaults } from './faults/trust.ts'
-import { drawKnobs, drawLiars, limitsOf } from './knobs.ts'
+import { drawKnobs, drawLiars, withoutGuests } from './knobs.ts'
 import type { Knobs } from './knobs.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from './random.ts'
 import type { CoverageList } from './reached/coverage.ts'
 import { watchRejections } from './real-turn.ts'
 import { checkRestored } from './restored.ts'
+import { certificateTtlMs, limitsOf, sizesOf } from './settings-of-knobs.ts'
 import type { Trace } from './trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workload/standard.ts'
 import type { WorkloadOperation } from './workload/operation.ts'
 import { DocumentWork } from './workload/documents/work.ts'
 import { ServiceWork } from './workload/services/work.ts'
+import { StreamWork } from './workload/streams/work.ts'
 import { SyncWork } from './workload/sync/work.ts'
 import { Workload } from './workload/workload.ts'
 
@@ -72,23 +74,20 @@ const formMs = 10_000
 const fewSessions = 100
 /** The part of the time of faults during which members of an older release can start. */
 const upgradedAfter = 0.6
-/** With a greater skew, clocks are apart by more than the shortest certificates last before a run is over. */
-const apartSkew = 0.01
-const apartTtlMs = 180_000
 
 /** The knobs of a seed, with some overridden. */
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const knobs = { ...drawKnobs(random), ...(given.consensus === 'bft' ? drawLiars(random, given.nodes) : {}), ...given }
   // Where sessions are few, so many more clients would take each other's all the time.
-  return knobs.sessions < fewSessions ? { ...knobs, instances: 0, devices: 0 } : knobs
+  return knobs.sessions < fewSessions ? withoutGuests(knobs) : knobs
 }
 
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   const knobs = knobsOf(seed, options.knobs)
   // Apps and documents need what older releases do not answer.
-  const run = new Run(seed, options.older === undefined ? knobs : { ...knobs, instances: 0, devices: 0 }, options)
+  const run = new Run(seed, options.older === undefined ? knobs : withoutGuests(knobs), options)
   return run.whole()
 }
 
@@ -101,6 +100,7 @@ class Run {
   private readonly stateWork: Workload
   private readonly syncWork: SyncWork
   private readonly serviceWork: ServiceWork
+  private readonly streamWork: StreamWork
   private readonly documentWork: DocumentWork
   private readonly atlas: Atlas
   private readonly faults: Faults
@@ -118,7 +118,7 @@ class Run {
       programs: standardPrograms,
       limits: limitsOf(knobs),
       ...{ consensus: knobs.consensus, liars: knobs.liars },
-      ...{ sizes: knobs.sizes, tickMs: knobs.tickMs, electionTimeoutMs: knobs.electionTimeoutMs },
+      ...{ sizes: sizesOf(knobs), tickMs: knobs.tickMs, electionTimeoutMs: knobs.electionTimeoutMs },
       ...{ delayMs: knobs.delayMs, disk: knobs.disk, skew: knobs.skew, folds: knobs.folds },
       // An older release knows no encryption.
       ...(knobs.tls === 'off' || older !== undefined
@@ -140,6 +140,7 @@ class Run {
     this.stateWork = work('state workload', stateOperations)
     this.syncWork = new SyncWork(this.world, knobs)
     this.serviceWork = new ServiceWork(this.world, knobs)
+    this.streamWork = new StreamWork(this.world, knobs)
     this.documentWork = new DocumentWork(this.world, knobs)
     this.atlas = new Atlas(this.world, knobs.damage)
     this.faults = new Faults(this.world, this.atlas)
@@ -224,6 +225,7 @@ class Run {
     }
     this.syncWork.start(later, () => world.time.nowMs >= untilMs)
     this.serviceWork.begin(later)
+    this.streamWork.begin(later)
     this.documentWork.start(later)
     void this.operator.begin()
     this.faults.begin(this.planned)
@@ -235,6 +237,7 @@ class Run {
     const { world, workload, operator, knobs } = this
     operator.end()
     this.syncWork.hurry = true
+    this.streamWork.calm()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -250,6 +253,7 @@ class Run {
     await this.progress()
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
+    await this.streamWork.settle()
     await this.documentWork.settle()
     await this.convergence('')
     await this.stateSettles()
@@ -382,12 +386,4 @@ export function describeNodes(world: Cluster): string {
     return `${name} ${role} of term ${term} under ${leader || 'nobody'}, ${state}, ${log}, state ${stateHash}`
   })
   return lines.join('; ')
-}
-
-/**
- * Clocks that run far apart during a run would make short certificates void from the start, for good. Apps are cut off from the cluster
- * for as long as short ones last, and others refuse them then, as they should.
- */
-function certificateTtlMs({ skew, instances, certificateTtlMs: drawnMs }: Knobs): number {
-  return skew > apartSkew || instances > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs
 }

@@ -12,15 +12,19 @@ describe('a cluster and its clients under faults of all kinds', () => {
   })
 
   test('run alike with one seed, event by event', { timeout: 120_000 }, async () => {
-    const knobs = { faultsMs: 4_000, everyMs: 200, operations: 50, documentMs: 4_000 }
+    const knobs = { faultsMs: 4_000, everyMs: 200, operations: 50, documentMs: 4_000, callMs: 4_000 }
     for (const seed of [0, 1, 3]) {
-      // The last one has devices that change documents.
-      const options = { knobs: { ...knobs, devices: seed === 3 ? 2 : 0 }, keepEvents: 100_000 }
+      // The second one has apps with streams, and the last one has devices that change documents.
+      const options = {
+        knobs: { ...knobs, streamApps: seed === 1 ? 2 : 0, devices: seed === 3 ? 2 : 0 },
+        keepEvents: 100_000,
+      }
       const one = await simulate(seed, options)
       const two = await simulate(seed, options)
       expect(firstDifference(one.trace, two.trace), `seed ${seed}`).toBeUndefined()
       expect(one.trace.hash, `seed ${seed}`).toBe(two.trace.hash)
       expect(one.violations).toEqual([])
+      expect((one.coverage['group: handled'] ?? 0) > 0).toBe(seed === 1)
       expect((one.coverage['document: change anchored'] ?? 0) > 0).toBe(seed === 3)
     }
   })

@@ -1,6 +1,7 @@
 /** Facts that clients of the state engine receive, beyond operations on one key. Checkers of history, leases and watches use them. */
 import type { DocumentFact } from './documents/facts.ts'
 import type { ServiceFact } from './services/facts.ts'
+import type { StreamFact } from './streams/facts.ts'
 import type { SyncFact } from './sync/facts.ts'
 import type { Change, SeenRecord, WatchRecord } from './watch.ts'
 
@@ -119,4 +120,5 @@ export type Fact =
   | FollowFact
   | SyncFact
   | ServiceFact
+  | StreamFact
   | DocumentFact

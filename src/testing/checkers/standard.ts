@@ -35,6 +35,8 @@ import { StateSurvivesCrashes } from './state-survives-crashes.ts'
 import { StateMachineSafety } from './state-machine-safety.ts'
 import { addServiceCheckers } from './services/standard.ts'
 import type { ServiceCheckers } from './services/standard.ts'
+import { addStreamCheckers } from './streams/standard.ts'
+import type { StreamCheckers } from './streams/standard.ts'
 import { addSyncCheckers } from './sync/standard.ts'
 import type { SyncCheckers } from './sync/standard.ts'
 import { TransactionsAtomic } from './transactions-atomic.ts'
@@ -53,6 +55,7 @@ export interface StandardCheckers {
   readonly leases: LeaseBound
   readonly sync: SyncCheckers
   readonly services: ServiceCheckers
+  readonly streams: StreamCheckers
   readonly documents: DocumentCheckers
 }
 
@@ -99,8 +102,9 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
   checkers.add(new WatchGuarantees(history, run.violations))
   const sync = addSyncCheckers(checkers, () => run.nowMs())
   const services = addServiceCheckers(checkers, history)
+  const streams = addStreamCheckers(checkers, history)
   const documents = addDocumentCheckers(checkers)
-  return { logs, committed, inForce, elections, machines, history, leases, sync, services, documents }
+  return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents }
 }
 
 function addRaftCheckers(

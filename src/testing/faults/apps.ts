@@ -90,8 +90,8 @@ export const appFaults: Readonly<Record<AppFaultKind, AppFault>> = {
 
 /** Draws the faults of apps in a run. Their numbers continue after `before`. */
 export function planAppFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
-  const { instances, appWeights: weights, appPauseMs: pauseMs, callMs: workMs } = knobs
-  if (instances === 0) return []
+  const { instances, streamApps, appWeights: weights, appPauseMs: pauseMs, callMs: workMs } = knobs
+  if (instances + streamApps === 0) return []
   const faults = { kinds: appFaultKinds, weights, workMs, firstMs: 2 * pauseMs[0], pauseMs }
   return planGuestFaults(cluster.random.split('faults of apps'), knobs, faults, before)
 }

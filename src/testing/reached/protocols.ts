@@ -28,5 +28,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
 /** The rows that runs of a protocol can reach. Guests are the same on any, so only runs of Raft have them. */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document): /.test(row))
+  return coverageRows.filter(
+    (row) => !ofRaft.has(row) && !/^(service|stream|group|notice|settings|document): /.test(row),
+  )
 }

@@ -147,6 +147,28 @@ const serviceRows = [
   'service: answered amid a rolling restart',
 ] as const
 
+/** The rows about streams, broadcasts and settings. */
+const streamRows = [
+  'stream: appended',
+  'stream: appended in a transaction',
+  'stream: surely not appended',
+  'stream: outcome unknown',
+  'stream: id was known',
+  'stream: id was forgotten',
+  'stream: event read',
+  'stream: events dropped by retention',
+  'group: handled',
+  'group: handled with a transaction',
+  'group: event tried again',
+  'group: handled event came again',
+  'group: dead letter',
+  'group: overtaken by retention',
+  'notice: delivered',
+  'notice: not delivered',
+  'settings: changed',
+  'settings: rolled back',
+] as const
+
 /** The rows about locks and elections. */
 const syncRows = [
   'sync: granted at once',
@@ -251,6 +273,7 @@ export const coverageRows = [
   ...others,
   ...syncRows,
   ...serviceRows,
+  ...streamRows,
   ...documentRows,
   ...faultKinds.map((kind) => `fault: ${kind}` as const),
   ...clientFaultKinds.map((kind) => `fault: ${kind}` as const),

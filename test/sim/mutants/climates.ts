@@ -14,6 +14,7 @@ function only(kinds: Partial<Record<FaultKind, number>>): Record<FaultKind, numb
 const dense: Partial<Knobs> = {
   syncClients: 0,
   instances: 0,
+  streamApps: 0,
   devices: 0,
   nodes: 3,
   faultsMs: 12_000,
@@ -86,6 +87,20 @@ const founders: Partial<Knobs> = {
   sessions: 10_000,
   coreFirst: false,
   electionTimeoutMs: 500,
+}
+
+/** Apps or devices do the work, and little happens to nodes. */
+const guests: Partial<Knobs> = {
+  ...steady,
+  faultsMs: 15_000,
+  formFirst: true,
+  clients: 1,
+  workers: 1,
+  stateClients: 0,
+  operations: 10,
+  sessions: 10_000,
+  pauseMs: [2_000, 6_000],
+  coreFirst: false,
 }
 
 /** All climates by name. */
@@ -336,39 +351,23 @@ export const climates = {
   },
   /** Apps call each other, die, stand still, are cut off and restarted, while little happens to nodes. */
   services: {
-    ...steady,
+    ...guests,
     instances: 2,
     callEveryMs: 60,
     callMs: 15_000,
     appPauseMs: [300, 2_500],
-    faultsMs: 15_000,
-    formFirst: true,
-    clients: 1,
-    workers: 1,
-    stateClients: 0,
-    operations: 10,
-    sessions: 10_000,
-    pauseMs: [2_000, 6_000],
-    coreFirst: false,
   },
+  /** Apps append, consume, broadcast and change settings; they die, stand still and are cut off, while little happens to nodes. */
+  streams: { ...guests, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
   /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
   documents: {
-    ...steady,
+    ...guests,
     devices: 3,
     documentEveryMs: 120,
     documentMs: 15_000,
     devicePauseMs: [200, 2_000],
     deviceWeights: { 'device asleep': 1, 'device restart': 1, 'device pause': 0.3, 'device without its disk': 0.1 },
     folds: { updateBytes: 500, quietMs: 500, againMs: 500, keepBytes: 500 },
-    faultsMs: 15_000,
-    formFirst: true,
-    clients: 1,
-    workers: 1,
-    stateClients: 0,
-    operations: 10,
-    sessions: 10_000,
-    pauseMs: [2_000, 6_000],
-    coreFirst: false,
   },
   /** Answers to clients are late or lost, and hardly any session is. */
   callers,

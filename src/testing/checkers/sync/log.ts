@@ -189,6 +189,11 @@ export function resourceText(kind: number, name: Uint8Array): string {
   return `${kindNames.get(kind) ?? kind} ${text(name)}`
 }
 
+/** Whether an acquisition is that of a consumer of a stream, which tells nobody what it wants. */
+export function isOfConsumer({ resource }: Acquisition): boolean {
+  return resource.startsWith('assign streams/')
+}
+
 export function describeAcquisition({ resource, label, sequence, token }: Acquisition): string {
   return `${resource} of ${label}, queued at ${sequence}${token === 0 ? '' : `, token ${token}`}`
 }

@@ -4,15 +4,12 @@
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { App } from '../../../service/index.ts'
-import { holderBound } from '../../../store/index.ts'
 import type { AppProcess } from '../../app-process.ts'
 import type { Cluster } from '../../cluster.ts'
 import { restartInTurn } from '../../faults/apps.ts'
-import type { GuestTraits } from '../../guests.ts'
 import type { Knobs } from '../../knobs.ts'
-import { VirtualProcess } from '../../process.ts'
 import type { Life } from '../../process.ts'
-import type { SeededRandom } from '../../random.ts'
+import { Supervisor, appTraits } from '../apps.ts'
 import { serviceOperations } from './calls.ts'
 import type { Caller } from './calls.ts'
 import { handlersOf, services } from './shop.ts'
@@ -24,7 +21,6 @@ const listEveryMs = 500
 /** How long after the faults lists of instances may be wrong, by right clocks. */
 const truthMs = 12_000
 const restartMs = 20_000
-const startAgainMs = 500
 /** How long apps may take to reach a member that they would not take before, and to ask it about their callers. */
 const reconnectMs = 3_000
 const weightSum = serviceOperations.reduce((sum, { weight }) => sum + weight, 0)
@@ -33,19 +29,20 @@ export class ServiceWork {
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly world: ServiceWorld
+  private readonly supervisor: Supervisor
   private readonly instances = new Map<Shop, AppProcess[]>()
   private readonly callers: AppProcess[] = []
   private readonly keys: Caller['keys'][] = []
   /** Of each caller, the workers of its present life that are not done. */
   private readonly busy = new Map<string, Set<object>>()
   private isCalm = false
-  private isOver = false
   private listings = 0
   private freshNumber = 0
 
   constructor(cluster: Cluster, knobs: Knobs) {
     this.cluster = cluster
     this.knobs = knobs
+    this.supervisor = new Supervisor('services', cluster)
     const isCalm = (): boolean => this.isCalm
     this.world = {
       random: cluster.random.split('service work'),
@@ -61,6 +58,10 @@ export class ServiceWork {
     }
   }
 
+  private get apps(): readonly AppProcess[] {
+    return [...[...this.instances.values()].flat(), ...this.callers]
+  }
+
   /** Makes the processes, which start for the last seconds of the faults. They also know nodes that may be added later. */
   begin(laterNames: readonly string[]): void {
     const { cluster, knobs, world } = this
@@ -70,7 +71,7 @@ export class ServiceWork {
       const instances = Array.from({ length: knobs.instances }, (_, i) => {
         const name = `${of.name}${i + 1}`
         const setUp = (app: App, life: Life): App => app.handle(of, handlersOf(world, name, app, life))
-        return cluster.guests.app(name, { name: of.name, setUp }, this.traits(random, laterNames))
+        return cluster.guests.app(name, { name: of.name, setUp }, appTraits(random, knobs, laterNames))
       })
       this.instances.set(of, instances)
     }
@@ -82,28 +83,11 @@ export class ServiceWork {
       const own = keys
       this.keys.push(own)
       const setUp = (app: App, life: Life): void => this.live({ name, app, world, keys: own }, life)
-      this.callers.push(cluster.guests.app(name, { name: 'caller', setUp }, this.traits(random, laterNames)))
+      this.callers.push(cluster.guests.app(name, { name: 'caller', setUp }, appTraits(random, knobs, laterNames)))
     }
-    this.outside(Math.max(0, knobs.faultsMs - knobs.callMs), () => {
-      for (const app of cluster.guests.apps) void app.start()
+    this.supervisor.outside(Math.max(0, knobs.faultsMs - knobs.callMs), () => {
+      for (const app of this.apps) void app.start()
     })
-  }
-
-  /** Does something later, whatever happens to processes. */
-  private outside(delayMs: number, run: () => void): void {
-    new VirtualProcess('services', this.cluster.time).outside(delayMs, run)
-  }
-
-  private traits(random: SeededRandom, extra: readonly string[]): GuestTraits {
-    const { skew, tickMs } = this.knobs
-    const rate = 1 + skew * random.pick([-1, 1, random.between(-1, 1)])
-    const wallOffsetMs = random.between(-5_000, 5_000)
-    return {
-      extra,
-      followLeader: random.chance(0.5),
-      skew: { rate, wallOffsetMs },
-      holderMs: holderBound(skew, tickMs),
-    }
   }
 
   /** One life of a caller. */
@@ -113,7 +97,7 @@ export class ServiceWork {
     const each = async (everyMs: number, run: () => Promise<void>): Promise<void> => {
       const worker = {}
       shift.add(worker)
-      while (!this.isOver) {
+      while (!this.supervisor.isOver) {
         await run()
         const pauseMs = this.world.random.between(0, 2 * everyMs)
         await new Promise<void>((resolve) => void life.scheduler.after(pauseMs, resolve))
@@ -147,7 +131,11 @@ export class ServiceWork {
   async settle(healedMs: number): Promise<void> {
     const { cluster, knobs } = this
     if (knobs.instances === 0) return
-    await this.within(Promise.all(cluster.guests.apps.map((app) => this.started(app))), 'apps do not start')
+    await this.supervisor.within(
+      Promise.all(this.apps.map((app) => this.supervisor.started(app))),
+      restartMs,
+      'apps do not start',
+    )
     // Apps take no word from members with void certificates. Until they do, what they have heard from wrong clocks counts.
     const uncertifiedMs = cluster.certifiedMs + reconnectMs - cluster.time.nowMs
     if (uncertifiedMs > 0) await cluster.run(uncertifiedMs)
@@ -168,40 +156,17 @@ export class ServiceWork {
     this.isCalm = true
     // Those of dead instances may be claimed for a while.
     for (const keys of this.keys) keys.length = 0
-    const turn = (): Promise<void> => new Promise((resolve) => this.outside(0, resolve))
+    const turn = (): Promise<void> => new Promise((resolve) => this.supervisor.outside(0, resolve))
     const restarts = [...this.instances.values()].map((instances) => restartInTurn(instances, turn))
-    await this.within(Promise.all(restarts), 'a rolling restart does not end')
-    this.isOver = true
+    await this.supervisor.within(Promise.all(restarts), restartMs, 'a rolling restart does not end')
+    this.supervisor.isOver = true
     const isDone = (): boolean => [...this.busy.values()].every(({ size }) => size === 0)
     if (!(await cluster.until(isDone, restartMs))) {
       const { pending } = cluster.watched.services.restarts
       cluster.violations.add('restarts fail no call', `not answered: ${pending.join(', ')}`)
     }
     this.world.tell({ kind: 'only restarts', begins: false })
-    await this.within(Promise.all(cluster.guests.apps.map((app) => app.stop())), 'apps do not end')
-  }
-
-  /**
-   * Starts an app as a supervisor does. A member whose clock was set right shows its next certificate a little later, and until then apps
-   * that meet no other member rightly refuse to start.
-   */
-  private async started(app: AppProcess): Promise<void> {
-    while (!this.isOver) {
-      try {
-        await app.start()
-        return
-      } catch (error) {
-        if (!isNitroError(error, 'CertificateInvalid')) throw error
-        await new Promise<void>((resolve) => this.outside(startAgainMs, resolve))
-      }
-    }
-  }
-
-  private async within(work: Promise<unknown>, otherwise: string): Promise<void> {
-    const { cluster } = this
-    let isDone = false
-    void work.then(() => (isDone = true))
-    if (!(await cluster.until(() => isDone, restartMs))) cluster.violations.add('progress', otherwise)
+    await this.supervisor.within(Promise.all(this.apps.map((app) => app.stop())), restartMs, 'apps do not end')
   }
 
   /** How lists of callers differ from the truth. */

@@ -1,0 +1,54 @@
+/**
+ * Events are appended once: no append is in the log twice, none that surely was not executed is there at all, and no id is there again
+ * while its stream still has to know it.
+ */
+import type { Checker, Report } from '../checker.ts'
+import type { Fact } from '../facts.ts'
+import type { LoggedEvent, LoggedStream, StreamListener } from './log.ts'
+
+/** Compares each new event with those before it, and with what its producer was told. */
+export class AppendedOnce implements Checker, StreamListener {
+  readonly property = 'events are appended once'
+  /** Where each label is, as text. */
+  private readonly places = new Map<number, string>()
+  /** The labels of each append, by its last one. */
+  private readonly appends = new Map<number, readonly number[]>()
+  private readonly unexecuted = new Set<number>()
+  private readonly report: Report
+
+  constructor(report: Report) {
+    this.report = report
+  }
+
+  told(fact: Fact): void {
+    if (fact.kind === 'append began') this.appends.set(fact.labels.at(-1) ?? 0, fact.labels)
+    if (fact.kind !== 'append ended' || !('executed' in fact.outcome) || fact.outcome.executed !== 'no') return
+    for (const label of this.appends.get(fact.label) ?? []) {
+      this.unexecuted.add(label)
+      this.checkUnexecuted(label)
+    }
+  }
+
+  appended(stream: LoggedStream, event: LoggedEvent, idsKnown: number): void {
+    const { label, sequence, id, buried } = event
+    // A dead letter is a copy.
+    if (buried !== 0) return
+    const place = `event ${sequence} of ${stream.name}`
+    const before = this.places.get(label)
+    if (before !== undefined) this.report(`#${label} is ${before}, and ${place}`)
+    this.places.set(label, place)
+    this.checkUnexecuted(label)
+    if (id === undefined) return
+    for (let at = sequence - 1, left = idsKnown; at >= stream.first && left > 0; at--) {
+      const other = stream.events.get(at)?.id
+      if (other === id) return this.report(`${place} has the id ${JSON.stringify(id)}, as event ${at} has`)
+      if (other !== undefined) left--
+    }
+  }
+
+  private checkUnexecuted(label: number): void {
+    const place = this.places.get(label)
+    if (place !== undefined && this.unexecuted.has(label))
+      this.report(`#${label} was surely not appended, but is ${place}`)
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Facts about streams, broadcasts and settings, for their checkers. Each event has a label, a number that no other one has. Labels rise
+ * with the calls that append them.
+ */
+
+/** The value of an event with this label, filled up to a length. */
+export function labelled(label: number, length: number): string {
+  return `#${label}`.padEnd(length, '.')
+}
+
+/** The label in a value, or in its encoding; 0 if there is none. */
+export function labelOf(value: string): number {
+  return Number(/#(\d+)/.exec(value)?.[1] ?? 0)
+}
+
+/** Where groups with transactions write that they have handled an event. */
+export function effectKey({ stream, group, sequence }: Handling): string {
+  return `streams/effects/${stream}/${group}/${sequence}`
+}
+
+/** An event as a group gets it. */
+export interface Handling {
+  readonly stream: string
+  readonly group: string
+  readonly sequence: number
+}
+
+/** An app asks to append events in one step. */
+export interface AppendBegan {
+  readonly kind: 'append began'
+  readonly stream: string
+  readonly labels: readonly number[]
+  readonly key: string | undefined
+  readonly id: string | undefined
+  /** The life of a process, whose appends with one key keep their order; undefined within a transaction, where they don't. */
+  readonly source: string | undefined
+}
+
+/** An app knows what became of an append. */
+export interface AppendEnded {
+  readonly kind: 'append ended'
+  /** That of its last event. */
+  readonly label: number
+  readonly outcome: { readonly sequence: number } | { readonly executed: string }
+}
+
+/** A handler gets an event, or has come to its end without an error. */
+export interface EventHandled extends Handling {
+  readonly kind: 'event begun' | 'event handled'
+  readonly label: number
+  /** Whether the handler writes {@link effectKey} by `context.txn()`. */
+  readonly hasEffect: boolean
+}
+
+/** An app begins to read a stream without a group. */
+export interface ReadingBegan {
+  readonly kind: 'reading began'
+  readonly reader: number
+  readonly stream: string
+  readonly from: number
+}
+
+/** A reader gets an event. */
+export interface EventRead {
+  readonly kind: 'event read'
+  readonly reader: number
+  readonly sequence: number
+  readonly label: number
+}
+
+/** A reader that does not follow has come to the end of its stream. */
+export interface ReadingEnded {
+  readonly kind: 'reading ended'
+  readonly reader: number
+}
+
+/** A subscription gets a broadcast. */
+export interface NoticeHandled {
+  readonly kind: 'notice handled'
+  readonly notice: number
+  /** Undefined for a subscription that shares with nobody. */
+  readonly queue: string | undefined
+  /** The life of the process. */
+  readonly source: string
+}
+
+/** The configuration of an app has a new value, which is given as JSON. */
+export interface SettingsSeen {
+  readonly kind: 'settings seen'
+  readonly app: string
+  readonly value: string
+}
+
+/** Nobody changes the settings any more, and the cluster has answered with these. */
+export interface SettingsFinal {
+  readonly kind: 'settings final'
+  readonly value: string
+}
+
+/** A fact about what apps tell each other. */
+export type StreamFact =
+  | AppendBegan
+  | AppendEnded
+  | EventHandled
+  | ReadingBegan
+  | EventRead
+  | ReadingEnded
+  | NoticeHandled
+  | SettingsSeen
+  | SettingsFinal

@@ -1,0 +1,44 @@
+/** Which events each group is done with, by what its handlers report and by the log. It reports no violations itself. */
+import type { Picture } from '../checker.ts'
+import type { Fact } from '../facts.ts'
+import type { OneHistory } from '../one-history.ts'
+import { effectKey } from './facts.ts'
+import type { Handling } from './facts.ts'
+import type { StreamLog } from './log.ts'
+
+export class Handled implements Picture {
+  /** How many reports of handled events there were so far. */
+  reports = 0
+  /** For each event, the number of the first such report. */
+  private readonly reported = new Map<string, number>()
+  private readonly log: StreamLog
+  private readonly history: OneHistory
+
+  constructor(log: StreamLog, history: OneHistory) {
+    this.log = log
+    this.history = history
+  }
+
+  told(fact: Fact): void {
+    if (fact.kind === 'event handled' && !this.reported.has(effectKey(fact))) {
+      this.reported.set(effectKey(fact), ++this.reports)
+    }
+  }
+
+  /** How often the effect of an event was written. */
+  effects(event: Handling): number {
+    return this.history.get(effectKey(event), this.history.revision)?.version ?? 0
+  }
+
+  /**
+   * Whether a group may go past an event: it is handled, buried, dropped by retention, or from before the group began. Of reports only the
+   * first `reports` count.
+   */
+  isDone(event: Handling, reports: number = this.reports): boolean {
+    const { stream, group, sequence } = event
+    if ((this.reported.get(effectKey(event)) ?? Infinity) <= reports) return true
+    const logged = this.log.streams.get(stream)
+    if (sequence < Math.max(logged?.first ?? 0, logged?.groups.get(group)?.from ?? 0)) return true
+    return this.effects(event) > 0 || this.log.deadLetters(stream, group, sequence).length > 0
+  }
+}

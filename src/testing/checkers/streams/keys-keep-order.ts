@@ -1,0 +1,59 @@
+/**
+ * Keys keep their order: the appends of one process with one key are in the log in the order of their calls, and no handler gets an event
+ * before its group is done with the one before it of the same key.
+ */
+import type { Checker, Report } from '../checker.ts'
+import type { Fact } from '../facts.ts'
+import type { Handling } from './facts.ts'
+import type { Handled } from './handled.ts'
+import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from './log.ts'
+
+/** Compares the log with the calls of producers, and handlers with the log. */
+export class KeysKeepOrder implements Checker, StreamListener {
+  readonly property = 'keys keep their order'
+  /** By label. */
+  private readonly sources = new Map<number, string>()
+  /** The last event of each source, stream and key. */
+  private readonly last = new Map<string, LoggedEvent>()
+  /** Judged after the next entry: a node may answer out of an entry that it never finishes. */
+  private begun: { readonly event: Handling; readonly reports: number }[] = []
+  private readonly log: StreamLog
+  private readonly handled: Handled
+  private readonly report: Report
+
+  constructor(log: StreamLog, handled: Handled, report: Report) {
+    this.log = log
+    this.handled = handled
+    this.report = report
+  }
+
+  told(fact: Fact): void {
+    if (fact.kind === 'event begun') this.begun.push({ event: fact, reports: this.handled.reports })
+    if (fact.kind !== 'append began' || fact.source === undefined || fact.key === undefined) return
+    for (const label of fact.labels) this.sources.set(label, fact.source)
+  }
+
+  appended({ name }: LoggedStream, event: LoggedEvent): void {
+    const source = this.sources.get(event.label)
+    if (source === undefined || event.buried !== 0) return
+    const line = `${source} ${name} ${event.key}`
+    const before = this.last.get(line)
+    this.last.set(line, event)
+    if (before === undefined || before.label <= event.label) return
+    const where = `${name} has them as ${event.sequence} and ${before.sequence}`
+    this.report(`${source} appended #${event.label} before #${before.label} with the key ${event.key}; ${where}`)
+  }
+
+  settled(): void {
+    if (this.begun.length === 0) return
+    for (const { event, reports } of this.begun) {
+      const { stream, group, sequence } = event
+      const { previous = 0, key } = this.log.streams.get(stream)?.events.get(sequence) ?? {}
+      if (previous === 0 || this.handled.isDone({ stream, group, sequence: previous }, reports)) continue
+      this.report(
+        `${group} got event ${sequence} of ${stream} before it was done with ${previous}; both have the key ${key}`,
+      )
+    }
+    this.begun = []
+  }
+}

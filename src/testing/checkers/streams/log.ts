@@ -1,0 +1,172 @@
+/**
+ * The streams of apps as the first node applies them, with all events that they ever had. Checkers compare what apps report with it. It
+ * reports no violations itself.
+ *
+ * Events are read right after their entry. They are in memory then, so looking at them takes no fault of a disk away from the node.
+ */
+import { emptyBytes, latin1, utf8 } from '../../../../base/index.ts'
+import type { Entry } from '../../../../consensus/index.ts'
+import { decodeResult, decodeStreamReading, encodeStreamRead, partitionOf } from '../../../../execution/index.ts'
+import type { Machine, PlacedRecord, StreamPlace } from '../../../../execution/index.ts'
+import type { Picture } from '../checker.ts'
+import { labelOf } from './facts.ts'
+
+const namespace = 'default/'
+
+type MachineStream = ReturnType<Machine['streams']['all']>[number]
+
+export interface LoggedEvent {
+  readonly sequence: number
+  readonly label: number
+  readonly key: string | undefined
+  readonly id: string | undefined
+  readonly partition: number
+  /** The sequence of the event before it with the same key; 0 if there is none. */
+  readonly previous: number
+  /** For a dead letter, its sequence in the stream that it came from; otherwise 0. */
+  readonly buried: number
+  /** The log time of its entry. */
+  readonly logTime: number
+}
+
+export interface LoggedGroup {
+  /** The sequence with which the group began. */
+  readonly from: number
+  places: readonly StreamPlace[]
+}
+
+export interface LoggedStream {
+  /** Without its namespace. */
+  readonly name: string
+  first: number
+  next: number
+  /** By sequence. Those are missing that retention has dropped in their own entry. */
+  readonly events: Map<number, LoggedEvent>
+  readonly groups: Map<string, LoggedGroup>
+  readonly lastOfKey: Map<string, number>
+}
+
+/** What decides how long events stay, after an entry. */
+export interface Retention {
+  readonly bytes: number
+  readonly retainBytes: number
+  readonly retainMs: number
+  readonly logTime: number
+}
+
+/** Gets the changes of an entry when the picture has all of them. */
+export interface StreamListener {
+  /** `idsKnown` is the number of ids that a stream remembers. */
+  appended?(stream: LoggedStream, event: LoggedEvent, idsKnown: number): void
+  /** The stream began with `before` until this entry. */
+  dropped?(stream: LoggedStream, before: number, retention: Retention): void
+  moved?(stream: LoggedStream, group: string, partition: number, before: StreamPlace, after: StreamPlace): void
+  /** The stream had `before` as its next sequence until this entry, and has a lower one. */
+  shrunk?(stream: LoggedStream, before: number): void
+  /** An entry is applied. */
+  settled?(): void
+}
+
+type Change = (listener: StreamListener) => void
+
+export class StreamLog implements Picture {
+  /** Whether the picture is complete. It becomes false for good when a part of the log is missed. */
+  whole = true
+  readonly streams: Map<string, LoggedStream> = new Map()
+  private readonly listeners: StreamListener[] = []
+  private index = 0
+
+  /** Adds a listener, which gets every later change. Returns it. */
+  add<T extends StreamListener>(one: T): T {
+    this.listeners.push(one)
+    return one
+  }
+
+  /** The dead letters that a group has made of an event. */
+  deadLetters(stream: string, group: string, sequence: number): readonly LoggedEvent[] {
+    const events = this.streams.get(`${stream}.dead.${group}`)?.events.values() ?? []
+    return [...events].filter(({ buried }) => buried === sequence)
+  }
+
+  loaded(_node: string, machine: Machine): void {
+    if (machine.appliedIndex > this.index && streamsOf(machine).length > 0) this.whole = false
+  }
+
+  applied(_node: string, _entry: Entry, machine: Machine): void {
+    if (!this.whole || machine.appliedIndex <= this.index || machine.damage !== undefined) return
+    this.index = machine.appliedIndex
+    const changes: Change[] = []
+    for (const stream of streamsOf(machine)) {
+      const logged = this.streamOf(stream.name.slice(namespace.length))
+      this.takeEvents(machine, stream, logged, changes)
+      takePlaces(stream, logged, changes)
+    }
+    for (const listener of this.listeners) {
+      for (const change of changes) change(listener)
+      listener.settled?.()
+    }
+  }
+
+  private streamOf(name: string): LoggedStream {
+    let logged = this.streams.get(name)
+    if (logged === undefined) {
+      logged = { name, first: 1, next: 1, events: new Map(), groups: new Map(), lastOfKey: new Map() }
+      this.streams.set(name, logged)
+    }
+    return logged
+  }
+
+  private takeEvents(machine: Machine, stream: MachineStream, logged: LoggedStream, changes: Change[]): void {
+    const { first, next } = logged
+    const { logTime } = machine
+    for (const record of next < stream.next ? read(machine, stream, next) : []) {
+      const event = eventOf(record, logged, stream.settings.partitions, logTime)
+      logged.events.set(event.sequence, event)
+      if (event.key !== undefined) logged.lastOfKey.set(event.key, event.sequence)
+      changes.push((each) => each.appended?.(logged, event, machine.streams.sizes.ids))
+    }
+    logged.first = stream.first
+    logged.next = stream.next
+    if (stream.next < next) changes.push((each) => each.shrunk?.(logged, next))
+    if (stream.first <= first) return
+    const retention = { ...stream.settings, bytes: stream.bytes, logTime }
+    changes.push((each) => each.dropped?.(logged, first, retention))
+  }
+}
+
+function takePlaces(stream: MachineStream, logged: LoggedStream, changes: Change[]): void {
+  for (const [name, places] of stream.groups) {
+    const group = logged.groups.get(name) ?? { from: Math.min(...places.map(({ next }) => next)), places }
+    for (const [partition, after] of places.entries()) {
+      const before = group.places[partition] ?? after
+      if (before.next === after.next && before.attempts === after.attempts) continue
+      changes.push((each) => each.moved?.(logged, name, partition, before, after))
+    }
+    group.places = [...places]
+    logged.groups.set(name, group)
+  }
+}
+
+function read(machine: Machine, { name, number }: MachineStream, from: number): readonly PlacedRecord[] {
+  const asked = { stream: utf8(name), number, byTime: false, from, partitions: emptyBytes }
+  const result = decodeResult(
+    machine.query('streams', 'read', encodeStreamRead({ ...asked, maxBytes: 1 << 20, waitMs: 0 })),
+  )
+  return result.ok ? decodeStreamReading(result.payload).events : []
+}
+
+function eventOf(record: PlacedRecord, stream: LoggedStream, partitions: number, logTime: number): LoggedEvent {
+  const { sequence } = record
+  const key = record.key && latin1(record.key)
+  return {
+    ...{ sequence, key, logTime, id: record.id && latin1(record.id), label: labelOf(latin1(record.value)) },
+    partition: partitionOf(record.key, sequence, partitions),
+    previous: key === undefined ? 0 : (stream.lastOfKey.get(key) ?? 0),
+    buried: record.burial?.sequence ?? 0,
+  }
+}
+
+/** Members of older releases have none. */
+function streamsOf(machine: Machine): readonly MachineStream[] {
+  return (machine as Partial<Machine>).streams?.all().filter(({ name }) => name.startsWith(namespace)) ?? []
+}

@@ -1,0 +1,138 @@
+/**
+ * No event is lost: what was acknowledged is in the log under its sequence, and stays as long as retention says. Readers get all that is
+ * there, and no group moves past an event that it is not done with.
+ */
+import type { StreamPlace } from '../../../../execution/index.ts'
+import type { Checker, FinishedRun, Report } from '../checker.ts'
+import type { Fact } from '../facts.ts'
+import type { AppendBegan, EventRead } from './facts.ts'
+import type { Handled } from './handled.ts'
+import type { LoggedStream, Retention, StreamListener, StreamLog } from './log.ts'
+
+/** Somebody was told that a stream has an event under a sequence. */
+interface Claim {
+  readonly who: string
+  readonly stream: string
+  readonly sequence: number
+  readonly label: number
+  /** With an id, the event may be that of an earlier append. */
+  readonly id?: string | undefined
+}
+
+interface Reader {
+  readonly stream: string
+  next: number
+  /** The highest sequence that was acknowledged when it began. */
+  readonly known: number
+}
+
+/** Compares producers, readers and groups with the log. */
+export class NoneLost implements Checker, StreamListener {
+  readonly property = 'no event is lost'
+  /** By the label of their last events. */
+  private readonly appends = new Map<number, AppendBegan>()
+  private readonly acknowledged = new Map<string, number>()
+  private readonly readers = new Map<number, Reader>()
+  /** These are judged in the end: a node may answer out of an entry that it never finishes. */
+  private readonly claims: Claim[] = []
+  private readonly skipped: { readonly stream: string; readonly last: number; readonly what: string }[] = []
+  private readonly log: StreamLog
+  private readonly handled: Handled
+  private readonly report: Report
+
+  constructor(log: StreamLog, handled: Handled, report: Report) {
+    this.log = log
+    this.handled = handled
+    this.report = report
+  }
+
+  told(fact: Fact): void {
+    switch (fact.kind) {
+      case 'append began':
+        this.appends.set(fact.labels.at(-1) ?? 0, fact)
+        break
+      case 'append ended':
+        if ('sequence' in fact.outcome) this.acknowledge(fact.label, fact.outcome.sequence)
+        break
+      case 'event begun':
+        this.claims.push({ ...fact, who: `the group ${fact.group}` })
+        break
+      case 'reading began': {
+        const { reader, stream, from } = fact
+        this.readers.set(reader, { stream, next: from, known: this.acknowledged.get(stream) ?? 0 })
+        break
+      }
+      case 'event read':
+        this.read(fact)
+        break
+      case 'reading ended':
+        this.passes(fact.reader, (this.readers.get(fact.reader)?.known ?? 0) + 1)
+        break
+      default:
+    }
+  }
+
+  private acknowledge(label: number, sequence: number): void {
+    const { stream = '', id } = this.appends.get(label) ?? {}
+    this.claims.push({ who: 'a producer', stream, sequence, label, id })
+    this.acknowledged.set(stream, Math.max(sequence, this.acknowledged.get(stream) ?? 0))
+  }
+
+  private read({ reader: number, sequence, label }: EventRead): void {
+    const reader = this.readers.get(number)
+    if (reader === undefined) return
+    const { stream, next } = reader
+    this.claims.push({ who: `reader ${number}`, stream, sequence, label })
+    if (sequence < next) this.report(`reader ${number} of ${stream} got ${sequence} in place of ${next}`)
+    this.passes(number, sequence)
+    reader.next = sequence + 1
+  }
+
+  /** A reader gets nothing more below `end`. That is right for what retention has dropped. */
+  private passes(number: number, end: number): void {
+    const reader = this.readers.get(number)
+    if (reader === undefined || end <= reader.next) return
+    const { stream, next } = reader
+    this.skipped.push({ stream, last: end - 1, what: `reader ${number} of ${stream} missed ${next} to ${end - 1}` })
+  }
+
+  settled(): void {
+    for (const { stream, last, what } of this.skipped.splice(0)) {
+      if (last >= (this.log.streams.get(stream)?.first ?? 1)) this.report(what)
+    }
+  }
+
+  shrunk({ name, next }: LoggedStream, before: number): void {
+    this.report(`${name} had ${before - 1} events, and has ${next - 1}`)
+  }
+
+  dropped({ name, first, events }: LoggedStream, before: number, retention: Retention): void {
+    const { bytes, retainBytes, retainMs, logTime } = retention
+    const ageMs = logTime - (events.get(first - 1)?.logTime ?? logTime)
+    if (bytes >= retainBytes || ageMs > retainMs) return
+    const kept = `it keeps ${retainBytes} bytes for ${retainMs} ms`
+    this.report(`${name} dropped ${before} to ${first - 1} after ${ageMs} ms, and has ${bytes} bytes left; ${kept}`)
+  }
+
+  moved({ name, events }: LoggedStream, group: string, partition: number, from: StreamPlace, to: StreamPlace): void {
+    for (let sequence = from.next; sequence < to.next; sequence++) {
+      if (events.get(sequence)?.partition !== partition) continue
+      if (this.handled.isDone({ stream: name, group, sequence })) continue
+      this.report(`${group} has moved past event ${sequence} of ${name}, which is neither handled nor buried`)
+    }
+  }
+
+  finished({ finals }: FinishedRun): void {
+    if (!this.log.whole) return
+    if (finals !== undefined) this.settled()
+    for (const { who, stream, sequence, label, id } of this.claims) {
+      const { first = 1, next = 1, events } = this.log.streams.get(stream) ?? {}
+      const event = events?.get(sequence)
+      // Without a cluster that has healed, the last entry may be one that no node has finished.
+      if (event === undefined && (sequence < first || (sequence >= next && finals === undefined))) continue
+      if (event?.label === label || (id !== undefined && event?.id?.split('\0')[0] === id)) continue
+      const there = event === undefined ? 'nothing' : `#${event.label}`
+      this.report(`${who} was told that #${label} is event ${sequence} of ${stream}; the log has ${there} there`)
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** The checkers of streams, broadcasts and settings. */
+import type { Checker, Checkers } from '../checker.ts'
+import type { OneHistory } from '../one-history.ts'
+import { AppendedOnce } from './appended-once.ts'
+import { EffectsOnce } from './effects-once.ts'
+import { Handled } from './handled.ts'
+import { KeysKeepOrder } from './keys-keep-order.ts'
+import { StreamLog } from './log.ts'
+import type { StreamListener } from './log.ts'
+import { NoneLost } from './none-lost.ts'
+import { NoticesOnce } from './notices-once.ts'
+import { PlacesRise } from './places-rise.ts'
+import { SettingsEndEqual } from './settings-equal.ts'
+
+/** The checkers and pictures of streams that a run itself uses. */
+export interface StreamCheckers {
+  readonly log: StreamLog
+  readonly settings: SettingsEndEqual
+}
+
+/** To be called after `history` was added: effects must be known when their group moves. */
+export function addStreamCheckers(checkers: Checkers, history: OneHistory): StreamCheckers {
+  const report = checkers.reportOf.bind(checkers)
+  const log = checkers.add(new StreamLog())
+  const handled = checkers.add(new Handled(log, history))
+  const add = (one: Checker & StreamListener): void => void checkers.add(log.add(one))
+  add(new KeysKeepOrder(log, handled, report('keys keep their order')))
+  add(new NoneLost(log, handled, report('no event is lost')))
+  add(new AppendedOnce(report('events are appended once')))
+  add(new EffectsOnce(log, handled, report('effects of events are there once')))
+  add(new PlacesRise(report('places never go back')))
+  checkers.add(new NoticesOnce(report('notices come at most once')))
+  return { log, settings: checkers.add(new SettingsEndEqual(report('settings end equal'))) }
+}

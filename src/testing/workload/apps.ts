@@ -1,0 +1,60 @@
+/** What workloads with apps have in common: the clocks of their processes, and a supervisor that starts them. */
+import { isNitroError } from '../../../base/index.ts'
+import { holderBound } from '../../store/index.ts'
+import type { AppProcess } from '../app-process.ts'
+import type { Cluster } from '../cluster.ts'
+import type { GuestTraits } from '../guests.ts'
+import type { Knobs } from '../knobs.ts'
+import { VirtualProcess } from '../process.ts'
+import type { SeededRandom } from '../random.ts'
+
+const startAgainMs = 500
+
+/** Draws how the process of an app behaves. It also knows the nodes `extra`, which may be added later. */
+export function appTraits(random: SeededRandom, { skew, tickMs }: Knobs, extra: readonly string[]): GuestTraits {
+  const rate = 1 + skew * random.pick([-1, 1, random.between(-1, 1)])
+  const wallOffsetMs = random.between(-5_000, 5_000)
+  return { extra, followLeader: random.chance(0.5), skew: { rate, wallOffsetMs }, holderMs: holderBound(skew, tickMs) }
+}
+
+/** Looks after apps from outside, whatever happens to their processes. */
+export class Supervisor {
+  /** Once this is set, no start is tried again. */
+  isOver = false
+  private readonly name: string
+  private readonly cluster: Cluster
+
+  constructor(name: string, cluster: Cluster) {
+    this.name = name
+    this.cluster = cluster
+  }
+
+  /** Does something later. */
+  outside(delayMs: number, run: () => void): void {
+    new VirtualProcess(this.name, this.cluster.time).outside(delayMs, run)
+  }
+
+  /**
+   * Starts an app. A member whose clock was set right shows its next certificate a little later, and until then apps that meet no other
+   * member rightly refuse to start.
+   */
+  async started(app: AppProcess): Promise<void> {
+    while (!this.isOver) {
+      try {
+        await app.start()
+        return
+      } catch (error) {
+        if (!isNitroError(error, 'CertificateInvalid')) throw error
+        await new Promise<void>((resolve) => this.outside(startAgainMs, resolve))
+      }
+    }
+  }
+
+  /** Lets time pass until `work` is done. After `limitMs`, `otherwise` is a violation of progress. */
+  async within(work: Promise<unknown>, limitMs: number, otherwise: string): Promise<void> {
+    const { cluster } = this
+    let isDone = false
+    void work.then(() => (isDone = true))
+    if (!(await cluster.until(() => isDone, limitMs))) cluster.violations.add('progress', otherwise)
+  }
+}
