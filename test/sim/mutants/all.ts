@@ -14,6 +14,7 @@ import { replication } from './replication.ts'
 import { revisions } from './revisions.ts'
 import { services } from './services.ts'
 import { states } from './states.ts'
+import { streams } from './streams.ts'
 import { trust } from './trust.ts'
 import { watches } from './watches.ts'
 
@@ -32,6 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...holders,
   ...trust,
   ...services,
+  ...streams,
   ...documents,
   ...liars,
   ...states,
