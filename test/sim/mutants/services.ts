@@ -48,8 +48,8 @@ export const services: readonly Mutant[] = [
       },
       {
         file: claimFile,
-        find: '        .if(testOf(key).mod.eq(revision))\n        .then(',
-        replace: '        .if(...(revision === 0 ? [] : [testOf(key).mod.eq(revision)]))\n        .then(',
+        find: '.if(testOf(key).mod.eq(revision)).then(',
+        replace: '.if(...(revision === 0 ? [] : [testOf(key).mod.eq(revision)])).then(',
       },
     ],
     breaks: ['keyed effects are there once'],
@@ -61,10 +61,10 @@ export const services: readonly Mutant[] = [
     patches: [
       {
         file: claimFile,
-        find: '    return this.claim.commit(this.plain, this.noted, options)\n',
+        find: '=> this.commit(asked, result, options))\n',
         replace:
-          '    this.claim.commit(this.plain, this.noted, options).catch(() => undefined)\n' +
-          '    return Promise.resolve({ succeeded: true, results: [], revision: 0 })\n',
+          '=> {\n    this.commit(asked, result, options).catch(() => undefined)\n' +
+          '    return Promise.resolve({ succeeded: true, results: [], revision: 0 })\n  })\n',
       },
       {
         file: onceFile,
