@@ -1,5 +1,6 @@
 /** Clusters whose members may lie. `npm run test:bft` runs all suites on them that are the same for every protocol. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { utf8 } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -28,6 +29,12 @@ describe('in a cluster of four of whom one may lie', () => {
       await client.store.deleteRange({})
       return { store: client.store, close: () => Promise.resolve() }
     })
+  })
+
+  test('streams come into force, and members agree on their events', async () => {
+    expect(await client.streams.append('shop/orders', [{ value: 'a' }, { value: 'b' }])).toEqual([1, 2])
+    const { events } = await client.streams.read('shop/orders', { from: 2 })
+    expect(events).toMatchObject([{ sequence: 2, value: utf8('b') }])
   })
 
   test('what it can not have is refused by name', async () => {

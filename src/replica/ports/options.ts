@@ -122,7 +122,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     consensus: settings.consensus ?? 'raft',
     operator: operatorKey(settings),
     programs: settings.programs ?? [],
-    flags: settings.consensus === 'bft' ? [flagNumbers.ground] : settings.flags,
+    flags: settings.consensus === 'bft' ? [flagNumbers.ground, flagNumbers.streams] : settings.flags,
     checkPrograms: settings.checkPrograms === true,
     limits: settings.limits ?? {},
     timing,
