@@ -16,7 +16,7 @@ export interface ProtocolsOptions {
   readonly print: (text: string) => void
 }
 
-/** The same loads on three members that run Raft, and on four that run BFT. Then the greatest load of puts on four, and on three of four. */
+/** The same loads on three members that run Raft and four that run BFT. Then the greatest load of puts with and without a dead one. */
 export async function compareProtocols({ start, shapes, times, rounds, print }: ProtocolsOptions): Promise<void> {
   const started: NitrostateTarget[] = []
   const filled = async (name: string, consensus: 'raft' | 'bft'): Promise<NitrostateTarget> => {
