@@ -225,7 +225,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
   }
 }
 
-/** What is different where members may lie. Runs are shorter, since each message has signatures. Guests are the same on any protocol. */
+/** What is different where members may lie. Runs are shorter, since each message has signatures. Calls and documents are left to Raft. */
 export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
   const random = from.split('liars')
   const drawnNodes = random.chance(0.9) ? 4 : 7
@@ -249,7 +249,7 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       // Simulated clients are seldom quick enough for views with a crew.
       quickBlocks: random.pick([1, 1, 2, 5]),
     },
-    ...{ devices: 0, instances: 0, streamApps: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000 },
+    ...{ devices: 0, instances: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000, callMs: 5_000 },
   }
 }
 
