@@ -2,11 +2,13 @@
  * Restores a snapshot that was saved during a run into a new cluster, in a simulated world of its own. The new cluster must have
  * all writes that were acknowledged up to the snapshot's revision, and must not give out any revision again.
  */
-import { isNitroError } from '../../base/index.ts'
+import { isNitroError, latin1 } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
 import { saveSnapshotFile, nodeCrypto } from '../storage/index.ts'
 import { restoreSnapshot } from '../node/index.ts'
 import type { History, Operation } from './checkers/history.ts'
+import { labelOf } from './checkers/streams/facts.ts'
+import type { StreamLog } from './checkers/streams/log.ts'
 import { cluster } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 import type { Knobs } from './knobs.ts'
@@ -63,6 +65,8 @@ export async function checkRestored(
     const wrong = judge(key, history.on(key), revision, entry?.text(), entry?.modRevision)
     if (wrong !== undefined) report(wrong)
   }
+  for (const what of await world.answer(wrongEvents(client, run.watched.streams.log)))
+    run.violations.add('no event is lost', `restored: ${what}`)
   const { revision: next } = await world.answer(client.store.put('new', 'value'))
   if (next <= revision + 1_000_000_000) report(`revision ${next} follows a backup of revision ${revision}`)
   await world.until(() => world.converged(), formMs)
@@ -82,6 +86,20 @@ async function connected(world: Cluster): Promise<Client> {
       await new Promise<void>((resolve) => process.life.scheduler.after(1_000, resolve))
     }
   }
+}
+
+/** The sequences at which the restored streams lack the event that the run had there. One answer holds all events of a run. */
+async function wrongEvents({ streams }: Client, log: StreamLog): Promise<string[]> {
+  const wrong: string[] = []
+  for (const { name, events: logged } of log.whole ? log.streams.values() : []) {
+    const { first, next, events } = await streams.read(`default/${name}`, { from: 1 })
+    for (let sequence = first; sequence < next; sequence++) {
+      const event = events[sequence - first]
+      if (event !== undefined && labelOf(latin1(event.value)) === logged.get(sequence)?.label) continue
+      wrong.push(`event ${sequence} of ${name} is ${event === undefined ? 'missing' : 'another one'}`)
+    }
+  }
+  return wrong
 }
 
 /** The error in the content of a key, if there is one. Counters are skipped, as they have no acknowledged revisions to compare with. */
