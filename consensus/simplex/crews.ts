@@ -62,7 +62,7 @@ export class Crews {
     this.last = { view, logTime, sender, run: isQuick ? last.run + 1 : 1 }
     const crew = this.last.run < quickBlocks ? undefined : this.crewOf(view, sender)
     this.crews = [crew, this.crews[0]]
-    const isSpare = crew?.spares.includes(self) === true
+    const isSpare = this.isSpare(self)
     this.standby = isSpare ? { view, untilMs: nowMs + this.patienceMs } : undefined
     return isSpare
   }
@@ -76,6 +76,11 @@ export class Crews {
     // In this order a spare mostly stays one for the next view, and coming back costs signatures.
     for (let step = 2; ranks.size < members.length; step++) ranks.add(turns.leaderOf(at + step))
     return { view, sender, spares: [...ranks].slice(quorumOf(members.length)) }
+  }
+
+  /** Whether a member is a spare for the newest block. */
+  isSpare(member: MemberId): boolean {
+    return this.crews[0]?.spares.includes(member) === true
   }
 
   standsBy(view: number): boolean {

@@ -104,7 +104,7 @@ export class Simplex {
     return effects
   }
 
-  private get leader(): MemberId {
+  get leader(): MemberId {
     return this.turns.leaderOf(this.view)
   }
 

@@ -88,10 +88,16 @@ export class Post {
   flush(): void {
     for (const { to, vote } of this.held.due(this.options.nowMs()))
       writeMessage(this.letterTo(to), { type: 'vote', vote })
-    for (const [to, letter] of this.open) {
-      this.open.delete(to)
-      this.tell(to, 'control', letter.view())
-    }
+    if (this.open.size === 0) return
+    // Each frame takes a while to send, so those go first that somebody waits for.
+    const crews = this.options.core()?.crews
+    for (const [to, letter] of this.open) if (crews?.isSpare(to) !== true) this.send(to, letter)
+    for (const [to, letter] of this.open) this.send(to, letter)
+  }
+
+  private send(to: MemberId, letter: ByteWriter): void {
+    this.open.delete(to)
+    this.tell(to, 'control', letter.view())
   }
 
   /** When the next vote that is held back is to leave. */
@@ -120,8 +126,11 @@ export class Post {
     return to === 0 ? this.options.others() : [to]
   }
 
+  /** The leader gets it first, as the others wait for its block anyway. */
   batch(to: MemberId, bytes: Uint8Array): void {
-    this.tell(to, 'bulk', framed(kinds.batch, bytes))
+    const [payload, receivers, leader] = [framed(kinds.batch, bytes), this.receivers(to), this.options.core()?.leader]
+    for (const one of receivers) if (one === leader) this.tell(one, 'bulk', payload)
+    for (const one of receivers) if (one !== leader) this.tell(one, 'bulk', payload)
   }
 
   change(signed: Uint8Array): void {

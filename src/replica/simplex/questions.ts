@@ -34,11 +34,11 @@ export class Questions {
    */
   ask(lacking: FinalBlock | undefined, landedAt: number | undefined): void {
     const { batches, clock, post } = this.options
+    if (batches.missing.size === 0 && lacking === undefined && landedAt === undefined) return
     const others = this.options.others()
     const nowMs = clock.monotonicMs()
     const to = others[this.asked % others.length]
     if (to === undefined || nowMs - this.askedAtMs < askAgainMs) return
-    if (batches.missing.size === 0 && lacking === undefined && landedAt === undefined) return
     this.asked++
     this.askedAtMs = nowMs
     if (batches.missing.size > 0) post.wanted(to, [...batches.missing.keys()])
