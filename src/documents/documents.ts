@@ -1,10 +1,8 @@
 /** The documents of a store, over any engine. */
 import { ByteReader, NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import { defaultLimits, encodeDocumentKey } from '../../execution/codec.ts'
-import type { DocumentState } from '../../execution/codec.ts'
 import type {
   BytesLike,
-  Consistency,
   DocumentEntry,
   DocumentOptions,
   DocumentStore,
@@ -18,7 +16,6 @@ import { checkDocumentOptions, checkListOptions } from './checks.ts'
 import { Follower } from './follower.ts'
 import { initialOf } from './initial.ts'
 import { Opening } from './live.ts'
-import type { OpeningParts } from './live.ts'
 import { DocumentLog, beginningOf } from './log.ts'
 import { within } from './patience.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -74,33 +71,13 @@ export class Documents implements DocumentStore {
     const parts = { name, key, log, ports, lease, shelf, isQuiet, closed }
     try {
       const kept = shelf && (await this.upkeep?.begin(name, shelf, filling, options))
-      opening = kept === undefined ? await this.openFromLog(parts, options) : new Opening(parts, kept)
+      opening = new Opening(parts, kept ?? beginningOf(await log.read(name, 0, options)))
     } catch (error) {
       await shelf?.close()
       throw error
     }
     this.openings.add(opening)
     opening.start(shelf === undefined && opening.createRevision === 0 ? filling : undefined)
-    return opening
-  }
-
-  /**
-   * Opens what the connected member has, and meanwhile asks the cluster whether that is the newest. To open a long text takes about as long
-   * as the answer.
-   */
-  private async openFromLog(parts: OpeningParts, options: RequestOptions): Promise<Opening> {
-    const read = (after: number, consistency?: Consistency): Promise<DocumentState> =>
-      this.log.read(parts.name, after, { ...options, consistency })
-    const here = read(0, 'committed').catch(() => undefined)
-    const confirmed = read(Number.MAX_SAFE_INTEGER)
-    // Its failure is told below, when somebody waits for it.
-    confirmed.catch(() => undefined)
-    const found = await here
-    const opening = found && new Opening(parts, beginningOf(found))
-    const newest = await confirmed
-    if (opening?.createRevision !== newest.created || opening.revision < newest.changed)
-      return new Opening(parts, beginningOf(await read(0)))
-    opening.hasReached(newest.revision)
     return opening
   }
 
