@@ -12,6 +12,8 @@ import type { Abortable } from '../call/aborts.ts'
 import type { Encoded } from './events.ts'
 
 const commandsMax = 2
+/** Stands for no deadline: twelve days. */
+const commandMs = 2 ** 30
 
 export interface AppenderLimits {
   /** Appends that have no answer yet, and their bytes; more are `Overloaded`. */
@@ -146,7 +148,7 @@ export class Appender {
     }
     this.commands++
     try {
-      const sequences = await this.ports.send(events, { timeoutMs: timerMsMax, signal: this.ending.signal })
+      const sequences = await this.ports.send(events, { timeoutMs: commandMs, signal: this.ending.signal })
       this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
       let count = 0
       for (const append of batch) {
