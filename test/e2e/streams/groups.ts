@@ -1,0 +1,151 @@
+/** Four consumers, of which one is killed again and again: what goes through `txn()` is done once, and little else is done twice. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createApp } from '../../../src/service/index.ts'
+import type { App, Stream } from '../../../src/service/index.ts'
+import { expect, sleep, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import type { AppProcess } from '../service/app-process.ts'
+import { onStage } from '../service/stage.ts'
+import type { Stage } from '../service/stage.ts'
+
+interface Plan {
+  readonly events: number
+  /** The events are appended evenly within this time. */
+  readonly appendMs: number
+  /** Consumers are killed until all events are handled, or so often. */
+  readonly killsMax: number
+  readonly everyMs: number
+  readonly ttlMs: number
+}
+
+const long: Plan = { events: 100_000, appendMs: 100_000, killsMax: 60, everyMs: 15_000, ttlMs: 10_000 }
+const short: Plan = { events: 3_000, appendMs: 9_000, killsMax: 3, everyMs: 3_000, ttlMs: 2_500 }
+const keys = 200
+const repeatedMsMax = 50
+
+/** One life of a consumer. */
+interface Life {
+  readonly process: AppProcess
+  readonly diary: string
+  isKilled: boolean
+}
+
+/** Runs the part. */
+export async function groups(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  const plan = isShort ? short : long
+  report.section(`${plan.events} events, four consumers, one killed every ${plan.everyMs / 1000} s`)
+  const app = createApp({ cluster: cluster.endpoints() })
+  try {
+    await onStage(cluster, directory, 'groups', async (stage) => {
+      const lives: Life[] = []
+      await report.check('both groups get to the end', () =>
+        run(stage, app.stream('amounts', { partitions: 32 }), plan, lives),
+      )
+      await report.check('a sum kept by txn() is exact, and the order of each key holds', () => checkSums(app, plan))
+      await report.check(`without txn(), at most what was handled in ${repeatedMsMax} ms is seen again`, () =>
+        checkRepeats(lives, plan),
+      )
+    })
+  } finally {
+    await app.close()
+  }
+}
+
+const amountOf = (at: number): number => 1 + ((at * 7_919) % 1_000)
+
+async function run(stage: Stage, amounts: Stream, plan: Plan, lives: Life[]): Promise<string> {
+  const start = (): Life => {
+    const diary = join(stage.directory, `diary-${lives.length}`)
+    const life = { process: stage.start('summer', { args: [diary, String(plan.ttlMs)] }), diary, isKilled: false }
+    lives.push(life)
+    return life
+  }
+  const consumers = Array.from({ length: 4 }, start)
+  await until('both groups are there', async () => (await amounts.status()).groups.length === 2)
+  const fromMs = performance.now()
+  let kills = 0
+  const finish = async (): Promise<void> => {
+    for (;;) {
+      const { last, groups: both } = await amounts.status({ timeoutMs: 60_000 })
+      if (last === plan.events && both.every(({ lag }) => lag === 0)) return
+      const passedMs = performance.now() - fromMs
+      expect(passedMs < 12 * plan.appendMs, `the groups do not get to the end: ${JSON.stringify(both)}`)
+      if (kills < plan.killsMax && passedMs >= (kills + 0.5) * plan.everyMs) {
+        const life = consumers[kills % 4] as Life
+        expect(life.process.running, () => `a consumer has ended by itself:\n${life.process.told}`)
+        life.isKilled = true
+        await life.process.kill()
+        consumers[kills++ % 4] = start()
+      }
+      await sleep(250)
+    }
+  }
+  await Promise.all([produce(amounts, plan), finish()])
+  // One that has only just been started does not know yet how to end in order.
+  for (const { process } of consumers) await process.prints(/^ready$/m)
+  await Promise.all(consumers.map(({ process }) => process.stop()))
+  return `${kills} kills, ${((performance.now() - fromMs) / 1000).toFixed(0)} s`
+}
+
+/** Nothing is awaited between appends. */
+async function produce(amounts: Stream, { events, appendMs }: Plan): Promise<void> {
+  const fromMs = performance.now()
+  const answers: Promise<unknown>[] = []
+  for (let at = 0; at < events; at++) {
+    const dueMs = fromMs + (at / events) * appendMs
+    if (dueMs > performance.now()) await sleep(10)
+    const event = { number: Math.floor(at / keys), amount: amountOf(at) }
+    answers.push(amounts.append(event, { key: `k${at % keys}`, timeoutMs: 60_000 }))
+  }
+  await Promise.all(answers)
+}
+
+async function checkSums(app: App, { events }: Plan): Promise<string> {
+  const { entries } = await (await app.state()).store.range({ prefix: 'sums/' })
+  const rows = entries.map((entry) => entry.text().split(' ').map(Number))
+  const [sum, count, misplaced] = [0, 1, 2].map((column) => rows.reduce((all, row) => all + (row[column] ?? 0), 0))
+  let wanted = 0
+  for (let at = 0; at < events; at++) wanted += amountOf(at)
+  expect(sum === wanted && count === events, `${count} events sum up to ${sum}, not ${events} to ${wanted}`)
+  expect(misplaced === 0, `${misplaced} events came out of the order of their key`)
+  return `${count} events, sum ${sum}`
+}
+
+interface Handling {
+  readonly life: Life
+  readonly begunMs: number
+  endedMs: number
+}
+
+/**
+ * Times are those of each life. What a life has handled although another did so later must all lie within 50 ms: from the first end to
+ * the last beginning of anything in that life.
+ */
+function checkRepeats(lives: readonly Life[], { events }: Plan): string {
+  const handlings = new Map<number, Handling[]>()
+  const lastMs = new Map<Life, number>()
+  for (const life of lives) {
+    for (const line of existsSync(life.diary) ? readFileSync(life.diary, 'utf8').split('\n') : []) {
+      const [what, sequence, ms] = line.split(' ')
+      const known = handlings.get(Number(sequence)) ?? []
+      if (what === 'ended') (known.at(-1) as Handling).endedMs = Number(ms)
+      if (what !== 'begun') continue
+      handlings.set(Number(sequence), [...known, { life, begunMs: Number(ms), endedMs: Infinity }])
+      lastMs.set(life, Math.max(lastMs.get(life) ?? 0, Number(ms)))
+    }
+  }
+  expect(handlings.size === events, `${handlings.size} of ${events} events were handled`)
+  // Of the handlings of one event, all but one must be what a killed process did last.
+  const ageOf = ({ life, endedMs }: Handling): number => (life.isKilled ? (lastMs.get(life) ?? 0) - endedMs : Infinity)
+  const agesMs = [...handlings.values()].flatMap((all) =>
+    all
+      .map(ageOf)
+      .toSorted((a, b) => a - b)
+      .slice(0, -1),
+  )
+  const oldestMs = Math.max(0, ...agesMs)
+  const found = `${agesMs.length} events were seen again, the oldest ${oldestMs.toFixed(0)} ms before the last of its process`
+  expect(oldestMs <= repeatedMsMax, found)
+  return found
+}

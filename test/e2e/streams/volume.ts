@@ -1,0 +1,56 @@
+/** What many events cost those who have nothing to do with them: the memory of a node, and the history of watches. */
+import { createApp } from '../../../src/service/index.ts'
+import { expect } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { onStage } from '../service/stage.ts'
+import type { Stage } from '../service/stage.ts'
+
+const addedBytesMax = 20e6
+const underWay = 2_000
+
+/** Runs the part. */
+export async function volume(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  // Even the short form has more events than watches have revisions to resume from.
+  const [each, away] = isShort ? [2_000, 120_000] : [100_000, 1_000_000]
+  report.section('many events')
+  await onStage(cluster, directory, 'volume', async (stage) => {
+    await report.check(`100 streams of ${each} events of 100 bytes add less than 20 MB to a node's memory`, () =>
+      memory(stage, each),
+    )
+  })
+  await report.check(`a watch that was away for ${away} events resumes`, () => resumes(cluster, away))
+}
+
+async function memory(stage: Stage, each: number): Promise<string> {
+  const keeper = stage.startAlone('keeper', { args: [String(each)] })
+  await keeper.ends(900_000)
+  const { kept, held, resident } = JSON.parse(keeper.out) as Record<'kept' | 'held' | 'resident', number>
+  const found = `heap and buffers ${(held / 1e6).toFixed(1)} MB; resident after the load ${(resident / 1e6).toFixed(0)} MB`
+  expect(kept === 100 * each, `the streams have ${kept} events`)
+  expect(held < addedBytesMax, found)
+  return found
+}
+
+async function resumes(cluster: Cluster, events: number): Promise<string> {
+  const client = await cluster.client()
+  const { revision } = await client.store.put('watched', 'before')
+  await client.store.put('watched', 'meanwhile')
+  const app = createApp({ cluster: client, timeoutMs: 60_000 })
+  const stream = app.stream('many')
+  const value = new Uint8Array(100)
+  let left = events
+  const append = async (): Promise<void> => {
+    while (left-- > 0) await stream.append(value)
+  }
+  await Promise.all(Array.from({ length: underWay }, append))
+  const { last } = await stream.status()
+  await app.close()
+  await client.store.put('watched', 'after')
+  const seen = []
+  for await (const batch of client.store.watch({ key: 'watched', fromRevision: revision + 1 })) {
+    if (seen.push(...batch.events.map(({ entry }) => entry?.text())) === 2) break
+  }
+  expect(last === events, `the stream has ${last} events`)
+  expect(seen.join() === 'meanwhile,after', `the watch has seen ${seen.join()}`)
+  return `it has seen ${seen.join(' and ')}`
+}
