@@ -26,11 +26,32 @@ export const service: Subject = {
         ...{ name: `service.call/bytes=100,inFlight=${ops}`, ops },
         run: async () => void (await Promise.all(Array.from({ length: ops }, call))),
       })
+      await event(app, measure)
       await merge(app, measure)
     } finally {
       await app.close()
     }
   },
+}
+
+/** From an append to the reader that follows the stream, through the app's node in memory. */
+async function event(app: App, measure: Measure): Promise<void> {
+  const stream = app.stream<string>('events', { retainBytes: 1 << 20 })
+  await stream.append('first')
+  const reader = stream.read({ from: 2, follow: true })[Symbol.asyncIterator]()
+  for (const inFlight of [1, ops]) {
+    await measure({
+      ...{ name: `service.event/bytes=100,inFlight=${inFlight}`, ops: inFlight },
+      async run() {
+        const appended = Promise.all(Array.from({ length: inFlight }, () => stream.append(name)))
+        for (let at = 0; at < inFlight; at++) {
+          if ((await reader.next()).done === true) throw new Error('the reader has ended')
+        }
+        await appended
+      },
+    })
+  }
+  await reader.return?.()
 }
 
 /** From a change of the last of four sources to the reader of the value: 100 fields in ten groups are merged, compared and checked. */

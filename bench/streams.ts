@@ -1,0 +1,161 @@
+/**
+ * Streams beside JetStream: three servers of each on this machine, with files and three replicas, and events of 100 bytes. Both clusters
+ * stand all the time and are loaded in turn, round by round, the one that begins alternating.
+ *
+ *   npm run bench:streams [-- --rounds 5 --seconds 1 --warmup 8 --events 50000 --only 1/1,100/1,100/10,1000/1,consume]
+ *
+ * Appends are those under way/processes. `--events` is what is consumed. A first round of each load is not counted; it appends for
+ * `--warmup` seconds, since each process of the load must have compiled its code.
+ */
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { coreCount, cpuTime, loadPerCore } from './cluster/proc.ts'
+import { withDirectory } from './harness/directory.ts'
+import { Helper } from './harness/helper.ts'
+import { markdownTable, significant } from './harness/markdown.ts'
+import { median, spread } from './harness/spread.ts'
+import { scriptArgs } from './harness/usage.ts'
+import { findNats, startJetStream } from './streams/jetstream.ts'
+import { startOurs } from './streams/ours.ts'
+import type { Order, Servers, Told } from './streams/system.ts'
+
+/** The least ratio of our rate to JetStream's. One append after the other has no goal: we sync before each answer, and it does not. */
+const goals: Readonly<Record<string, number | undefined>> = {
+  '1/1': undefined,
+  '100/1': 1,
+  '100/10': 1,
+  '1000/1': 3,
+  consume: 1,
+}
+
+const { values } = scriptArgs('bench/streams.ts', {
+  options: {
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '1' },
+    warmup: { type: 'string', default: '8' },
+    events: { type: 'string', default: '50000' },
+    only: { type: 'string', default: Object.keys(goals).join(',') },
+    server: { type: 'string', default: 'dist/src/cli/main.js' },
+  },
+})
+const [rounds, measureMs, events] = [Number(values.rounds), 1000 * Number(values.seconds), Number(values.events)]
+const warmupMs = 1000 * Number(values.warmup)
+const loads = values.only.split(',')
+const nats = findNats()
+
+interface Figures {
+  readonly perSecond: number
+  readonly p50Ms: number
+  /** Processor time of the three servers for one event. */
+  readonly serversUs: number
+}
+
+type Load = Helper<Order, Told>
+
+if (
+  ![rounds, measureMs, warmupMs, events].every((one) => one > 0) ||
+  !loads.every((one) => /^(?:consume|[1-9]\d*\/[1-9]\d*)$/.test(one))
+) {
+  process.stderr.write(
+    `usage: bench:streams [--rounds <n>] [--seconds <n>] [--warmup <n>] [--events <n>] [--only ${Object.keys(goals).join(',')}]\n`,
+  )
+  process.exit(2)
+}
+await withDirectory(measure)
+
+async function measure(directory: string): Promise<void> {
+  print(
+    `${coreCount()} cores, node ${process.version}; ${significant(loadPerCore())} runnable processes per core before`,
+  )
+  print(nats === undefined ? 'nats-server is not installed: nothing to compare with' : nats.version)
+  print('Medians of the rounds (lowest-highest); CPU time is that of three servers for one event.\n')
+  const systems = [await startOurs(join(directory, 'nitrostate'), values.server)]
+  try {
+    if (nats !== undefined) systems.push(await startJetStream(join(directory, 'nats'), nats.program))
+    const rows: string[][] = []
+    for (const load of loads) rows.push(rowOf(load, await inRounds(load, systems)))
+    const columns = systems.flatMap(({ name }) => [`${name} /s`, 'p50 ms', 'CPU µs'])
+    print(markdownTable(['under way/processes', ...columns, ...(nats === undefined ? [] : ['ratio', 'goal'])], rows))
+  } finally {
+    await Promise.all(systems.map((system) => system.stop()))
+  }
+}
+
+async function inRounds(load: string, systems: readonly Servers[]): Promise<readonly (readonly Figures[])[]> {
+  const [underWay = 1_000, processes = 1] = load === 'consume' ? [] : load.split('/').map(Number)
+  const program = fileURLToPath(new URL('streams/load.js', import.meta.url))
+  const helpers: Load[] = Array.from({ length: processes }, () => new Helper(program, []))
+  const figures = new Map(systems.map((system) => [system, [] as Figures[]]))
+  try {
+    for (let round = 0; round <= rounds; round++) {
+      for (const system of round % 2 === 0 ? systems : systems.toReversed()) {
+        const stream = `s-${load.replace('/', '-')}-${round}`
+        const addresses = await system.make(stream)
+        await Promise.all(
+          helpers.map((one) => one.ask({ kind: 'connect', system: system.name, addresses, stream }, 'connected')),
+        )
+        const one = await (load === 'consume'
+          ? consumed(system, helpers, underWay)
+          : appended(system, helpers, underWay, round === 0 ? warmupMs : measureMs))
+        await system.remove(stream)
+        if (round > 0) figures.get(system)?.push(one)
+        process.stderr.write(`${load}, round ${round}, ${system.name}: ${significant(one.perSecond)}/s\n`)
+      }
+    }
+  } finally {
+    for (const helper of helpers) helper.stop()
+  }
+  return [...figures.values()]
+}
+
+function appended(system: Servers, helpers: readonly Load[], underWay: number, forMs: number): Promise<Figures> {
+  const order = { kind: 'append', warmupMs: measureMs / 4, measureMs: forMs, events: Number.MAX_SAFE_INTEGER } as const
+  const lanesOf = (at: number): number[] => upTo(underWay).filter((lane) => lane % helpers.length === at)
+  return timed(system, () => helpers.map((helper, at) => helper.ask({ ...order, lanes: lanesOf(at) }, 'done')))
+}
+
+async function consumed(system: Servers, helpers: readonly Load[], underWay: number): Promise<Figures> {
+  const [helper] = helpers as [Load]
+  await helper.ask({ kind: 'append', lanes: upTo(underWay), warmupMs: 0, measureMs: 600_000, events }, 'done')
+  return timed(system, () => [helper.ask({ kind: 'consume', events }, 'done')])
+}
+
+async function timed(
+  { pids }: Servers,
+  run: () => readonly Promise<Told & { readonly kind: 'done' }>[],
+): Promise<Figures> {
+  const cpuUs = (): number => sum(pids.map((pid) => 1e6 * cpuTime(pid).total))
+  const before = cpuUs()
+  const all = await Promise.all(run())
+  return {
+    perSecond: sum(all.map(({ perSecond }) => perSecond)),
+    p50Ms: median(all.map(({ p50Ms }) => p50Ms)),
+    serversUs: (cpuUs() - before) / sum(all.map((one) => one.events)),
+  }
+}
+
+function rowOf(load: string, systems: readonly (readonly Figures[])[]): string[] {
+  const cells = systems.flatMap((figures) => [
+    spread(figures.map(({ perSecond }) => perSecond)),
+    load === 'consume' ? '' : significant(median(figures.map(({ p50Ms }) => p50Ms))),
+    significant(median(figures.map(({ serversUs }) => serversUs))),
+  ])
+  const [ours = [], theirs] = systems
+  if (theirs === undefined) return [load, ...cells]
+  const ratios = ours.map(({ perSecond }, at) => perSecond / (theirs[at] as Figures).perSecond)
+  const goal = goals[load]
+  const verdict = goal === undefined ? '' : `${goal}x: ${median(ratios) >= goal ? 'reached' : 'MISSED'}`
+  return [load, ...cells, spread(ratios, 'x'), verdict]
+}
+
+function upTo(count: number): number[] {
+  return Array.from({ length: count }, (_, at) => at)
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((all, one) => all + one, 0)
+}
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`)
+}

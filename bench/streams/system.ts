@@ -1,0 +1,44 @@
+/** What both systems of streams do for the benchmark, in a process that loads them. */
+
+export type SystemName = 'NitroState' | 'JetStream'
+
+/** One connection. */
+export interface System {
+  /** Gives a function that appends an event, and resolves when the servers have acknowledged it. Each lane has a key of its own. */
+  appender(stream: string): (lane: number, value: Uint8Array) => Promise<unknown>
+  /** Handles the first events of a stream in a new group, and resolves when the servers have acknowledged that all are handled. */
+  consume(stream: string, events: number): Promise<void>
+  close(): Promise<void>
+}
+
+/** Three servers. */
+export interface Servers {
+  readonly name: SystemName
+  readonly pids: readonly number[]
+  /** Makes a stream, and gives the addresses that its users connect to. */
+  make(stream: string): Promise<readonly string[]>
+  remove(stream: string): Promise<void>
+  stop(): Promise<void>
+}
+
+interface Target {
+  readonly system: SystemName
+  readonly addresses: readonly string[]
+  readonly stream: string
+}
+
+/** What a process of the load is asked for. An append ends after `events`, or after `measureMs`. */
+export type Order =
+  | (Target & { readonly kind: 'connect' })
+  | {
+      readonly kind: 'append'
+      readonly lanes: readonly number[]
+      readonly warmupMs: number
+      readonly measureMs: number
+      readonly events: number
+    }
+  | { readonly kind: 'consume'; readonly events: number }
+
+export type Told =
+  | { readonly kind: 'connected' }
+  | { readonly kind: 'done'; readonly perSecond: number; readonly events: number; readonly p50Ms: number }
