@@ -342,7 +342,8 @@ export class Cluster {
   leader(): string | undefined {
     let best: { readonly name: string; readonly term: number } | undefined
     for (const [name, { node }] of this.members) {
-      const status = node?.status()
+      // Faults aim at this node, and only honest ones are healed.
+      const status = this.liars.includes(name) ? undefined : node?.status()
       if (status?.role === 'leader' && status.term > (best?.term ?? 0)) best = { name, term: status.term }
     }
     return best?.name
