@@ -250,6 +250,8 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       quickBlocks: random.pick([1, 1, 2, 5]),
     },
     ...{ devices: 0, instances: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000, callMs: 5_000 },
+    // Consumers whose grants end every second never get their shares: the lost ones outlive them by a second and a half.
+    consumerTtlMs: 3_000,
   }
 }
 
