@@ -74,7 +74,7 @@ export interface StreamPlace {
   readonly attempts: number
 }
 
-/** A place that a group shall have. Places never go back: one behind the present one changes nothing. */
+/** A place that a group shall have. Places never go back: one behind the present one, or with fewer attempts, changes nothing. */
 export interface StreamMove {
   readonly partition: number
   readonly next: number
