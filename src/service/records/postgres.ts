@@ -1,6 +1,5 @@
 /** Records in PostgreSQL: the same bytes as in the cluster, in one table of rows and one of entries. */
 import { NitroError, latin1, messageOf, plainBytes } from '../../../base/index.ts'
-import { wrongOption } from '../wrong-option.ts'
 import { changeRow, createTables, readEntries, readRow, readRows } from './statements.ts'
 import type { Change, Page, RecordStore, Row, Span, TableStore } from './store.ts'
 
@@ -20,7 +19,9 @@ const lostRaces: ReadonlySet<string> = new Set(['40001', '40P01'])
  */
 export function postgresRecords(pool: PostgresPool): RecordStore {
   if (typeof (Object(pool) as Partial<PostgresPool>).query !== 'function') {
-    throw wrongOption('what postgresRecords is given', pool, 'a Pool of the package pg')
+    // What was given is not shown: a connection string has the password in it.
+    const message = 'postgresRecords takes a Pool of the package pg, such as new pg.Pool({ connectionString })'
+    throw new NitroError('InvalidArgument', message)
   }
   return { table: (namespace, name) => new PostgresTable(pool, `${namespace}/${name}`) }
 }

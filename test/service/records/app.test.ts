@@ -53,5 +53,6 @@ test('a write whose answer from PostgreSQL is lost may have happened', async () 
 
 test('what is no pool, and a pool in place of its records, are refused', () => {
   expect(() => postgresRecords('postgres://db' as never)).toThrow('a Pool of the package pg')
+  expect(() => postgresRecords('postgres://shop:hunter2@db' as never)).not.toThrow('hunter2')
   expect(() => createApp({ records: { query() {} } as never })).toThrow('made by postgresRecords')
 })
