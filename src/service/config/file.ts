@@ -49,7 +49,7 @@ class FollowedFile {
     for (let attempt = 1; ; attempt++) {
       try {
         const bytes = await this.read()
-        if (bytes === undefined) this.tell('there is no such file yet')
+        if (bytes === undefined) this.tell('there is no such file yet', 'has no values')
         this.bytes = bytes
         return this.take(bytes === undefined ? {} : valuesIn(bytes))
       } catch (error) {
@@ -90,10 +90,10 @@ class FollowedFile {
     return this.ports.host.readFile(this.path, fileBytesMax)
   }
 
-  private tell(reason: string): void {
+  private tell(reason: string, outcome = 'is not read; its last values stay'): void {
     if (this.told === reason) return
     this.told = reason
-    this.ports.logger.warn({ file: this.path, reason }, 'a file of the configuration is not read; its last values stay')
+    this.ports.logger.warn({ file: this.path, reason }, `a file of the configuration ${outcome}`)
   }
 
   private pause(): Promise<void> {

@@ -55,7 +55,7 @@ describe('a file', () => {
     const scene = new Scene()
     const config = await scene.follow({ sources })
     expect(config.value).toEqual({})
-    expect(scene.log).toHaveLength(1)
+    expect(scene.log).toEqual(['a file of the configuration has no values: there is no such file yet'])
     scene.write('shop.json', '{ "n": 1 }')
     await scene.time.pass(999)
     expect(config.value).toEqual({ n: 1 })
