@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { NitroError, checkList, checkObject, messageOf } from '../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
+import { checkKnown } from '../known-options.ts'
 import type { Config, ConfigOptions } from './api.ts'
 import { readBy } from './reading.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
@@ -44,6 +45,7 @@ export class Configs {
 
 function checkOptions(options: ConfigOptions<unknown>): void {
   checkObject(options, 'what config is given', '{ schema, sources: [env()] }')
+  checkKnown(options, 'config()', ['schema', 'sources'])
   const { schema, sources = [] } = options
   if (schema !== undefined && typeof schema['~standard']?.validate !== 'function') {
     throw new NitroError('InvalidArgument', 'schema is no schema; it takes one of zod, valibot or arktype')

@@ -1,5 +1,6 @@
 /** What users say about records, checked: ids, options, queries. Ids and positions become bytes, one in each character. */
 import { NitroError, checkObject, fromHex, fromLatin1, hex, latin1, text, utf8 } from '../../../base/index.ts'
+import { checkKnown } from '../known-options.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { RecordQuery } from './api.ts'
 import { isComparable } from './sortable.ts'
@@ -37,12 +38,10 @@ export function typedId(id: string): string {
   return text(fromLatin1(id))
 }
 
-/** Throws `InvalidArgument` for options that do not exist: one that is mistyped would change what is written or found. */
+/** Throws `InvalidArgument` for options that do not exist. */
 export function checkOptions(options: unknown, method: string, known: readonly string[]): void {
   checkObject(options, `the last argument of ${method}()`, `{ ${known.join(', ')} }`)
-  const unknown = Object.keys(options as object).find((name) => !known.includes(name))
-  if (unknown === undefined) return
-  throw new NitroError('InvalidArgument', `${unknown}: ${method}() has no such option; known are ${known.join(', ')}`)
+  checkKnown(options as object, `${method}()`, known)
 }
 
 /** Throws `InvalidArgument`, `KeyTooLarge`. */

@@ -1,5 +1,5 @@
 /** Settings in the cluster. Each change is one transaction on their present state, which holds only if nobody was quicker. */
-import { NitroError, isNitroError } from '../../../base/index.ts'
+import { NitroError, checkObject, isNitroError } from '../../../base/index.ts'
 import type { Clock, Random, Value } from '../../../base/index.ts'
 import type { Auth, Entry, RequestOptions, Store } from '../../api/index.ts'
 import { del, key as testOf, put } from '../../store/index.ts'
@@ -7,6 +7,7 @@ import { followKeys } from '../config/keys.ts'
 import { childOf, over, treeOf } from '../config/merge.ts'
 import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
+import { checkKnown } from '../known-options.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
 import { isBelow, leavesOf, nameOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
 import type { Leaf, Leaves, Path } from './leaves.ts'
@@ -67,8 +68,11 @@ export class StoredSettings implements Settings {
     return path.reduce<unknown>(childOf, treeOf(await this.opened(prefix, asked))) as T | undefined
   }
 
-  async set(typed: string, value: unknown, { secret = false, ...options }: SetOptions = {}): Promise<SettingsChange> {
+  async set(typed: string, value: unknown, given: SetOptions = {}): Promise<SettingsChange> {
     const path = pathOf(typed)
+    checkObject(given, 'the third argument of set()', '{ secret: true }')
+    checkKnown(given, 'set()', ['secret', 'signal', 'timeoutMs'])
+    const { secret = false, ...options } = given
     if (value === undefined) throw new NitroError('InvalidArgument', `${typed} has no value; use delete to remove it`)
     if (!secret) return this.change((leaves) => replaced(leaves, path, leavesOf(path, value)), options)
     const sealed = await this.seals.seal(placeOf(await this.prefix(), path), value as Value)

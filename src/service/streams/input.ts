@@ -4,6 +4,7 @@ import { streamLimits } from '../../../execution/codec.ts'
 import type { StreamSettings } from '../../api/index.ts'
 import { isDate, newDate } from '../codecs/dates.ts'
 import type { Schema } from '../definition/contract.ts'
+import { checkKnown } from '../known-options.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { ConsumeOptions, From, StreamOptions } from './api.ts'
 
@@ -77,10 +78,4 @@ function whole(value: unknown, name: string, least: number, most = Number.MAX_SA
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= most) return value
   const range = most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`
   throw wrongOption(name, value, `a whole number ${range}`)
-}
-
-function checkKnown(options: object, by: string, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown === undefined) return
-  throw new NitroError('InvalidArgument', `${unknown}: ${by} has no such option; known are ${known.join(', ')}`)
 }

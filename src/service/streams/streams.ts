@@ -2,6 +2,7 @@
 import { NitroError, SharedTurns, checkObject, messageOf } from '../../../base/index.ts'
 import type { Op, RequestOptions } from '../../api/index.ts'
 import type { Around, Context } from '../api.ts'
+import { checkKnown } from '../known-options.ts'
 import type { AppendOptions, ConsumeOptions, Consumer, Event, ReadEventsOptions, Stream, StreamOptions } from './api.ts'
 import { Appender } from './appender.ts'
 import { GroupConsumer } from './consumer.ts'
@@ -98,6 +99,7 @@ export class Streams {
     options: AppendOptions,
   ): Promise<{ readonly sequence: number }> {
     checkObject(options, 'the second argument of append()', "{ key: 'customer-3' }")
+    checkKnown(options, 'append()', ['key', 'id', 'signal', 'timeoutMs'])
     const { key, signal, timeoutMs = this.options.timeoutMs } = options
     checkTimeout(timeoutMs)
     checkSignal(signal)
@@ -121,6 +123,7 @@ export class Streams {
     options: Pick<AppendOptions, 'key' | 'id'>,
   ): Op<{ readonly sequence: number }> {
     checkObject(options, 'the second argument of appended()', "{ key: 'customer-3' }")
+    checkKnown(options, 'appended()', ['key', 'id'])
     const { name, schema } = stream
     const checked = schema && checkValues(schema, [event])
     if (checked !== undefined) {
@@ -141,6 +144,7 @@ export class Streams {
 
   private read(stream: Described, options: ReadEventsOptions): AsyncIterable<Event<unknown>> {
     checkObject(options, 'what read() is given', "{ from: 'earliest' }")
+    checkKnown(options, 'read()', ['from', 'follow', 'signal'])
     checkSignal(options.signal)
     return readEvents(this.options, stream, { ...options, from: checkFrom(options.from) }, this.ending.signal)
   }

@@ -57,6 +57,8 @@ describe('sources', () => {
 
   test.each<[string, unknown, string]>([
     ['a schema that is none', { schema: {} }, 'schema is no schema'],
+    ['a schema in place of the options', z.object({}), 'config() takes its schema among its options'],
+    ['an option that is none', { source: [] }, 'source: config() has no such option'],
     ['sources that are no list', { sources: env() }, 'sources must be a list'],
     ['a source that is none', { sources: ['config.json'] }, 'sources are made by'],
   ])('%s is refused', async (_what, options, message) => {

@@ -120,6 +120,14 @@ describe('settings', () => {
 })
 
 describe('secrets', () => {
+  test.each([{ secrets: true }, true])(
+    'are not written in plain text when they are asked for by %j',
+    async (options) => {
+      await expect(settings.set('a', 'hunter2', options as never)).rejects.toMatchObject({ code: 'InvalidArgument' })
+      expect(await settings.get()).toBeUndefined()
+    },
+  )
+
   const everything = async (): Promise<string> => {
     let all = ''
     for await (const { value } of node.store.entries({ prefix: '\0n' })) all += latin1(value)

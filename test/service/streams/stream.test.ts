@@ -142,7 +142,7 @@ test('another number of partitions is refused for every use, and retention can b
   expect(await scene.answer(client.streams.status('shop/s'))).toMatchObject({ next: 3, partitions: 4, retainMs: 5_000 })
 })
 
-test('wrong names and options are refused at once, by their name', () => {
+test('wrong names and options are refused at once, by their name', async () => {
   const app = createApp()
   const handler = (): void => undefined
   const wrong: readonly (readonly [() => unknown, string])[] = [
@@ -151,6 +151,9 @@ test('wrong names and options are refused at once, by their name', () => {
     [() => app.stream('s', { retain: 1 } as never), 'retain: stream() has no such option'],
     [() => app.stream('s', { schema: {} as never }), 'schema is an object'],
     [() => app.stream('s').read({ from: new Date(Number.NaN) }), 'from is an object'],
+    [() => app.stream('s', Order as never), 'stream() takes its schema among its options'],
+    [() => app.stream('s').read({ from: 1, limit: 1 } as never), 'limit: read() has no such option'],
+    [() => app.stream('s').appended(1, { Key: 'a' } as never), 'Key: appended() has no such option'],
     [() => app.stream('s').appended(1), 'first await app.state()'],
     [() => app.stream('s', { schema: z.number().refine(async () => true) }).appended(1), 'checks at once'],
     [() => app.stream('s').consume('a.b', handler, { from: 1 }), 'the name of the group is "a.b"'],
@@ -159,4 +162,5 @@ test('wrong names and options are refused at once, by their name', () => {
     [() => app.stream('s').consume('g', handler, { from: 1, attempts: 0 }), 'attempts is 0'],
   ]
   for (const [use, message] of wrong) expect(use).toThrow(message)
+  await expect(app.stream('s').append(1, { Key: 'a' } as never)).rejects.toThrow('Key: append() has no such option')
 })
