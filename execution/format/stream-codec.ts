@@ -2,14 +2,15 @@
  * Arguments and results of the commands of the streams program. The name of a stream is that of its namespace, a slash, and its own.
  *
  *   append   blob stream, uint n, n x event                    -> uint n, n x (uint first sequence, uint count)
- *   move     blob stream, blob group, u8 bits, [grant], then   -> u8 moved
+ *   move     blob stream, blob group, u8 bits, [grant], [uint number], then   -> u8 moved
  *              begin:  uint next; 0 for the end of the stream
  *              else:   uint n, n x (uint partition, uint next, uint attempts)
- *   bury     blob stream, blob group, u8 bits, [grant], event  -> u8 buried
+ *   bury     blob stream, blob group, u8 bits, [grant], [uint number], event  -> u8 buried
  *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 leaves what there is  -> the same
  *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed
  *
- *   bits     1 the grant follows, which must be held, or the answer is `NotHeld`; 2 begin
+ *   bits     1 the grant follows, which must be held, or the answer is `NotHeld`; 2 begin;
+ *            4 the number follows, which the stream must have, or the answer is `NotFound`
  *   grant    resource, uint token
  *
  * In kv.txn, `append` and `move` are operations with the same arguments and results.
@@ -20,7 +21,7 @@ import type { Burial, StreamRecord } from './stream-event-codec.ts'
 import { readResource, writeResource } from './sync-codec.ts'
 import type { Grant } from './txn.ts'
 
-const moveBits = { held: 1, begin: 2 } as const
+const moveBits = { held: 1, begin: 2, number: 4 } as const
 
 /** Where a group is in one partition. */
 export interface StreamPlace {
@@ -41,6 +42,8 @@ interface GroupArgs {
   readonly group: Uint8Array
   /** Must be held; otherwise the answer is `NotHeld`, and nothing has changed. */
   readonly held?: Grant | undefined
+  /** The number that the stream must have; 0 for any. */
+  readonly number?: number | undefined
 }
 
 /** Arguments of streams.move. */
@@ -113,7 +116,7 @@ export function encodeMoveArgs(args: MoveArgs): Uint8Array {
 
 /** The arguments of streams.move, as views. Throws `MalformedFrame`. */
 export function decodeMoveArgs(reader: ByteReader): MoveArgs {
-  const { bits, ...group } = readGroup(reader, moveBits.held | moveBits.begin)
+  const { bits, ...group } = readGroup(reader, moveBits.held | moveBits.begin | moveBits.number)
   if ((bits & moveBits.begin) !== 0) {
     const begin = reader.uint()
     reader.finish()
@@ -139,7 +142,7 @@ export function encodeBuryArgs(args: BuryArgs): Uint8Array {
 
 /** The arguments of streams.bury, as views. Throws `MalformedFrame`. */
 export function decodeBuryArgs(reader: ByteReader): BuryArgs {
-  const { bits: _, ...group } = readGroup(reader, moveBits.held)
+  const { bits: _, ...group } = readGroup(reader, moveBits.held | moveBits.number)
   const { burial, ...event } = readStreamRecord(reader)
   if (burial === undefined) throw malformed('an event is buried without a reason')
   reader.finish()
@@ -205,20 +208,22 @@ export function decodeStreamRemove(reader: ByteReader): { readonly stream: Uint8
   return args
 }
 
-function writeGroup(writer: ByteWriter, { stream, group, held }: GroupArgs, bits: number): void {
+function writeGroup(writer: ByteWriter, { stream, group, held, number = 0 }: GroupArgs, bits: number): void {
   writer.blob(stream)
   writer.blob(group)
-  writer.u8(bits | (held === undefined ? 0 : moveBits.held))
-  if (held === undefined) return
-  writeResource(writer, held)
-  writer.uint(held.token)
+  writer.u8(bits | (held === undefined ? 0 : moveBits.held) | (number === 0 ? 0 : moveBits.number))
+  if (held !== undefined) {
+    writeResource(writer, held)
+    writer.uint(held.token)
+  }
+  if (number !== 0) writer.uint(number)
 }
 
 function readGroup(reader: ByteReader, known: number): GroupArgs & { readonly bits: number } {
   const [stream, group, bits] = [reader.blob(), reader.blob(), reader.u8()]
   if ((bits & ~known) !== 0) throw malformed(`options ${bits}`)
   const held = (bits & moveBits.held) === 0 ? undefined : { ...readResource(reader), token: reader.uint() }
-  return { stream, group, held, bits }
+  return { stream, group, held, number: (bits & moveBits.number) === 0 ? 0 : reader.uint(), bits }
 }
 
 function malformed(what: string): NitroError {

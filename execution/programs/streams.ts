@@ -173,17 +173,17 @@ export class StreamCommands {
   }
 
   /** The stream of a command about a group, whose grant is held. */
-  private streamOf({ stream: name, held }: Pick<MoveArgs, 'stream' | 'held'>): Stream {
+  private streamOf({ stream: name, held, number = 0 }: Pick<MoveArgs, 'stream' | 'held' | 'number'>): Stream {
     if (held !== undefined && this.context.sync.holder(held) === undefined) {
       throw new NitroError('NotHeld', '', { details: { token: held.token } })
     }
     const stream = this.streams.find(checkStreamName(name))
-    if (stream === undefined) throw new NitroError('NotFound', '', { details: { stream: name.slice() } })
-    return stream
+    if (stream !== undefined && (number === 0 || number === stream.number)) return stream
+    throw new NitroError('NotFound', '', { details: { stream: name.slice() } })
   }
 
   private groupOf(
-    args: Pick<MoveArgs, 'stream' | 'group' | 'held'>,
+    args: Pick<MoveArgs, 'stream' | 'group' | 'held' | 'number'>,
     moves: readonly StreamMove[],
   ): { readonly stream: Stream; readonly group: string } {
     const stream = this.streamOf(args)

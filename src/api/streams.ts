@@ -86,6 +86,8 @@ export interface StreamMove {
 export interface StreamGroupOptions extends RequestOptions {
   /** What `guard()` of a lock or an assignment gives: it must be held. Otherwise the answer is `NotHeld`, and nothing has changed. */
   readonly guard?: Condition | undefined
+  /** The {@link StreamPage.number} of the stream that was read. `NotFound` when that one was removed, also if another has its name. */
+  readonly number?: number | undefined
 }
 
 /** What can be set for a stream. */
@@ -142,7 +144,7 @@ export interface EventStreams {
     stream: string,
     group: string,
     moves: readonly StreamMove[],
-    options?: Pick<StreamGroupOptions, 'guard'>,
+    options?: Pick<StreamGroupOptions, 'guard' | 'number'>,
   ): Op<boolean>
   /**
    * Gives an event up: in one step, the group moves behind it, and it is appended to the stream `STREAM.dead.GROUP`. False if the group is

@@ -7,7 +7,7 @@ import {
   encodeMoveArgs,
   streamLimits,
 } from '../../execution/codec.ts'
-import type { Grant, StreamRecord, Txn } from '../../execution/codec.ts'
+import type { Grant, MoveArgs, StreamRecord, Txn } from '../../execution/codec.ts'
 import type {
   BytesLike,
   Condition,
@@ -74,9 +74,14 @@ export function groupBytes(name: string): Uint8Array {
 export function groupOf(
   stream: string,
   group: string,
-  { guard }: Pick<StreamGroupOptions, 'guard'>,
-): { readonly stream: Uint8Array; readonly group: Uint8Array; readonly held: Grant | undefined } {
-  return { stream: streamBytes(stream), group: groupBytes(group), held: guard && grantOf(guard) }
+  { guard, number }: Pick<StreamGroupOptions, 'guard' | 'number'>,
+): Pick<MoveArgs, 'stream' | 'group' | 'held' | 'number'> {
+  return {
+    stream: streamBytes(stream),
+    group: groupBytes(group),
+    held: guard && grantOf(guard),
+    number: checkNumber(number, 'number'),
+  }
 }
 
 function grantOf(guard: Condition): Grant {
@@ -88,7 +93,7 @@ export function moveArgs(
   stream: string,
   group: string,
   moves: readonly StreamMove[],
-  options: Pick<StreamGroupOptions, 'guard'>,
+  options: Pick<StreamGroupOptions, 'guard' | 'number'>,
 ): Uint8Array {
   const checked = moves.map(({ partition, next, attempts }) => ({
     partition: requireNumber(partition, 'partition'),

@@ -167,7 +167,7 @@ export class GroupConsumer implements Consumer {
       startOver(why)
       for (const partition of this.partitions) partition.giveUp(why)
     }
-    const places = new Places({ ...facts, persistence, state, stream, signal: left.signal, broken })
+    const places = new Places({ ...facts, persistence, state, stream, number, signal: left.signal, broken })
     const pageBytes = Math.min(256 * 1024, Math.ceil(aheadBytes / partitions))
     const resource = `streams/${facts.name}/${facts.group}/${number}/`
     const work: Work = {

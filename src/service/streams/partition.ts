@@ -73,7 +73,7 @@ export class Partition {
   private isTaken = false
 
   constructor(work: Work, owned: OwnedItem) {
-    const { owner, name, clock, state, stream, group } = work
+    const { owner, name, clock, state, stream, number, group } = work
     const [partition, guard] = [Number(owned.item), owned.guard()]
     const lost = (): void => this.giveUp(new NitroError('LockLost', `the grant of partition ${partition} is over`))
     this.work = work
@@ -81,7 +81,7 @@ export class Partition {
     this.place = { partition, guard, next: 0, attempts: 0, lost }
     this.tenure = {
       ...{ owner, name, clock, store: state.store, guard, signal: this.over.signal, deadlineMs: Infinity },
-      behind: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }]),
+      behind: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }], { number }),
     }
   }
 
@@ -281,10 +281,10 @@ export class Partition {
   }
 
   private async bury(event: StreamEvent, reason: string): Promise<boolean> {
-    const { state, stream, name, group, persistence, logger, metrics } = this.work
+    const { state, stream, number, name, group, persistence, logger, metrics } = this.work
     const { guard, signal } = this.tenure
     const why = { attempts: this.begun, reason }
-    await persistence.run(signal, () => state.streams.bury(stream, group, event, why, { guard, signal }))
+    await persistence.run(signal, () => state.streams.bury(stream, group, event, why, { guard, number, signal }))
     metrics?.add('nitrostate_stream_dead_letters_total')
     logger.error({ sequence: event.sequence, ...why }, `an event has become a dead letter in ${name}.dead.${group}`)
     this.moveTo(event.sequence + 1, true)

@@ -26,6 +26,7 @@ export interface PlacesPorts {
   readonly persistence: Persistence
   readonly state: Site['state']
   readonly stream: string
+  readonly number: number
   readonly group: string
   /** Aborts when nothing is to be written any more. */
   readonly signal: AbortSignal
@@ -107,11 +108,13 @@ export class Places {
   }
 
   private async commit(places: readonly Place[]): Promise<void> {
-    const { state, stream, group, persistence, signal } = this.ports
+    const { state, stream, number, group, persistence, signal } = this.ports
     const moves = places.map(({ partition, next, attempts }) => ({ partition, next, attempts }))
     for (const [at, { guard, lost }] of places.entries()) {
       try {
-        await persistence.run(signal, () => state.streams.move(stream, group, moves.slice(at), { guard, signal }))
+        await persistence.run(signal, () =>
+          state.streams.move(stream, group, moves.slice(at), { guard, number, signal }),
+        )
         return
       } catch (error) {
         if (!isNitroError(error, 'NotHeld')) throw error

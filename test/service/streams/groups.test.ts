@@ -194,3 +194,25 @@ test('a consumer has all 256 partitions of a stream', async () => {
   await scene.answer(consumer.close())
   expect([(await scene.answer(stream.status())).groups[0]?.lag, scene.log]).toEqual([0, []])
 })
+
+test('a consumer that is busy while its stream is removed moves no group of the new one', async () => {
+  const scene = await Scene.begin()
+  const [old, fresh] = [await scene.guest(), await scene.guest()]
+  const options = { partitions: 1 }
+  let isBusy = false
+  old.app.stream('s', options).consume('g', ({ value }) => (isBusy = value === 'c') && old.pause(500), earliest)
+  await scene.answer(old.app.stream('s').append(['a', 'b', 'c']))
+  await scene.until(() => isBusy)
+  await scene.world.run(100)
+  const { streams } = fresh.client
+  await scene.answer(streams.remove('shop/s'))
+  await scene.answer(fresh.app.stream('s', options).append(['d', 'e', 'f', 'g']))
+  // As another member does that has noticed the removal first.
+  await scene.answer(streams.begin('shop/s', 'g', 1))
+  const seen: unknown[] = []
+  await scene.world.run(200)
+  await scene.answer(old.app.close())
+  fresh.app.stream('s', options).consume('g', ({ value }) => seen.push(value), earliest)
+  await scene.until(() => seen.includes('g'))
+  expect(seen).toEqual(['d', 'e', 'f', 'g'])
+})
