@@ -1,5 +1,5 @@
 /** What transactions can do with streams, and the arguments that they share with requests of their own. */
-import { NitroError, isNitroError, utf8 } from '../../base/index.ts'
+import { NitroError, checkList, checkObject, isNitroError } from '../../base/index.ts'
 import {
   decodeAppended,
   decodeStreamChanged,
@@ -43,10 +43,12 @@ export function appendArgs(stream: string, events: readonly NewStreamEvent[]): U
   if (!Array.isArray(events) || events.length === 0) {
     throw new NitroError('InvalidArgument', 'the events to append must be a list with at least one')
   }
-  return encodeAppendArgs(streamBytes(stream), events.map(recordOf))
+  return encodeAppendArgs(streamBytes(stream), Array.from(events, recordOf))
 }
 
-function recordOf({ value, key, id }: NewStreamEvent): StreamRecord {
+function recordOf(event: NewStreamEvent): StreamRecord {
+  checkObject(event, 'an event', "{ value: 'placed' }")
+  const { value, key, id } = event
   const bytes = toBytes(value, 'event')
   if (bytes.length > streamLimits.eventBytes) {
     const details = { name: 'event', bytes: bytes.length, limit: streamLimits.eventBytes }
@@ -58,17 +60,26 @@ function recordOf({ value, key, id }: NewStreamEvent): StreamRecord {
 }
 
 function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefined {
-  return given === undefined ? undefined : checkKeyLength(toBytes(given, what), what, streamLimits.keyBytes)
+  return given === undefined ? undefined : nameBytes(given, what, streamLimits.keyBytes)
+}
+
+function nameBytes(given: BytesLike, what: string, limit: number): Uint8Array {
+  // UTF-8 has the same bytes for all halves of a character: two ids would be one, and an event be left out.
+  if (typeof given === 'string' && /\p{Surrogate}/u.test(given)) {
+    throw new NitroError('InvalidArgument', `the ${what} has half of a character (a lone surrogate)`)
+  }
+  return checkKeyLength(toBytes(given, what), what, limit)
 }
 
 export function streamBytes(name: string): Uint8Array {
-  if (/^[^/\0]+\/[^\0]+$/.test(name)) return checkKeyLength(utf8(name), 'stream', streamLimits.nameBytes)
+  if (/^[^/\0]+\/[^\0]+$/.test(name)) return nameBytes(name, 'stream', streamLimits.nameBytes)
   throw new NitroError('InvalidArgument', `${name} is no name of a stream: that has a namespace, as in shop/orders`)
 }
 
 export function groupBytes(name: string): Uint8Array {
-  if (name === '') throw new NitroError('InvalidArgument', 'the name of a group is empty')
-  return checkKeyLength(toBytes(name, 'group'), 'group', streamLimits.groupBytes)
+  const bytes = nameBytes(name, 'group', streamLimits.groupBytes)
+  if (bytes.length > 0 && !bytes.includes(0)) return bytes
+  throw new NitroError('InvalidArgument', 'the name of a group is empty, or has a zero byte')
 }
 
 export function groupOf(
@@ -95,6 +106,7 @@ export function moveArgs(
   moves: readonly StreamMove[],
   options: Pick<StreamGroupOptions, 'guard' | 'number'>,
 ): Uint8Array {
+  checkList(moves, 'the moves', '[{ partition: 0, next: 12 }]')
   const checked = moves.map(({ partition, next, attempts }) => ({
     partition: requireNumber(partition, 'partition'),
     next: requireNumber(next, 'next'),

@@ -1,5 +1,5 @@
 /** Streams over any engine: checks what callers give, and turns it into bytes and back. */
-import { NitroError, emptyBytes, text, utf8 } from '../../base/index.ts'
+import { NitroError, checkList, checkObject, emptyBytes, text, utf8 } from '../../base/index.ts'
 import {
   decodeAppended,
   decodeStreamChanged,
@@ -72,13 +72,15 @@ class EngineStreams implements EventStreams {
   }
 
   async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
+    checkObject(options, 'the second argument of read()', '{ from: 1 }')
     const { from, waitMs, number, maxBytes, partitions = [], timeoutMs } = options
+    const isTime = typeof from === 'object' && typeof (Object(from) as Partial<Date>).getTime === 'function'
     const wait = Math.min(checkNumber(waitMs, 'waitMs'), streamLimits.waitMs)
     const args = encodeStreamRead({
       stream: streamBytes(stream),
       number: checkNumber(number, 'number'),
-      byTime: typeof from === 'object',
-      from: requireNumber(typeof from === 'object' ? from.getTime() : from, 'from'),
+      byTime: isTime,
+      from: requireNumber(isTime ? Math.max(0, from.getTime()) : (from as number), 'from'),
       partitions: partitionBits(partitions),
       maxBytes: checkNumber(maxBytes, 'maxBytes') || streamLimits.readBytes,
       waitMs: wait,
@@ -121,6 +123,7 @@ class EngineStreams implements EventStreams {
   }
 
   async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
+    checkObject(settings, 'the settings', '{ partitions: 8 }')
     const args = encodeStreamSet(streamBytes(stream), {
       partitions: checkNumber(settings.partitions, 'partitions'),
       retainBytes: checkNumber(settings.retainBytes, 'retainBytes'),
@@ -133,6 +136,8 @@ class EngineStreams implements EventStreams {
     stream: string,
     options: RequestOptions & { readonly group?: string | undefined } = {},
   ): Promise<boolean> {
+    // The name of a group in this place must not remove the whole stream.
+    checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
     const { group } = options
     const args = encodeStreamRemove(streamBytes(stream), group === undefined ? emptyBytes : groupBytes(group))
     return decodeStreamChanged(await this.command(stream, 'remove', args, options))
@@ -181,6 +186,7 @@ function eventOf({ burial, key, id, ...event }: PlacedRecord, partitions: number
 }
 
 function partitionBits(partitions: readonly number[]): Uint8Array {
+  checkList(partitions, 'partitions', '[0, 3]')
   if (partitions.length === 0) return emptyBytes
   const bits = new Uint8Array(streamLimits.partitions / 8)
   for (const partition of partitions) {
