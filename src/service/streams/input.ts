@@ -8,8 +8,9 @@ import { checkKnown } from '../known-options.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { ConsumeOptions, From, StreamOptions } from './api.ts'
 
+/** The dead letters of a stream with the longest name can be named, too. */
 export function streamName(name: unknown): string {
-  if (typeof name === 'string' && /^[a-z0-9][\w.-]{0,254}$/i.test(name)) return name
+  if (typeof name === 'string' && /^[a-z0-9][\w.-]{0,254}(\.dead\.[\w-]{1,63})?$/i.test(name)) return name
   throw wrongOption('the name of the stream', name, 'up to 255 letters, digits, dots, dashes and underscores')
 }
 

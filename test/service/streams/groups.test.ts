@@ -216,3 +216,14 @@ test('a consumer that is busy while its stream is removed moves no group of the 
   await scene.until(() => seen.includes('g'))
   expect(seen).toEqual(['d', 'e', 'f', 'g'])
 })
+
+test('the dead letters of the longest names can be read', async () => {
+  const scene = await Scene.begin()
+  const { app } = await scene.guest()
+  const [name, group] = ['s'.repeat(255), 'g'.repeat(63)]
+  const dead = app.stream(`${name}.dead.${group}`)
+  app.stream(name).consume(group, () => Promise.reject(new Error('no')), { ...earliest, attempts: 1 })
+  await scene.answer(app.stream(name).append('a'))
+  await scene.until(() => scene.metrics.has('nitrostate_stream_dead_letters_total'))
+  expect(await scene.values(dead)).toEqual(['a'])
+})
