@@ -2,7 +2,7 @@
  * Arguments and results of the queries of the streams program.
  *
  *   read     blob stream, uint number, u8 by time, uint from, blob partitions, uint maxBytes, uint waitMs
- *              -> uint number, uint partitions, uint first, uint next, uint upTo, uint n, n x (uint sequence, uint at, event)
+ *              -> uint number, uint partitions, uint first, uint next, uint upTo, u8 gap, uint n, n x (uint sequence, uint at, event)
  *   status   blob stream, blob group, blob after
  *              -> u8 there, [row, settings, u8 more, uint n, n x (blob group, places: partitions x (uint next, uint attempts))]
  *   list     blob prefix, blob after, uint limit
@@ -53,6 +53,8 @@ export interface StreamHead {
   readonly next: number
   /** Read on from here. */
   readonly upTo: number
+  /** Whether events from the wanted sequence on were dropped. */
+  readonly hasGap: boolean
 }
 
 /** The answer to `read`. */
@@ -120,13 +122,23 @@ export function decodeStreamRead(args: Uint8Array): StreamReadArgs {
 
 /** Appends the beginning of the answer to `read`. As many events must follow, each behind its sequence and time. */
 export function writeStreamHead(writer: ByteWriter, head: StreamHead, events: number): void {
-  for (const number of [head.number, head.partitions, head.first, head.next, head.upTo, events]) writer.uint(number)
+  for (const number of [head.number, head.partitions, head.first, head.next, head.upTo]) writer.uint(number)
+  writer.u8(head.hasGap ? 1 : 0)
+  writer.uint(events)
 }
 
 /** The head of the answer to `read`, and how many events follow. Throws `MalformedFrame`. */
 export function readStreamHead(reader: ByteReader): StreamHead & { readonly count: number } {
   const [number, partitions, first] = [reader.uint(), reader.uint(), reader.uint()]
-  return { number, partitions, first, next: reader.uint(), upTo: reader.uint(), count: reader.uint() }
+  return {
+    number,
+    partitions,
+    first,
+    next: reader.uint(),
+    upTo: reader.uint(),
+    hasGap: reader.u8() !== 0,
+    count: reader.uint(),
+  }
 }
 
 /** The answer to `read`; the bytes of events are views. Throws `MalformedFrame`. */

@@ -39,11 +39,12 @@ function read(streams: Streams, bytes: Uint8Array): Uint8Array {
   reading?.run(streams.blocks)
   const { number = 0, first = 1, next = 1 } = stream ?? {}
   const upTo = reading?.upTo ?? Math.max(1, args.byTime ? 0 : args.from)
+  const hasGap = !args.byTime && Math.max(1, args.from) < first
   const writer = new ByteWriter(64 + gathered.length)
   writer.u8(okStatus)
   writeStreamHead(
     writer,
-    { number, partitions: stream?.settings.partitions ?? 0, first, next, upTo },
+    { number, partitions: stream?.settings.partitions ?? 0, first, next, upTo, hasGap },
     reading?.count ?? 0,
   )
   writer.raw(gathered.view())

@@ -63,6 +63,11 @@ export interface StreamPage {
   readonly next: number
   /** Read on from here: everything below was looked at. */
   readonly upTo: number
+  /**
+   * Whether retention has dropped events from the wanted sequence on before this read has looked at them. A read with a `number` then
+   * does not wait.
+   */
+  readonly hasGap: boolean
   readonly events: readonly StreamEvent[]
 }
 

@@ -36,6 +36,18 @@ describe('a read that waits', () => {
     await node.close()
   })
 
+  test('is told at once of events that were dropped before it could look at them', async () => {
+    const node = await world.open('a')
+    const { streams } = node
+    await streams.set(name, { partitions: 4, retainBytes: 1 })
+    const { number } = await streams.read(name, { from: 1 })
+    const read = streams.read(name, { from: 1, number, partitions: [0], waitMs: 2000 })
+    await world.pass(100)
+    await streams.append(name, [{ value: new Uint8Array(70_000) }, { value: 'stays' }])
+    expect(await read).toMatchObject({ events: [], first: 2, hasGap: true })
+    await node.close()
+  })
+
   test('hears that its stream was removed, and that its node stops', async () => {
     const node = await world.open('a')
     const { streams } = node

@@ -80,9 +80,11 @@ export class StreamReads {
   /** Keeps a read whose answer has nothing to tell, if it may wait. */
   private keep(query: Query, startedMs: number, payload: Uint8Array, owner: CommandOwner, tag: number): boolean {
     const { answer, clock, machine, scheduler } = this.options
-    const { count, next, upTo } = readStreamHead(new ByteReader(payload))
+    const { count, next, upTo, hasGap } = readStreamHead(new ByteReader(payload))
     if (count > 0 || upTo < next) return false
     const read = decodeStreamRead(query.args)
+    // The next look begins behind the gap, and could not tell of it.
+    if (hasGap && read.number !== 0) return false
     const untilMs = startedMs + Math.min(read.waitMs, streamLimits.waitMs, waitShare * query.timeoutMs)
     const leftMs = (): number => Math.max(0, Math.floor(untilMs - clock.monotonicMs()))
     if (leftMs() === 0) return false

@@ -156,11 +156,11 @@ export class Partition {
       const options = { from: place.next, number, partitions: [place.partition], maxBytes: pageBytes, signal }
       // What is left may be of other partitions alone; then the place moves over it at once.
       const wait = this.lag > 0 ? 0 : waitMs
-      const { events, first, next, upTo } = await persistence.run(signal, () =>
+      const { events, first, next, upTo, hasGap } = await persistence.run(signal, () =>
         state.streams.read(stream, { ...options, waitMs: wait }),
       )
       this.end = next
-      if (first > place.next) this.skipTo(first)
+      if (hasGap) this.skipTo(first)
       for (const event of events) {
         if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
         while (places.isDue) await places.sent()

@@ -227,3 +227,19 @@ test('the dead letters of the longest names can be read', async () => {
   await scene.until(() => scene.metrics.has('nitrostate_stream_dead_letters_total'))
   expect(await scene.values(dead)).toEqual(['a'])
 })
+
+test('partitions that wait while retention drops the events of others have missed nothing', async () => {
+  const scene = await Scene.begin()
+  const { app } = await scene.guest()
+  const stream = app.stream('s', { retainBytes: 200_000 })
+  let seen = 0
+  stream.consume('g', () => seen++, earliest)
+  await scene.world.run(1_000)
+  for (const sent of upTo(10)) {
+    await scene.answer(stream.append(new Uint8Array(70_000), { key: 'k' }))
+    await scene.until(() => seen > sent)
+  }
+  await scene.world.run(11_000)
+  expect((await scene.answer(stream.status())).first).toBeGreaterThan(5)
+  expect([scene.log, scene.metrics.get('nitrostate_stream_gaps_total')]).toEqual([[], undefined])
+})
