@@ -19,8 +19,13 @@ export interface DirectoryOwner extends OwnerProof {
 export async function ownerOf(dataDir: string, files: Files = nodeFiles): Promise<DirectoryOwner> {
   const identity = await readIdentity(files, dataDir)
   const clusterId = identity?.clusterId
-  if (identity === undefined)
-    throw new NitroError('InvalidArgument', `${dataDir} is not the data directory of a member`)
+  if (identity === undefined) {
+    // `nitrostate dev` has an option of the same name, for the directory above those of its members.
+    const first = `${dataDir.replace(/\/$/, '')}/n1`
+    const isAbove = (await readIdentity(files, first).catch(() => undefined)) !== undefined
+    const message = `${dataDir} is not the data directory of a member${isAbove ? `; ${first} is one` : ''}`
+    throw new NitroError('InvalidArgument', message)
+  }
   if (clusterId === undefined) {
     throw new NitroError(
       'InvalidArgument',
