@@ -6,17 +6,15 @@
  *              begin:  uint next; 0 for the end of the stream
  *              else:   uint n, n x (uint partition, uint next, uint attempts)
  *   bury     blob stream, blob group, u8 bits, [grant], [uint number], event  -> u8 buried
- *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 leaves what there is  -> the same
- *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed
  *
  *   bits     1 the grant follows, which must be held, or the answer is `NotHeld`; 2 begin;
  *            4 the number follows, which the stream must have, or the answer is `NotFound`
  *   grant    resource, uint token
  *
- * In kv.txn, `append` and `move` are operations with the same arguments and results.
+ * In kv.txn, `append` and `move` are operations with the same arguments and results. The others are in `stream-set-codec.ts`.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
-import { readStreamRecord, writeStreamRecord } from './stream-event-codec.ts'
+import { writeStreamRecord } from './stream-event-codec.ts'
 import type { Burial, StreamRecord } from './stream-event-codec.ts'
 import { readResource, writeResource } from './sync-codec.ts'
 import type { Grant } from './txn.ts'
@@ -59,14 +57,6 @@ export interface BuryArgs extends GroupArgs {
   readonly event: StreamRecord & { readonly burial: Burial }
 }
 
-/** What can be set for a stream. */
-export interface StreamSettings {
-  /** Can't be changed once the stream is there. */
-  readonly partitions: number
-  readonly retainBytes: number
-  readonly retainMs: number
-}
-
 /** Events that follow each other. */
 export interface SequenceRun {
   readonly first: number
@@ -100,7 +90,7 @@ export function decodeAppended(payload: Uint8Array): readonly number[] {
 export function encodeMoveArgs(args: MoveArgs): Uint8Array {
   const writer = new ByteWriter(128)
   const isBegin = 'begin' in args
-  writeGroup(writer, args, isBegin ? moveBits.begin : 0)
+  writeGroupArgs(writer, args, isBegin ? moveBits.begin : 0)
   if (isBegin) {
     writer.uint(args.begin)
     return writer.take()
@@ -116,8 +106,8 @@ export function encodeMoveArgs(args: MoveArgs): Uint8Array {
 
 /** The arguments of streams.move, as views. Throws `MalformedFrame`. */
 export function decodeMoveArgs(reader: ByteReader): MoveArgs {
-  const { bits, ...group } = readGroup(reader, moveBits.held | moveBits.begin | moveBits.number)
-  if ((bits & moveBits.begin) !== 0) {
+  const { isBegin, ...group } = readGroupArgs(reader)
+  if (isBegin) {
     const begin = reader.uint()
     reader.finish()
     return { ...group, begin }
@@ -132,23 +122,6 @@ export function decodeMoveArgs(reader: ByteReader): MoveArgs {
   return { ...group, moves }
 }
 
-/** Arguments of streams.bury as bytes. */
-export function encodeBuryArgs(args: BuryArgs): Uint8Array {
-  const writer = new ByteWriter(args.event.value.length + 256)
-  writeGroup(writer, args, 0)
-  writeStreamRecord(writer, args.event)
-  return writer.take()
-}
-
-/** The arguments of streams.bury, as views. Throws `MalformedFrame`. */
-export function decodeBuryArgs(reader: ByteReader): BuryArgs {
-  const { bits: _, ...group } = readGroup(reader, moveBits.held | moveBits.number)
-  const { burial, ...event } = readStreamRecord(reader)
-  if (burial === undefined) throw malformed('an event is buried without a reason')
-  reader.finish()
-  return { ...group, event: { ...event, burial } }
-}
-
 /** The payload of the result of streams.move, bury and remove: whether anything has changed. Throws `MalformedFrame`. */
 export function decodeStreamChanged(payload: Uint8Array): boolean {
   const reader = new ByteReader(payload)
@@ -158,57 +131,8 @@ export function decodeStreamChanged(payload: Uint8Array): boolean {
   return changed === 1
 }
 
-/** Arguments of streams.set; what is 0 stays as it is. */
-export function encodeStreamSet(stream: Uint8Array, settings: StreamSettings): Uint8Array {
-  const writer = new ByteWriter(stream.length + 32)
-  writer.blob(stream)
-  writeStreamSettings(writer, settings)
-  return writer.take()
-}
-
-/** The arguments of streams.set, as views. Throws `MalformedFrame`. */
-export function decodeStreamSet(reader: ByteReader): StreamSettings & { readonly stream: Uint8Array } {
-  const args = { stream: reader.blob(), ...readStreamSettings(reader) }
-  reader.finish()
-  return args
-}
-
-/** The payload of the result of streams.set: what holds from then on. Throws `MalformedFrame`. */
-export function decodeStreamSettings(payload: Uint8Array): StreamSettings {
-  const reader = new ByteReader(payload)
-  const settings = readStreamSettings(reader)
-  reader.finish()
-  return settings
-}
-
-/** Appends settings. */
-export function writeStreamSettings(writer: ByteWriter, settings: StreamSettings): void {
-  writer.uint(settings.partitions)
-  writer.uint(settings.retainBytes)
-  writer.uint(settings.retainMs)
-}
-
-/** Reads settings. Throws `MalformedFrame`. */
-export function readStreamSettings(reader: ByteReader): StreamSettings {
-  return { partitions: reader.uint(), retainBytes: reader.uint(), retainMs: reader.uint() }
-}
-
-/** Arguments of streams.remove: the whole stream, or one group of it. */
-export function encodeStreamRemove(stream: Uint8Array, group: Uint8Array): Uint8Array {
-  const writer = new ByteWriter(stream.length + group.length + 8)
-  writer.blob(stream)
-  writer.blob(group)
-  return writer.take()
-}
-
-/** The arguments of streams.remove, as views. Throws `MalformedFrame`. */
-export function decodeStreamRemove(reader: ByteReader): { readonly stream: Uint8Array; readonly group: Uint8Array } {
-  const args = { stream: reader.blob(), group: reader.blob() }
-  reader.finish()
-  return args
-}
-
-function writeGroup(writer: ByteWriter, { stream, group, held, number = 0 }: GroupArgs, bits: number): void {
+/** Appends what `move` and `bury` begin with. */
+export function writeGroupArgs(writer: ByteWriter, { stream, group, held, number = 0 }: GroupArgs, bits: number): void {
   writer.blob(stream)
   writer.blob(group)
   writer.u8(bits | (held === undefined ? 0 : moveBits.held) | (number === 0 ? 0 : moveBits.number))
@@ -219,11 +143,18 @@ function writeGroup(writer: ByteWriter, { stream, group, held, number = 0 }: Gro
   if (number !== 0) writer.uint(number)
 }
 
-function readGroup(reader: ByteReader, known: number): GroupArgs & { readonly bits: number } {
+/** Reads what `move` and `bury` begin with. Throws `MalformedFrame`. */
+export function readGroupArgs(reader: ByteReader): GroupArgs & { readonly isBegin: boolean } {
   const [stream, group, bits] = [reader.blob(), reader.blob(), reader.u8()]
-  if ((bits & ~known) !== 0) throw malformed(`options ${bits}`)
+  if (bits > (moveBits.held | moveBits.begin | moveBits.number)) throw malformed(`options ${bits}`)
   const held = (bits & moveBits.held) === 0 ? undefined : { ...readResource(reader), token: reader.uint() }
-  return { stream, group, held, number: (bits & moveBits.number) === 0 ? 0 : reader.uint(), bits }
+  return {
+    stream,
+    group,
+    held,
+    number: (bits & moveBits.number) === 0 ? 0 : reader.uint(),
+    isBegin: (bits & moveBits.begin) !== 0,
+  }
 }
 
 function malformed(what: string): NitroError {

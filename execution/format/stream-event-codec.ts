@@ -38,7 +38,8 @@ export const auditStream = 'nitro/audit'
 /** What a stream has until somebody sets something else. */
 export const streamDefaults = { partitions: 8, retainBytes: 64 * 1024 * 1024, retainMs: 7 * 24 * 3600 * 1000 } as const
 
-const eventBits = { key: 1, id: 2, buried: 4 } as const
+/** Which parts an event has. */
+export const eventBits = { key: 1, id: 2, buried: 4 } as const
 
 /** Why an event lies in the stream of dead letters of a group. */
 export interface Burial {
@@ -73,20 +74,6 @@ export function writeStreamRecord(writer: ByteWriter, { key, id, value, burial }
     writer.blob(burial.reason)
   }
   writer.blob(value)
-}
-
-/** Reads an event; its bytes are views. Throws `MalformedFrame`. */
-export function readStreamRecord(reader: ByteReader): StreamRecord {
-  const bits = readEventBits(reader)
-  return {
-    key: (bits & eventBits.key) === 0 ? undefined : reader.blob(),
-    id: (bits & eventBits.id) === 0 ? undefined : reader.blob(),
-    burial:
-      (bits & eventBits.buried) === 0
-        ? undefined
-        : { sequence: reader.uint(), attempts: reader.uint(), reason: reader.blob() },
-    value: reader.blob(),
-  }
 }
 
 /** Where the parts of an event lie. One object is used again for every event. */
@@ -137,12 +124,8 @@ export class EventPlaces {
   }
 }
 
-/** The partition of an event: that of its key, which never changes; events without a key are spread. */
-export function partitionOf(key: Uint8Array | undefined, sequence: number, partitions: number): number {
-  return key === undefined ? sequence % partitions : checksum32(key) % partitions
-}
-
-function readEventBits(reader: ByteReader): number {
+/** Reads the first byte of an event. Throws `MalformedFrame`. */
+export function readEventBits(reader: ByteReader): number {
   const bits = reader.u8()
   if (bits > (eventBits.key | eventBits.id | eventBits.buried)) {
     throw new NitroError('MalformedFrame', `stream: an event with options ${bits}`)

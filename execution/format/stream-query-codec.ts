@@ -14,10 +14,15 @@
  * (`src/replica/commands/stream-reads.ts`), never in the machine.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
-import type { StreamPlace, StreamSettings } from './stream-codec.ts'
-import { readStreamSettings, writeStreamSettings } from './stream-codec.ts'
-import { readStreamRecord } from './stream-event-codec.ts'
+import type { StreamPlace } from './stream-codec.ts'
 import type { StreamRecord } from './stream-event-codec.ts'
+import { readStreamRecord } from './stream-record-codec.ts'
+import { readStreamSettings, writeStreamSettings } from './stream-set-codec.ts'
+import type { StreamSettings } from './stream-set-codec.ts'
+
+// Clients load these together with the queries.
+export { partitionOf } from './stream-record-codec.ts'
+export { decodeStreamSettings, encodeBuryArgs, encodeStreamRemove, encodeStreamSet } from './stream-set-codec.ts'
 
 /** Arguments of the query `read`. */
 export interface StreamReadArgs {

@@ -5,15 +5,11 @@
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import { streamMethods } from '../format/command.ts'
 import { okResult } from '../format/result.ts'
-import {
-  decodeBuryArgs,
-  decodeMoveArgs,
-  decodeStreamRemove,
-  decodeStreamSet,
-  writeStreamSettings,
-} from '../format/stream-codec.ts'
+import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs, SequenceRun, StreamMove } from '../format/stream-codec.ts'
-import { partitionOf, streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
+import { streamDefaults, streamLimits, writeStreamRecord } from '../format/stream-event-codec.ts'
+import { partitionOf } from '../format/stream-record-codec.ts'
+import { decodeBuryArgs, decodeStreamRemove, decodeStreamSet, writeStreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamOperation } from '../format/txn.ts'
 import type { Leases } from '../leases/leases.ts'
 import { checkEvents, checkGroupName, checkStreamName, deadLettersOf, tooMany } from '../streams/checks.ts'

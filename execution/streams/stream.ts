@@ -7,8 +7,9 @@
  */
 import { ByteWriter, NitroError } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
-import { readStreamSettings, writeStreamSettings } from '../format/stream-codec.ts'
-import type { StreamPlace, StreamSettings } from '../format/stream-codec.ts'
+import type { StreamPlace } from '../format/stream-codec.ts'
+import { readStreamSettings, writeStreamSettings } from '../format/stream-set-codec.ts'
+import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamBlock } from './blocks.ts'
 import type { RecentIds } from './ids.ts'
 import { OpenEnd } from './open-end.ts'

@@ -1,8 +1,9 @@
 /** All streams of a machine. Nothing here refuses anything: commands are checked before (`programs/streams.ts`). */
 import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
-import type { SequenceRun, StreamMove, StreamSettings } from '../format/stream-codec.ts'
+import type { SequenceRun, StreamMove } from '../format/stream-codec.ts'
 import { EventPlaces, streamLimits } from '../format/stream-event-codec.ts'
+import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { StreamBlocks } from './blocks.ts'
 import { Heads } from './heads.ts'

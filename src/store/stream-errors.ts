@@ -25,6 +25,7 @@ function messageOf(code: string, details: ErrorDetails, stream: string): string 
     return `${shown('name')}: ${shown('bytes')} bytes; the limit is ${shown('limit')}`
   }
   if (code !== 'InvalidArgument') return undefined
+  if (has('group')) return 'the name of a group has a zero byte'
   if (has('has')) {
     const wanted = has('partition') ? `so there is no partition ${shown('partition')}` : `not ${shown('partitions')}`
     return `${stream} has ${shown('has')} partitions, ${wanted}`

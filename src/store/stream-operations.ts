@@ -66,7 +66,7 @@ function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefi
 function nameBytes(given: BytesLike, what: string, limit: number): Uint8Array {
   // UTF-8 has the same bytes for all halves of a character: two ids would be one, and an event be left out.
   if (typeof given === 'string' && /\p{Surrogate}/u.test(given)) {
-    throw new NitroError('InvalidArgument', `the ${what} has half of a character (a lone surrogate)`)
+    throw new NitroError('InvalidArgument', `the ${what} has half of a character`)
   }
   return checkKeyLength(toBytes(given, what), what, limit)
 }
@@ -78,8 +78,8 @@ export function streamBytes(name: string): Uint8Array {
 
 export function groupBytes(name: string): Uint8Array {
   const bytes = nameBytes(name, 'group', streamLimits.groupBytes)
-  if (bytes.length > 0 && !bytes.includes(0)) return bytes
-  throw new NitroError('InvalidArgument', 'the name of a group is empty, or has a zero byte')
+  if (bytes.length > 0) return bytes
+  throw new NitroError('InvalidArgument', 'the name of a group is empty')
 }
 
 export function groupOf(

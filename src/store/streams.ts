@@ -1,23 +1,18 @@
 /** Streams over any engine: checks what callers give, and turns it into bytes and back. */
 import { NitroError, checkList, checkObject, emptyBytes, text, utf8 } from '../../base/index.ts'
-import {
-  decodeAppended,
-  decodeStreamChanged,
-  decodeStreamSettings,
-  encodeBuryArgs,
-  encodeMoveArgs,
-  encodeStreamRemove,
-  encodeStreamSet,
-  partitionOf,
-  streamLimits,
-} from '../../execution/codec.ts'
+import { decodeAppended, decodeStreamChanged, encodeMoveArgs, streamLimits } from '../../execution/codec.ts'
 import {
   decodeStreamFacts,
   decodeStreamReading,
+  decodeStreamSettings,
   decodeStreams,
+  encodeBuryArgs,
   encodeStreamList,
   encodeStreamRead,
+  encodeStreamRemove,
+  encodeStreamSet,
   encodeStreamStatus,
+  partitionOf,
 } from '../../execution/format/stream-query-codec.ts'
 import type { PlacedRecord } from '../../execution/format/stream-query-codec.ts'
 import type {

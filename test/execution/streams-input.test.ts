@@ -22,12 +22,12 @@ test.each<[string, (streams: EventStreams) => Promise<unknown>]>([
   const box = new StreamBox()
   await box.streams.append(name, [{ value: 'a' }])
   await box.streams.begin(name, 'billing', 1)
-  const before = box.hash()
+  const before = await box.streams.status(name)
   await expect(request(box.streams)).rejects.toMatchObject({
     code: 'InvalidArgument',
     message: expect.stringContaining(cause),
   })
-  expect(box.hash()).toBe(before)
+  expect(await box.streams.status(name)).toEqual(before)
 })
 
 test('a time before 1970 is before all events', async () => {
