@@ -122,12 +122,17 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     consensus: settings.consensus ?? 'raft',
     operator: operatorKey(settings),
     programs: settings.programs ?? [],
-    flags: settings.consensus === 'bft' ? [flagNumbers.ground, flagNumbers.streams] : settings.flags,
+    flags: settings.consensus === 'bft' ? bftFlags(settings.flags) : settings.flags,
     checkPrograms: settings.checkPrograms === true,
     limits: settings.limits ?? {},
     timing,
     sizes,
   }
+}
+
+/** Where members may lie, there are no users and documents. Members need their keys, so that flag can't be held back. */
+function bftFlags(given: readonly number[] | undefined): readonly number[] {
+  return [flagNumbers.ground, ...(given?.includes(flagNumbers.streams) === false ? [] : [flagNumbers.streams])]
 }
 
 function operatorKey({ consensus, join = [], operator }: ReplicaSettings): Uint8Array | undefined {
