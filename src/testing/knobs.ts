@@ -171,7 +171,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
   const nodes = size < 0.85 ? 3 : size < 0.95 ? 5 : 1
   const lot = random.between(0, 1)
   const damage = lot < 0.3 ? 'none' : lot < 0.9 ? 'minority' : 'any'
-  return {
+  const knobs: Knobs = {
     nodes,
     consensus: 'raft',
     liars: {},
@@ -223,6 +223,8 @@ export function drawKnobs(random: SeededRandom): Knobs {
     certificateTtlMs: random.split('certificates').pick([86_400_000, 20_000]),
     trustPauseMs: [500, 5_000],
   }
+  // Disks stall after the faults, too. Then groups must get on, which they can't if one stall outlasts their grants.
+  return 2 * knobs.disk.stallMs > knobs.consumerTtlMs ? { ...knobs, consumerTtlMs: 3_000 } : knobs
 }
 
 /** What is different where members may lie. Runs are shorter, since each message has signatures. Calls and documents are left to Raft. */
