@@ -139,9 +139,10 @@ class Instances {
 test.each([3])('effects are written once, and all get the answer of that run, with seed %i', async (seed) => {
   const instances = new Instances(seed)
   await instances.run()
+  // Callers go on while the effects are read, so only the answers from before count.
+  const answers = [...instances.answers.values()].map((one) => [...one].join(' and '))
   const effects = await instances.effects()
   expect(new Set(effects.map((one) => one.split('/', 1)[0])).size).toBe(effects.length)
-  const answers = [...instances.answers.values()].map((one) => [...one].join(' and '))
   expect(answers.filter((one) => !effects.includes(one))).toEqual([])
   expect(answers.length).toBeGreaterThan(5)
   expect(instances.seen.runs).toBeGreaterThan(effects.length)
