@@ -37,15 +37,16 @@ const allowed: Readonly<Record<string, string>> = {
   'src/service':
     'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
+  'src/runner': 'base net src/api src/client src/entry src/service prom-client node:',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
-    'src/replica src/node src/server src/service',
+    'src/replica src/node src/server src/service src/runner',
   'src/cli':
     'base execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage src/replica src/node ' +
-    'src/server src/service src/testing ' +
+    'src/server src/service src/runner src/testing ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',
@@ -76,6 +77,7 @@ const besides = new Set([
 const wings: Readonly<Record<string, string>> = {
   execution: 'format keys leases sessions sync documents streams auth trust user-programs programs machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
+  'src/runner': 'state plan deploy host prepare system',
   'src/gateway/etcd': 'schema rpc json node services',
 }
 

@@ -1,0 +1,3 @@
+/** Keeps services running: who plans, who starts them, and how code gets to a host. */
+export * from './codec.ts'
+export type { Preparation, Prepared, Preparer } from './host/preparing.ts'

@@ -1,0 +1,29 @@
+/** What a runner is asked, as the service `runner` of the namespace `nitro`, at the address in its host's key. */
+import type { ServicePlace } from './model.ts'
+
+/** The input of `logs`, which has many answers: lists of {@link LogLine}, oldest first. */
+export interface LogsQuestion extends ServicePlace {
+  readonly instance?: number | undefined
+  /** Begins with this many of the newest lines of each instance. */
+  readonly tail: number
+  /** Leaves out lines from before this time. */
+  readonly since?: number | undefined
+  /** Goes on with lines as they are written. */
+  readonly follow: boolean
+}
+
+export interface LogLine {
+  readonly at: number
+  readonly instance: number
+  /** `runner` for what the runner says of the instance: installing, starts, ends. */
+  readonly stream: 'out' | 'err' | 'runner'
+  readonly text: string
+}
+
+/** `stats` takes a {@link ServicePlace}, and answers with one of these for each instance that runs there. */
+export interface InstanceStats {
+  readonly instance: number
+  readonly memoryMb: number
+  /** Processor time since the process started. */
+  readonly cpuMs: number
+}

@@ -1,0 +1,57 @@
+/** The keys of services that are run. A function that ends in `Prefix` gives the beginning of many. */
+import type { InstancePlace, ServicePlace } from './model.ts'
+
+/** The namespace of the product's own services. */
+export const ownNamespace = 'nitro'
+/** The namespace that exists without being added. */
+export const defaultNamespace = 'default'
+
+const of = (namespace: string): string => `\0n${namespace}/`
+const own = of(ownNamespace)
+
+export const wantedPrefix = (namespace: string): string => `${of(namespace)}apps/`
+export const wantedKey = ({ namespace, name }: ServicePlace): string => wantedPrefix(namespace) + name
+
+export const releasesPrefix = ({ namespace, name }: ServicePlace): string => `${of(namespace)}releases/${name}/`
+export const releaseKey = (service: ServicePlace, release: number): string => releasesPrefix(service) + release
+
+export const sourcesPrefix = (namespace: string): string => `${of(namespace)}source/`
+export const sourcePrefix = (namespace: string, hash: string): string => `${sourcesPrefix(namespace)}${hash}/`
+
+export const progressPrefix = (namespace: string): string => `${of(namespace)}progress/`
+export const progressKey = ({ namespace, name }: ServicePlace): string => progressPrefix(namespace) + name
+
+export const reportsPrefix = (namespace: string, name?: string): string =>
+  `${of(namespace)}reports/${name === undefined ? '' : `${name}/`}`
+/** With the host, because one that was given up can come back while its instance runs elsewhere. */
+export const reportKey = ({ namespace, name, instance, host }: InstancePlace): string =>
+  `${reportsPrefix(namespace, name)}${instance}/${host}`
+
+/** Nothing lies there: who may read it may read the service's log. */
+export const logsKey = ({ namespace, name }: ServicePlace): string => `${of(namespace)}logs/${name}`
+
+/** A key for each namespace besides the default one, so that the planner need not look through all keys. */
+export const namespacesPrefix = `${own}namespaces/`
+export const hostsPrefix = `${own}hosts/`
+/** A key for each host that is to run nothing. It outlives the runner. */
+export const drainedPrefix = `${own}drained/`
+/** The id of the cluster in which services may run. A restored backup has another, and starts nothing. */
+export const runsInKey = `${own}runs-in`
+
+export const placedPrefix = (host?: string): string => `${own}placed/${host === undefined ? '' : `${host}/`}`
+export const placedKey = ({ namespace, name, instance, host }: InstancePlace): string =>
+  `${placedPrefix(host)}${namespace}/${name}/${instance}`
+
+/** The instance that a key of {@link placedKey} names; undefined for other keys. */
+export function placedAt(key: string): InstancePlace | undefined {
+  const [, host = '', namespace = '', name = '', instance] =
+    /^\0nnitro\/placed\/([^/]+)\/([^/]+)\/([^/]+)\/([1-9]\d{0,8})$/.exec(key) ?? []
+  return instance === undefined ? undefined : { namespace, name, instance: Number(instance), host }
+}
+
+/** The instance that a key of {@link reportKey} names; undefined for other keys. */
+export function reportedAt(key: string): InstancePlace | undefined {
+  const [, namespace = '', name = '', instance, host = ''] =
+    /^\0n([^/]+)\/reports\/([^/]+)\/([1-9]\d{0,8})\/([^/]+)$/.exec(key) ?? []
+  return instance === undefined ? undefined : { namespace, name, instance: Number(instance), host }
+}
