@@ -53,16 +53,8 @@ export const errorCodes = {
   FutureRevision: row(false, 'no', 'The revision is newer than the newest one of the node that was asked.'),
   LeaseNotFound: row(false, 'no', 'The lease does not exist, or has expired.'),
   LeaseExists: row(false, 'no', 'A lease of this id exists already.'),
-  InsufficientRights: row(
-    false,
-    'no',
-    'A bounded counter: this replica holds too few rights; another must transfer some.',
-  ),
-  HistoryCompacted: row(
-    false,
-    'no',
-    'The history asked for, or that an update builds on, lies before the version the document was compacted at.',
-  ),
+  InsufficientRights: row(false, 'no', 'This replica of a bounded counter holds too few rights.'),
+  HistoryCompacted: row(false, 'no', 'The history that is asked for, or that an update builds on, is compacted.'),
   PastMissing: row(false, 'no', 'An update builds on changes that the document does not have.'),
   ProtocolMismatch: row(
     false,
@@ -75,7 +67,7 @@ export const errorCodes = {
   LeaseLost: row(false, 'no', 'The owner can no longer be sure of its lease.'),
   LockLost: row(false, 'no', 'The grant is over, or its holder can no longer be sure of it.'),
   Reentrant: row(false, 'no', 'The caller already holds what it asks for, and would wait for itself.'),
-  Conflict: row(true, 'no', 'Others changed the key between reading and writing it, again and again.'),
+  Conflict: row(true, 'no', 'Others changed the key between read and write, again and again.'),
   // users and permissions
   UserEmpty: row(false, 'no', "The user's name is empty, or the request names no user and permissions are in force."),
   UserNotFound: row(false, 'no', 'There is no user of this name.'),
@@ -122,14 +114,14 @@ export const errorCodes = {
   Cancelled: row(false, 'maybe', 'The caller aborted the request.'),
   NotLeader: row(true, 'no', 'This node is not the leader and could not forward the request.'),
   ProposalDropped: row(true, 'no', 'The leader has too much uncommitted work, or is handing over.'),
-  Overloaded: row(true, 'no', 'A bounded queue is full; slow down and try again.'),
+  Overloaded: row(true, 'no', 'A queue is full; slow down and try again.'),
   SessionEvicted: row(false, 'maybe', 'The session is no longer known; its answers are gone.'),
-  Superseded: row(false, 'maybe', 'The answer was already discarded because a newer one was acknowledged.'),
+  Superseded: row(false, 'maybe', 'The answer is gone, because a newer one was acknowledged.'),
   ConnectionClosed: row(true, 'maybe', 'The connection closed before an answer came.'),
   Closed: row(false, 'no', 'The node, client or store has been closed.'),
   // membership and identity
   IdentityLost: row(false, 'no', 'This data directory is not the one the cluster knows under this name.'),
-  NotBootstrapped: row(true, 'no', 'The cluster has not formed yet: not every peer has been reached.'),
+  NotBootstrapped: row(true, 'no', 'The cluster has not formed yet: a peer is missing.'),
   MemberUnknown: row(false, 'no', 'No member of this name is in the configuration.'),
   MemberExists: row(false, 'no', 'A member of this name is already in the configuration.'),
   MembershipChangePending: row(true, 'no', 'Another membership change is still in progress.'),
@@ -139,33 +131,33 @@ export const errorCodes = {
   // links
   WrongCluster: row(false, 'no', 'The other side belongs to another cluster.'),
   DuplicateName: row(false, 'no', 'A different process already uses this name.'),
-  UnsupportedVersion: row(
-    false,
-    'no',
-    'The other side speaks no protocol version that we speak, or a program or flag in force is missing.',
-  ),
+  UnsupportedVersion: row(false, 'no', 'No protocol version is shared, or a program or flag in force is missing.'),
   MalformedFrame: row(false, 'no', 'A frame or message could not be decoded.'),
   FrameTooLarge: row(false, 'no', 'A frame is larger than the limit.'),
   AddressInUse: row(false, 'no', 'The listen address is already in use.'),
-  InsecureAddress: row(false, 'no', 'A non-loopback address was given without allowing plain text.'),
+  InsecureAddress: row(false, 'no', 'The address is not loopback, and plain text is not allowed.'),
   // services
   ServiceNotFound: row(true, 'no', 'No instance of the service is known.'),
   EndpointNotFound: row(false, 'no', 'The service has no endpoint of this name.'),
   ServiceError: row(false, 'yes', 'A handler refused the call, with a reason of its own.'),
-  HandlerFailed: row(false, 'maybe', 'A handler threw; what it threw is in the log of its instance.'),
+  HandlerFailed: row(false, 'maybe', 'A handler threw; see the log of its instance.'),
+  // running services
+  BuildFailed: row(false, 'yes', 'A release could not be installed.'),
+  ReleaseFailed: row(false, 'yes', 'A release did not become ready.'),
+  NoRoom: row(false, 'yes', 'No host has room for the service.'),
   // disk
   DataCorrupt: row(false, 'no', 'Stored data failed verification.'),
   LogDamaged: row(false, 'no', 'The log, hard state or witness is damaged; this node may not vote.'),
-  StateDamaged: row(false, 'no', 'The state database is damaged; it is rebuilt from log and peers.'),
+  StateDamaged: row(false, 'no', 'The state is damaged; it is rebuilt from log and peers.'),
   SnapshotInvalid: row(false, 'no', 'A snapshot failed verification.'),
-  DiskFull: row(false, 'maybe', 'The disk is full or a file size limit was hit.'),
-  DiskFailed: row(false, 'maybe', 'The disk reported an error; the process must stop.'),
+  DiskFull: row(false, 'maybe', 'The disk is full, or a file is too large.'),
+  DiskFailed: row(false, 'maybe', 'The disk failed; the process must stop.'),
   DirectoryUnusable: row(false, 'no', 'The data directory cannot be read or written.'),
   DirectoryLocked: row(false, 'no', 'Another process uses the data directory.'),
-  StateDiverged: row(false, 'no', 'The state hash differs from a quorum; this node stopped serving.'),
-  UnsupportedFormat: row(false, 'no', 'Stored or replicated data has a format this version does not know.'),
+  StateDiverged: row(false, 'no', 'The state hash differs from a quorum; this node stopped.'),
+  UnsupportedFormat: row(false, 'no', 'This version does not know the format of the data.'),
   // defects
-  Internal: row(false, 'maybe', 'A defect in NitroState: the node stopped rather than go on. The cause has the stack.'),
+  Internal: row(false, 'maybe', 'A defect in NitroState; the cause has the stack.'),
 } as const satisfies Record<string, CodeRow>
 
 /** The stable name of an error. */
