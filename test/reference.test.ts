@@ -39,11 +39,8 @@ describe('docs/reference/cli.md', () => {
   }
 
   test('describes every command there is, and no other', async () => {
-    const paths: string[] = []
-    for (const name of (await help('')).commands) {
-      const { commands } = await help(name)
-      paths.push(name, ...commands.map((command) => `${name} ${command}`))
-    }
+    const paths = (await help('')).commands
+    for (const path of paths) paths.push(...(await help(path)).commands.map((command) => `${path} ${command}`))
     expect(intro).toContain('# Command line')
     expect([...described.keys()].filter((path) => path !== 'Shared flags').toSorted()).toEqual(paths.toSorted())
   })
@@ -56,6 +53,7 @@ describe('docs/reference/cli.md', () => {
           '--data-dir',
           '--endpoints',
           '--identity',
+          '--namespace',
           '--output',
           '--timeout',
           '--trust',

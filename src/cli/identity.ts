@@ -13,21 +13,33 @@ import {
 import { decodeInput, homePath } from '../server/index.ts'
 import type { CliContext } from './context.ts'
 import { readText } from './context.ts'
+import { environmentInUse, type Environment } from './environments.ts'
 
-/** The file that commands use. `isNamed`: somebody said so, and it must exist. Undefined where nobody has a home. */
-export function identityFileFor(
-  { environment }: Pick<CliContext, 'environment'>,
+/** The file that commands use. */
+interface IdentityPlace {
+  readonly path: string
+  /** Somebody said so, and it must exist. */
+  readonly isNamed: boolean
+  /** Undefined in `local`, and for a file that is named in place of an environment. */
+  readonly environment?: Environment
+}
+
+/** Undefined where nobody has a home. */
+export async function identityFileFor(
+  context: Pick<CliContext, 'environment'>,
   given: string | undefined,
-): { readonly path: string; readonly isNamed: boolean } | undefined {
-  const named = given ?? (environment['NITROSTATE_IDENTITY'] || undefined)
+): Promise<IdentityPlace | undefined> {
+  const named = given ?? (context.environment['NITROSTATE_IDENTITY'] || undefined)
   if (named !== undefined) return { path: homePath(named), isNamed: true }
-  const path = identityPath(environment)
+  const environment = await environmentInUse(context)
+  if (environment !== undefined) return { path: environment.identity, isNamed: true, environment }
+  const path = identityPath(context.environment)
   return path === undefined ? undefined : { path, isNamed: false }
 }
 
 /** The token that is kept beside the identity; undefined without one. Throws `InvalidAuthToken` if its time is up. */
 export async function keptToken(context: CliContext, given: string | undefined): Promise<string | undefined> {
-  const file = identityFileFor(context, given)
+  const file = await identityFileFor(context, given)
   const token = file && (await readTokenFile(file.path))
   const endMs = token === undefined ? undefined : tokenEndMs(token)
   if (endMs === undefined || endMs > context.clock.wallMs()) return token
@@ -37,7 +49,7 @@ export async function keptToken(context: CliContext, given: string | undefined):
 
 /** Opens the identity. Throws `InvalidArgument` if a file that was named does not exist. */
 export async function identityOf(context: CliContext, given: string | undefined): Promise<Identity | undefined> {
-  const file = identityFileFor(context, given)
+  const file = await identityFileFor(context, given)
   if (file === undefined) return undefined
   const content = await readIdentityFile(file.path)
   if (content === undefined) {

@@ -15,7 +15,7 @@ export async function readPassword(context: CliContext): Promise<string> {
 }
 
 /** Reads up to the end of the first line, not of the input, because the writer may keep the pipe open. */
-async function firstLine(input: InputStream): Promise<string> {
+export async function firstLine(input: InputStream): Promise<string> {
   let text = ''
   for await (const part of decodeChunks(input.chunks(), 'standard input')) {
     text += part

@@ -27,6 +27,7 @@ import { putCommand } from './commands/put.ts'
 import { rangeCommand } from './commands/range.ts'
 import { roleCommand } from './commands/role.ts'
 import { serverCommand } from './commands/server.ts'
+import { serviceCommand } from './commands/service/group.ts'
 import { snapshotCommand } from './commands/snapshot.ts'
 import { statusCommand } from './commands/status.ts'
 import { transferCommand } from './commands/transfer.ts'
@@ -80,6 +81,13 @@ function buildProgram(context: CliContext, childWords: number): Command {
         leaseCommand(context),
         historyCommand(context),
         compactCommand(context),
+      ],
+    ],
+    [
+      'Services:',
+      [
+        // In the order in which people meet them.
+        serviceCommand(context),
       ],
     ],
     ['Documents:', [docCommand(context)]],

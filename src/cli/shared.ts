@@ -10,8 +10,9 @@ import type { DirectoryOwner } from '../node/index.ts'
 import { homePath } from '../server/index.ts'
 import { duration, endpointList, oneOf } from './arguments.ts'
 import type { CliContext } from './context.ts'
+import type { Environment } from './environments.ts'
 import { commonOptions } from './help.ts'
-import { identityOf, keptToken } from './identity.ts'
+import { identityFileFor, identityOf, keptToken } from './identity.ts'
 import { outputFormats, type OutputFormat } from './output.ts'
 
 /** The addresses of a local cluster with three nodes. */
@@ -90,8 +91,15 @@ interface Proof {
   readonly owner?: DirectoryOwner
   readonly known?: Identity | undefined
   readonly token?: string | undefined
+  /** Undefined in `local`. */
+  readonly environment?: Environment | undefined
 }
 const proofs = new WeakMap<Command, Proof>()
+
+/** What {@link readProof} has found. */
+export function proofOf(command: Command): Proof {
+  return proofs.get(command) ?? {}
+}
 
 /** Reads what proves who the command acts for: a member's data directory, or an identity file. */
 export async function readProof(context: CliContext, command: Command): Promise<void> {
@@ -101,7 +109,8 @@ export async function readProof(context: CliContext, command: Command): Promise<
   else if (isShared('identity')) {
     const isUser = userOf(context, command) !== undefined
     const token = isUser ? undefined : await keptToken(context, identity)
-    proofs.set(command, { known: await identityOf(context, identity), token })
+    const { environment } = (await identityFileFor(context, identity)) ?? {}
+    proofs.set(command, { known: await identityOf(context, identity), token, environment })
   }
 }
 
@@ -147,7 +156,7 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
       readonly trust?: string
     }
   >()
-  const { owner, known, token } = proofs.get(command) ?? {}
+  const { owner, known, token } = proofOf(command)
   // To some commands, --user means somebody else than who runs them.
   const typed = isSharedOption(command, 'user') ? given.user : undefined
   if (owner !== undefined && typed !== undefined) {

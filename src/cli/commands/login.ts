@@ -61,14 +61,14 @@ export function loginCommand(context: CliContext): Command {
     })
 }
 
-function fileFor(context: CliContext, given: string | undefined): string {
-  const file = identityFileFor(context, given)
+async function fileFor(context: CliContext, given: string | undefined): Promise<string> {
+  const file = await identityFileFor(context, given)
   if (file !== undefined) return file.path
   throw new NitroError('InvalidArgument', 'there is no home directory: name a file with --identity')
 }
 
 async function keepToken(context: CliContext, given: string | undefined): Promise<void> {
-  const path = fileFor(context, given)
+  const path = await fileFor(context, given)
   const token = (await readText(context.stdin)).trim()
   if (!/^[\w.~+/=-]+$/.test(token)) throw new NitroError('InvalidArgument', 'standard input holds no token')
   const endMs = tokenEndMs(token)
@@ -81,7 +81,7 @@ async function keepToken(context: CliContext, given: string | undefined): Promis
 }
 
 async function useInvite(context: CliContext, invite: string, given: string | undefined): Promise<void> {
-  const path = fileFor(context, given)
+  const path = await fileFor(context, given)
   const invitation = decodeInvite(invite)
   await checkIdentityPath(path)
   const content = await enter(invitation, nodeCertificates)

@@ -1,0 +1,13 @@
+/** `nitrostate service ...` */
+import { Command } from 'commander'
+import type { CliContext } from '../../context.ts'
+
+/** The commands that look after services, their settings and streams, and the processes that run and serve them. */
+export function serviceCommand(context: CliContext): Command {
+  const commands: readonly ((context: CliContext) => Command)[] = [
+    // In the order of the help page.
+  ]
+  const group = new Command('service').description('manage services, their settings, streams, hosts and namespaces')
+  for (const command of commands) group.addCommand(command(context))
+  return group
+}

@@ -1,0 +1,65 @@
+/** Environments: names for an identity file and a namespace. They are kept in one file beside the identity of `local`. */
+import { readFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { NitroError, messageOf } from '../../base/index.ts'
+import { identityPath } from '../identity/index.ts'
+import type { CliContext } from './context.ts'
+
+/** The environment that is always there. Its identity, if it has one, is the file that `login` makes by default. */
+export const localName = 'local'
+
+/** An environment that somebody has added. */
+export interface Environment {
+  readonly name: string
+  /** An absolute path. The file is missing until somebody logs in. */
+  readonly identity: string
+  readonly namespace?: string | undefined
+}
+
+/** What the file holds. */
+interface Environments {
+  readonly use: string
+  readonly added: readonly Environment[]
+}
+
+type Variables = Pick<CliContext, 'environment'>
+
+/** Undefined where nobody has a home. */
+function environmentsPath({ environment }: Variables): string | undefined {
+  const identity = identityPath(environment)
+  return identity === undefined ? undefined : join(dirname(identity), 'environments.json')
+}
+
+/** Throws `InvalidArgument` for a file that can't be read. */
+async function readEnvironments(context: Variables): Promise<Environments> {
+  const path = environmentsPath(context)
+  const none = { use: localName, added: [] }
+  if (path === undefined) return none
+  try {
+    const { use, added } = JSON.parse(await readFile(path, 'utf8')) as Record<string, unknown>
+    if (typeof use === 'string' && Array.isArray(added) && added.every(isEnvironment)) return { use, added }
+    throw new Error('it is no list of environments')
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return none
+    throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}; mend or delete it`, {
+      cause: error,
+    })
+  }
+}
+
+function isEnvironment(value: unknown): value is Environment {
+  const { name, identity, namespace = '' } = (value ?? {}) as Record<string, unknown>
+  return [name, identity, namespace].every((one) => typeof one === 'string')
+}
+
+/** The environment in use; undefined for `local`. Throws `InvalidArgument` if there is none of that name. */
+export async function environmentInUse(context: Variables): Promise<Environment | undefined> {
+  const asked = context.environment['NITROSTATE_ENV'] || undefined
+  if (asked === localName) return undefined
+  const { use, added } = await readEnvironments(context)
+  const name = asked ?? use
+  const found = added.find((one) => one.name === name)
+  if (found !== undefined || name === localName) return found
+  const origin = asked === undefined ? '' : 'NITROSTATE_ENV: '
+  throw new NitroError('InvalidArgument', `${origin}there is no environment "${name}"; see "nitrostate env list"`)
+}
