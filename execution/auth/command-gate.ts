@@ -24,6 +24,7 @@ import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs } from '../format/txn-
 import { inviteArgsOf, trustFields } from '../format/trust-codec.ts'
 import type { DeleteOperation, Operation, PutOperation, Txn } from '../format/txn.ts'
 import type { Gate } from './gate.ts'
+import { mayRunnerInvite, runner } from './runner.ts'
 import { programPermissionKey, resourcePermissionKey, streamPermissionKey } from '../format/permission-key.ts'
 import type { KnownCaller } from '../format/principal.ts'
 
@@ -124,8 +125,9 @@ export class CommandGate {
   }
 
   private trust(caller: KnownCaller, method: number, reader: ByteReader): void {
-    if (method === trustMethods.invite && caller.name === runner && isForService(reader.raw(reader.remaining))) {
-      return this.gate.user(caller)
+    if (method === trustMethods.invite && caller.name === runner) {
+      const wish = inviteArgsOf(trustFields(reader.raw(reader.remaining)))
+      if (mayRunnerInvite(this.gate.auth, wish)) return this.gate.user(caller)
     }
     this.gate.root(caller)
   }
@@ -158,14 +160,6 @@ export class CommandGate {
       this.gate.lease(caller, 'write', request.lease)
     } else this.gate.key(caller, 'write', resourcePermissionKey(readResource(reader)))
   }
-}
-
-/** The service that starts others. It may invite them, but none that belong to the product. */
-const runner = 'nitro/runner'
-
-function isForService(bytes: Uint8Array): boolean {
-  const { kind, name } = inviteArgsOf(trustFields(bytes))
-  return kind === 'service' && !name.startsWith('nitro/')
 }
 
 function callerOf(entry: Uint8Array, { callerAt, callerEnd, authRevision }: CommandHeader): KnownCaller {

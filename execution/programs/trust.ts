@@ -12,6 +12,7 @@ import {
 import type { Fields, Value } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
+import { entriesOf, runner } from '../auth/runner.ts'
 import { trustMethods } from '../format/command.ts'
 import { okResult } from '../format/result.ts'
 import { inviteArgsOf, sealsOf, trustFields } from '../format/trust-codec.ts'
@@ -103,7 +104,7 @@ function checkInvite(auth: Auth, { kind, name, role }: InviteArgs): void {
   if (kind === 'member') return
   if (name === '') throw new NitroError('UserEmpty', 'the invite names nobody')
   // A slash in a name tells services from people.
-  const isWrong = kind === 'service' ? !isServiceName(name) || name.endsWith(`/${shared}`) : name.includes('/')
+  const isWrong = kind === 'service' ? !isServiceName(name) || isRoleOfMany(name) : name.includes('/')
   if (isWrong) {
     throw new NitroError('InvalidArgument', '', { details: { name } })
   }
@@ -122,6 +123,20 @@ function prepareUser(auth: Auth, { kind, name, role }: InviteArgs): void {
 /** The role of all services of a namespace. No service has this name, or the role of its own would be that of all. */
 const shared = 'service'
 
+/** Whether a name is that of the role of all services of a namespace, or of those who deploy them. */
+export function isRoleOfMany(name: string): boolean {
+  return name.endsWith(`/${shared}`) || name.endsWith('/developer')
+}
+
+/**
+ * What two services of the product need in every namespace. A permission is a range of keys, so it can't pick the same part of each. Neither
+ * gains by the rest: the runner gets the identity of any service, and the gateway may act for it.
+ */
+const ofAllNamespaces: ReadonlyMap<string, Access> = new Map([
+  [runner, 'readwrite'],
+  ['nitro/gateway', 'read'],
+])
+
 interface ServiceRole {
   readonly name: string
   /** Ranges by their prefix. Those of the product are added to a role that was made without them; its others are the operator's. */
@@ -132,6 +147,8 @@ interface ServiceRole {
 function rolesOf(service: string): readonly ServiceRole[] {
   const namespace = service.slice(0, service.indexOf('/'))
   const product = `\0${keyTags.product}${namespace}/`
+  const everywhere = ofAllNamespaces.get(service)
+  const more = everywhere === undefined ? [] : [[everywhere, `\0${keyTags.product}`] as const]
   return [
     {
       name: `${namespace}/${shared}`,
@@ -144,7 +161,7 @@ function rolesOf(service: string): readonly ServiceRole[] {
         ['write', `${product}streams/`],
       ],
     },
-    { name: service, permissions: [['write', `${product}services${service.slice(namespace.length)}/`]] },
+    { name: service, permissions: [['write', entriesOf(service)], ...more] },
   ]
 }
 

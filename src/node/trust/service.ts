@@ -11,7 +11,7 @@ import {
   utf8,
 } from '../../../base/index.ts'
 import type { Certificates, Crypto, Random } from '../../../base/index.ts'
-import { authLimits, decodeAdmitted, encodeTrustArgs, trustFields } from '../../../execution/index.ts'
+import { authLimits, decodeAdmitted, encodeTrustArgs, isRoleOfMany, trustFields } from '../../../execution/index.ts'
 import type { Admitted, Invite } from '../../../execution/index.ts'
 import { encodeInvite } from '../../identity/index.ts'
 import type { Engine, InviteInfo, InviteOptions, RequestOptions, TrustStatus } from '../../api/index.ts'
@@ -69,8 +69,10 @@ export class TrustService {
     if (user !== undefined && service !== undefined)
       throw invalidWish('an invite is for a user or for a service, not both')
     if (service !== undefined && !isServiceName(service)) throw invalidWish(`"${service}" is not NAMESPACE/NAME`)
-    if (service?.endsWith('/service') === true)
-      throw invalidWish(`"${service}" is the role of all services of that namespace: choose another name`)
+    if (service !== undefined && isRoleOfMany(service))
+      throw invalidWish(
+        `"${service}" is the role of all ${service.split('/')[1]}s of that namespace: choose another name`,
+      )
     if (user?.includes('/') === true)
       throw invalidWish('a name with a slash is a service: use service in place of user')
     // The log would refuse the name only after it has made the invite.

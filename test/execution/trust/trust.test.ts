@@ -199,6 +199,41 @@ describe('rights', () => {
     expect(box.trust('invite', ada, 'root')).toHaveProperty('number')
   })
 
+  test('a runner gives away no role that root has not meant for the service', () => {
+    const box = foundedBox({ signingKey })
+    const invite = (name: string, by = 'nitro/runner', role = ''): unknown =>
+      box.trust('invite', { ...ada, kind: 'service', name, role }, by)
+    invite('nitro/runner', 'root')
+    for (const role of ['staff', 'shop/admin']) {
+      box.manage('roleAdd', role)
+      box.grant(role, 'readwrite', 'payroll/', 'payroll0')
+    }
+    invite('shop/backup', 'root', 'root')
+    const refused = [['shop/a', 'root'], ['shop/a', 'staff'], ['shop/admin'], ['shop/backup']] as const
+    for (const [name, role] of refused) expect(invite(name, 'nitro/runner', role)).toBe('PermissionDenied')
+    expect(invite('shop/developer', 'root')).toBe('InvalidArgument')
+    // What root has given to the service itself is no obstacle, nor is the role that a deleted one has left.
+    invite('shop/admin', 'root')
+    invite('shop/gone')
+    box.manage('userDelete', 'shop/gone')
+    for (const name of ['shop/admin', 'shop/gone']) expect(invite(name)).toHaveProperty('number')
+  })
+
+  test('the runner and the gateway get what they need in all namespaces by their invites', () => {
+    const box = foundedBox({ signingKey })
+    const names = ['nitro/runner', 'nitro/gateway', 'nitro/other']
+    for (const name of names) box.trust('invite', { ...ada, kind: 'service', name })
+    const may = (name: string): boolean[] => {
+      const { read, write } = box.machine.auth.accessOf(name)?.product ?? {}
+      return [read, write].map((keys) => keys?.covers('\0nshop/reports/', '\0nshop/reports0') === true)
+    }
+    expect(names.map(may)).toEqual([
+      [true, true],
+      [true, false],
+      [false, false],
+    ])
+  })
+
   test('an account of another login service has those of its groups that are roles, and is never root', () => {
     const box = foundedBox()
     for (const role of ['app', 'ops']) box.manage('roleAdd', role)
