@@ -46,7 +46,7 @@ const allowed: Readonly<Record<string, string>> = {
     'src/replica src/node src/server src/service src/runner',
   'src/cli':
     'base execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage src/replica src/node ' +
-    'src/server src/service src/runner src/testing ' +
+    'src/entry src/server src/service src/runner src/testing ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',

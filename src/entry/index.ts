@@ -2,3 +2,4 @@
 /** The way into a cluster for programs of Node: addresses, an identity file or an invite. */
 export { connect } from './connect.ts'
 export type { EntryOptions } from './connect.ts'
+export { keepIdentity } from './service-identity.ts'
