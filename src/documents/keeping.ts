@@ -132,12 +132,12 @@ export class Keeping {
     { writer, updates, past: own = emptyBytes }: Journaled,
     others: (writer: number) => boolean = () => true,
   ): { readonly copy: Doc; readonly from: number } | undefined {
-    const { older = emptyBytes, document = emptyBytes } = this.shelf.kept ?? {}
+    const { older = [], document = emptyBytes } = this.shelf.kept ?? {}
     const open = (past: Uint8Array) => (): Doc =>
       past.length === 0 ? new Doc({ replica: writer }) : Doc.decode(past, { replica: writer })
     const lists = this.shelf.left.filter(({ content }) => content.writer !== writer && others(content.writer))
     const present = (): Doc => this.anchoring.copy.doc.fork(writer)
-    for (const begin of [open(older), open(document), present, open(own), open(emptyBytes)]) {
+    for (const begin of [...older.map(open), open(document), present, open(own), open(emptyBytes)]) {
       const copy = begin()
       const from = countOf(copy, writer)
       for (const { content } of lists) takeIn(copy, content.updates)
@@ -169,7 +169,7 @@ export class Keeping {
 
   /**
    * There are open changes. Those that have to wait get what they build on into their lists: another opening of this device may give the
-   * record one new history after the other meanwhile, and the record keeps only the last but one.
+   * record one new history after the other meanwhile, and the record keeps earlier ones for seconds only.
    */
   changed(): void {
     if (this.waiting !== undefined || this.isOver) return
@@ -220,10 +220,10 @@ export class Keeping {
     // What came after this moment is not in the record.
     const { added } = journal
     const isClean = changes.size === 0
-    const { isRewritten } = this
+    const rewrittenAt = this.isRewritten ? Math.floor(this.ports.clock.wallMs()) : undefined
     this.isRewritten = false
     journal.record()
-    await this.shelf.save(kept, isRewritten, done, () => isClean && journal.added === added)
+    await this.shelf.save(kept, rewrittenAt, done, () => isClean && journal.added === added)
     journal.recorded()
   }
 

@@ -1,9 +1,10 @@
 /**
  * The documents of a device. A record is what the log had at a revision; changes that the log lacks stand in lists beside it.
  *
- *   record   u8 format, uint created, uint revision, blob document, blob older
+ *   record   u8 format, uint created, uint revision, blob document, blob older, [uint time of that rewriting, blob each]
  *
- * `older` is the document before its history was last rewritten, empty if it never was: a list may still build on it.
+ * `older` is the document before its history was last rewritten, empty if it never was: a list may still build on it. So may lists on those
+ * that were rewritten shortly before; they follow, newest first.
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
@@ -17,6 +18,9 @@ import type { DocumentPorts } from './sender.ts'
 import type { DocumentStorage } from './storage.ts'
 
 const recordFormat = 1
+/** A list gets its own past within two seconds. Until then the record has it, however often it is rewritten. */
+const olderMs = 5_000
+const olderMax = 8
 
 /** What a device keeps of a document. */
 export interface Kept {
@@ -25,8 +29,13 @@ export interface Kept {
   readonly revision: number
   /** As `Doc.encode` writes it. */
   readonly document: Uint8Array
-  readonly older: Uint8Array
+  /** Newest first. */
+  readonly older: readonly Uint8Array[]
+  /** When the history was last rewritten; 0 for never. */
+  readonly rewrittenAt: number
 }
+
+type Present = Omit<Kept, 'older' | 'rewrittenAt'>
 
 /** What an opening has left that is over. */
 export interface Left {
@@ -54,13 +63,15 @@ export class Device {
         `a document of format ${format} on this device; a newer release wrote it`,
       )
     }
-    const kept = { created: reader.uint(), revision: reader.uint(), document: reader.blob(), older: reader.blob() }
-    reader.finish()
-    return kept
+    const kept = { created: reader.uint(), revision: reader.uint(), document: reader.blob() }
+    const older = [reader.blob()]
+    const rewrittenAt = reader.remaining > 0 ? reader.uint() : 0
+    while (reader.remaining > 0) older.push(reader.blob())
+    return { ...kept, older, rewrittenAt }
   }
 
-  /** Replaces the record, unless another process has written a newer one. `isRewritten`: the history is another one than before. */
-  async write(name: string, { created, revision, document }: Omit<Kept, 'older'>, isRewritten: boolean): Promise<void> {
+  /** Replaces the record, unless another process has written a newer one. `rewrittenAt`: the time, if the history is another one than before. */
+  async write(name: string, { created, revision, document }: Present, rewrittenAt: number | undefined): Promise<void> {
     const there = await this.read(name)
     if (there !== undefined && there.revision > revision) return
     const writer = new ByteWriter(document.length + 32)
@@ -68,7 +79,12 @@ export class Device {
     writer.uint(created)
     writer.uint(revision)
     writer.blob(document)
-    writer.blob((isRewritten ? there?.document : there?.older) ?? emptyBytes)
+    let older = there?.older ?? []
+    if (there !== undefined && rewrittenAt !== undefined)
+      older = [there.document, ...(rewrittenAt - there.rewrittenAt < olderMs ? older : [])]
+    writer.blob(older[0] ?? emptyBytes)
+    writer.uint(rewrittenAt ?? there?.rewrittenAt ?? 0)
+    for (const one of older.slice(1, olderMax)) writer.blob(one)
     await this.storage.write(name, writer.take())
   }
 
@@ -156,15 +172,15 @@ export class Shelf {
    * if it `isClean`.
    */
   save(
-    kept: Omit<Kept, 'older'>,
-    isRewritten: boolean,
+    kept: Present,
+    rewrittenAt: number | undefined,
     writers: ReadonlySet<number>,
     isClean: () => boolean,
   ): Promise<void> {
-    const written = this.writing.then(() => this.device.write(this.name, kept, isRewritten))
+    const written = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
     this.writing = written.catch(() => undefined)
     // Changes that build on another history could not be opened without it.
-    if (isRewritten) this.journal.after(this.writing)
+    if (rewrittenAt !== undefined) this.journal.after(this.writing)
     return this.run(async () => {
       await written
       // What was made again has to be in its new list before the old one goes.

@@ -127,34 +127,40 @@ describe('a device', () => {
     expect(log.value('n')).toEqual({ body: 'all shared mine' })
   })
 
-  test('keeps what waiting changes build on, however often another tab gives the record a new history', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
-    const first = scene.process()
-    const note = await scene.open(first.documents)
-    type(note, 'shared ')
-    await time.pass(3_000)
-    first.cut()
-    type(note, 'mine')
-    const far = await scene.open(scene.process(new MemoryDisk()).documents)
-    for (const word of ['c ', 'b ', 'a ']) {
-      far.change((doc) => doc.text('body').insert(0, word))
-      await time.pass(200)
-      log.fold('n', (doc) => doc.settle(doc.version()))
-      const tab = scene.process()
-      log.network = 'down'
-      const other = await scene.open(tab.documents)
-      other.change((doc) => doc.counter('tabs').add(1))
-      scene.reconnect()
+  test.each([
+    { pace: 'every few seconds', pauseMs: 3_000 },
+    { pace: 'within a second', pauseMs: 100 },
+  ])(
+    'keeps what waiting changes build on, when other tabs give the record new histories $pace',
+    async ({ pauseMs }) => {
+      const scene = new Scene()
+      const { time, log } = scene
+      const first = scene.process()
+      const note = await scene.open(first.documents)
+      type(note, 'shared ')
       await time.pass(3_000)
-      await tab.crash()
-    }
-    await first.crash()
-    const again = await scene.open(scene.process().documents)
-    await time.pass(3_000)
-    expect([textOf(again), scene.disk.lists.size]).toEqual(['a b c shared mine', 0])
-    expect(log.value('n')).toEqual({ body: 'a b c shared mine', tabs: 3 })
-  })
+      first.cut()
+      type(note, 'mine')
+      const far = await scene.open(scene.process(new MemoryDisk()).documents)
+      for (const word of ['c ', 'b ', 'a ']) {
+        far.change((doc) => doc.text('body').insert(0, word))
+        await time.pass(200)
+        log.fold('n', (doc) => doc.settle(doc.version()))
+        const tab = scene.process()
+        log.network = 'down'
+        const other = await scene.open(tab.documents)
+        other.change((doc) => doc.counter('tabs').add(1))
+        scene.reconnect()
+        await time.pass(pauseMs)
+        await tab.crash()
+      }
+      await first.crash()
+      const again = await scene.open(scene.process().documents)
+      await time.pass(3_000)
+      expect([textOf(again), scene.disk.lists.size]).toEqual(['a b c shared mine', 0])
+      expect(log.value('n')).toEqual({ body: 'a b c shared mine', tabs: 3 })
+    },
+  )
 
   test('fills a document once, also when others began it and its first life was short', async () => {
     const scene = new Scene()
