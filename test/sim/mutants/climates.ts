@@ -3,27 +3,8 @@
  * and the product as it is has to pass the same seeds in the same climate.
  */
 import type { Knobs } from '../../../src/testing/knobs.ts'
-import { faultKinds } from '../../../src/testing/reached/rows.ts'
-import type { FaultKind } from '../../../src/testing/reached/rows.ts'
-
-function only(kinds: Partial<Record<FaultKind, number>>): Record<FaultKind, number> {
-  return Object.fromEntries(faultKinds.map((kind) => [kind, kinds[kind] ?? 0])) as Record<FaultKind, number>
-}
-
-/** Short and dense; what is not said is drawn from the seed. */
-const dense: Partial<Knobs> = {
-  syncClients: 0,
-  instances: 0,
-  streamApps: 0,
-  devices: 0,
-  nodes: 3,
-  faultsMs: 12_000,
-  everyMs: 250,
-  pauseMs: [200, 1_500],
-  blackoutAtEnd: false,
-  tls: 'off',
-}
-const steady: Partial<Knobs> = { ...dense, damage: 'none', reconfigure: false }
+import { guestClimates } from './guest-climates.ts'
+import { dense, only, steady } from './weather.ts'
 
 const readers: Partial<Knobs> = {
   ...steady,
@@ -87,20 +68,6 @@ const founders: Partial<Knobs> = {
   sessions: 10_000,
   coreFirst: false,
   electionTimeoutMs: 500,
-}
-
-/** Apps or devices do the work, and little happens to nodes. */
-const guests: Partial<Knobs> = {
-  ...steady,
-  faultsMs: 15_000,
-  formFirst: true,
-  clients: 1,
-  workers: 1,
-  stateClients: 0,
-  operations: 10,
-  sessions: 10_000,
-  pauseMs: [2_000, 6_000],
-  coreFirst: false,
 }
 
 /** All climates by name. */
@@ -349,26 +316,7 @@ export const climates = {
     },
     weights: only({}),
   },
-  /** Apps call each other, die, stand still, are cut off and restarted, while little happens to nodes. */
-  services: {
-    ...guests,
-    instances: 2,
-    callEveryMs: 60,
-    callMs: 15_000,
-    appPauseMs: [300, 2_500],
-  },
-  /** Apps append, consume, broadcast and change settings; they die, stand still and are cut off, while little happens to nodes. */
-  streams: { ...guests, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
-  /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
-  documents: {
-    ...guests,
-    devices: 3,
-    documentEveryMs: 120,
-    documentMs: 15_000,
-    devicePauseMs: [200, 2_000],
-    deviceWeights: { 'device asleep': 1, 'device restart': 1, 'device pause': 0.3, 'device without its disk': 0.1 },
-    folds: { updateBytes: 500, quietMs: 500, againMs: 500, keepBytes: 500 },
-  },
+  ...guestClimates,
   /** Answers to clients are late or lost, and hardly any session is. */
   callers,
   /** The machine keeps the answers of few clients. */

@@ -64,12 +64,18 @@ export const documents: readonly Mutant[] = [
   {
     name: 'redone-although-there',
     why: 'a change that got no answer is made again although the log has it, so it counts twice',
-    climate: 'documents',
+    climate: 'unanswered',
     patches: [
       {
         file: 'src/documents/remake.ts',
         find: '    else if (upTo <= count) result.anchored.push(change)\n',
         replace: '    else if (upTo <= count && writer.sent === writer.anchored) result.anchored.push(change)\n',
+      },
+      // A second guard against the same, which is enough by itself.
+      {
+        file: 'crdt/doc/redo.ts',
+        find: '    const first = Math.max(start, names.countOf(this.from.replica))\n',
+        replace: '    const first = start\n',
       },
     ],
     breaks: ['changes count once'],

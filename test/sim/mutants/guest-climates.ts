@@ -1,0 +1,49 @@
+/** The climates in which apps and devices meet trouble. */
+import type { Knobs } from '../../../src/testing/knobs.ts'
+import { steady } from './weather.ts'
+
+/** Apps or devices do the work, and little happens to nodes. */
+const guests: Partial<Knobs> = {
+  ...steady,
+  faultsMs: 15_000,
+  formFirst: true,
+  clients: 1,
+  workers: 1,
+  stateClients: 0,
+  operations: 10,
+  sessions: 10_000,
+  pauseMs: [2_000, 6_000],
+  coreFirst: false,
+}
+
+const devices: Partial<Knobs> = {
+  ...guests,
+  devices: 3,
+  documentEveryMs: 120,
+  documentMs: 15_000,
+  devicePauseMs: [200, 2_000],
+  deviceWeights: { 'device asleep': 1, 'device restart': 1, 'device pause': 0.3, 'device without its disk': 0.1 },
+  folds: { updateBytes: 500, quietMs: 500, againMs: 500, keepBytes: 500 },
+}
+
+export const guestClimates = {
+  /** Apps call each other, die, stand still, are cut off and restarted, while little happens to nodes. */
+  services: {
+    ...guests,
+    instances: 2,
+    callEveryMs: 60,
+    callMs: 15_000,
+    appPauseMs: [300, 2_500],
+  },
+  /** Apps append, consume, broadcast and change settings; they die, stand still and are cut off, while little happens to nodes. */
+  streams: { ...guests, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
+  /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
+  documents: devices,
+  /** The same on long ways, where devices often die while a change is under way. */
+  unanswered: {
+    ...devices,
+    delayMs: [30, 90],
+    devicePauseMs: [100, 600],
+    deviceWeights: { 'device asleep': 0.5, 'device restart': 1, 'device pause': 0, 'device without its disk': 0 },
+  },
+} satisfies Record<string, Partial<Knobs>>

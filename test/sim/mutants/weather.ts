@@ -1,0 +1,23 @@
+/** What climates are made of. */
+import type { Knobs } from '../../../src/testing/knobs.ts'
+import { faultKinds } from '../../../src/testing/reached/rows.ts'
+import type { FaultKind } from '../../../src/testing/reached/rows.ts'
+
+export function only(kinds: Partial<Record<FaultKind, number>>): Record<FaultKind, number> {
+  return Object.fromEntries(faultKinds.map((kind) => [kind, kinds[kind] ?? 0])) as Record<FaultKind, number>
+}
+
+/** Short and dense; what is not said is drawn from the seed. */
+export const dense: Partial<Knobs> = {
+  syncClients: 0,
+  instances: 0,
+  streamApps: 0,
+  devices: 0,
+  nodes: 3,
+  faultsMs: 12_000,
+  everyMs: 250,
+  pauseMs: [200, 1_500],
+  blackoutAtEnd: false,
+  tls: 'off',
+}
+export const steady: Partial<Knobs> = { ...dense, damage: 'none', reconfigure: false }
