@@ -153,13 +153,13 @@ export class Answering {
   private async register(): Promise<void> {
     const { ground, settings, ports } = this.options
     if (this.address === undefined || ground.source?.register === undefined) return
-    const address = settings.advertise ?? toldTo(this.address)
+    const address = this.advertised() ?? toldTo(this.address)
     if (isEverywhere(address)) {
       const message = `others can't reach ${address}: say with advertise by which address they can`
       throw new NitroError('InvalidArgument', message)
     }
-    const id = hex(ports.random.bytes(idBytes))
-    const { version } = settings
+    const { version, startId } = settings
+    const id = `${startId === undefined ? '' : `${startId}-`}${hex(ports.random.bytes(idBytes))}`
     const instances = this.serving.services.map((service): Instance => ({
       id,
       service,
@@ -171,6 +171,13 @@ export class Answering {
     this.registration = await ground.source.register(instances)
   }
 
+  /** The option `advertise`, in which the port 0 stands for the one that is listened on. */
+  private advertised(): string | undefined {
+    const { advertise } = this.options.settings
+    const port = /:\d+$/.exec(this.address ?? '')?.[0]
+    return port === undefined ? advertise : advertise?.replace(/:0$/, port)
+  }
+
   /** What others are told of this instance of a service. */
   metadataOf(service: string): Readonly<Record<string, string>> {
     return service === topicsService ? this.subscriptions.told : this.options.settings.metadata
@@ -178,7 +185,7 @@ export class Answering {
 
   /** Whether an instance at this address is this app. */
   isOwn(address: string): boolean {
-    const { advertise } = this.options.settings
+    const advertise = this.advertised()
     return (
       address === nowhere || address === advertise || (this.address !== undefined && address === toldTo(this.address))
     )

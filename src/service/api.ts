@@ -35,7 +35,7 @@ export interface AppOptions {
    * Default `127.0.0.1:0`; an app with neither cluster nor discovery listens nowhere.
    */
   readonly listen?: number | string | undefined
-  /** The address that others are told, if it differs from the one that is listened on. */
+  /** The address that others are told, if it differs from the one that is listened on. Its port 0 stands for the port of that. */
   readonly advertise?: string | undefined
   /** Where instances of other services are found. Default: in the cluster. */
   readonly discovery?: Discovery | undefined

@@ -30,7 +30,7 @@ const others: Readonly<Record<Exclude<keyof AppOptions, keyof typeof texts>, tru
 
 const prefix = 'NITROSTATE_APP_'
 /** All variables, without their prefix. */
-const variables = [...Object.values(texts), `${prefix}LISTEN`, `${prefix}ENDPOINTS`].map((name) =>
+const variables = [...Object.values(texts), `${prefix}LISTEN`, `${prefix}ENDPOINTS`, `${prefix}INSTANCE`].map((name) =>
   name.slice(prefix.length),
 )
 
@@ -49,6 +49,8 @@ export interface AppSettings {
   readonly namespace: string | undefined
   readonly identity: string | undefined
   readonly advertise: string | undefined
+  /** What a runner calls this start of the process; it finds the app's entries in the registry by that. */
+  readonly startId: string | undefined
   readonly cluster: AppOptions['cluster']
   readonly listen: AppOptions['listen']
   readonly discovery: AppOptions['discovery']
@@ -87,6 +89,7 @@ export function readOptions(
     namespace: namespace === undefined ? undefined : named(namespace, 'namespace'),
     identity: text('identity'),
     advertise: text('advertise'),
+    startId: /\/([\da-f]{1,32})$/.exec(textIn(environment, 'NITROSTATE_APP_INSTANCE') ?? '')?.[1],
     cluster: checkCluster(options.cluster ?? endpointsOf(environment)),
     listen,
     discovery: checkDiscovery(options.discovery),
