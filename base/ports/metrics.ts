@@ -104,6 +104,13 @@ export const metricTable = {
     'How often retention had dropped events before a partition was read up to them.',
   ],
   nitrostate_stream_lag_events: ['gauge', 'The lags of all consumers of this process together.'],
+  nitrostate_runner_instances: ['gauge', 'Instances of services that this runner looks after.'],
+  nitrostate_runner_instances_ready: ['gauge', 'Those of them that are ready.'],
+  nitrostate_runner_starts_total: ['counter', 'Processes of services that this runner has started.'],
+  nitrostate_runner_crashes_total: ['counter', 'Processes that ended although their instance was still wanted.'],
+  nitrostate_runner_memory_restarts_total: ['counter', 'Processes that were ended because they took too much memory.'],
+  nitrostate_runner_adoptions_total: ['counter', 'Processes that this runner took over from the one before.'],
+  nitrostate_runner_strays_total: ['counter', 'Processes that were killed because they belonged to no instance.'],
   nitrostate_event_loop_lateness_seconds: ['histogram', 'How late ticks ran.'],
 } as const satisfies Record<string, Row>
 

@@ -56,6 +56,8 @@ export interface Host {
   readonly node: string
   /** Where the app `nitro/runner` of this host listens. */
   readonly address: string
+  /** Names the runner's directory, so that the next runner there may take the key over, and no other. */
+  readonly runner?: string | undefined
 }
 
 /** An instance that a host is to run. Only the planner writes it. */
@@ -86,7 +88,7 @@ export interface Report {
   readonly restarts: number
   readonly adopted: boolean
   readonly last?: End | undefined
-  /** With `unbuilt` and `crashing`: the last lines of output, 2 KiB at most. */
+  /** While something keeps the instance from being ready: the last lines of output, 2 KiB at most. */
   readonly lines?: readonly string[] | undefined
 }
 

@@ -80,7 +80,13 @@ export const readRelease = reader<Release>('the release', {
   ),
 })
 
-export const readHost = reader<Host>('the host', { memoryMb: count, labels: byName, node: text, address: text })
+export const readHost = reader<Host>('the host', {
+  memoryMb: count,
+  labels: byName,
+  node: text,
+  address: text,
+  runner: optional(text),
+})
 
 export const readPlaced = reader<Placed>('the placement', { release: count, single: truth, memoryMb: count, at: time })
 

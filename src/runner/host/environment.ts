@@ -1,0 +1,58 @@
+/** The variables of a service. It gets few of the runner's, which may hold what is meant for the runner alone. */
+import type { InstancePlace, Placed, Release } from '../state/model.ts'
+
+/** The variable by which the processes of an instance are found. */
+export const tagVariable = 'NITROSTATE_APP_INSTANCE'
+
+const inherited =
+  /^(?:PATH|HOME|USER|LOGNAME|TMPDIR|TZ|LANG|LANGUAGE|LC_[A-Z]+|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR))$/
+/** The rest is for buffers, code and stacks. */
+const heapShare = 0.75
+
+/** The hosts, without ports, on which apps listen, and by which others reach them. */
+export interface AppHosts {
+  readonly listen: string
+  readonly advertise: string
+}
+
+/** The value of {@link tagVariable}. Apps put its last part into their entries in the registry. */
+export function tagOf(machineId: string, { namespace, name, instance }: InstancePlace, startId: string): string {
+  return `${machineId}/${namespace}/${name}/${instance}/${startId}`
+}
+
+export interface Circumstances {
+  readonly own: Readonly<Record<string, string | undefined>>
+  readonly prepared: Readonly<Record<string, string>>
+  readonly kind: Release['kind']
+  readonly memoryMb: Placed['memoryMb']
+  readonly apps: AppHosts
+  readonly port: number
+  readonly tag: string
+}
+
+export function environmentOf({
+  own,
+  prepared,
+  kind,
+  memoryMb,
+  apps,
+  port,
+  tag,
+}: Circumstances): Record<string, string> {
+  const variables: Record<string, string> = {}
+  for (const [name, value] of Object.entries(own))
+    if (value !== undefined && inherited.test(name)) variables[name] = value
+  if (kind === 'port') variables['HOST'] = '127.0.0.1'
+  else {
+    variables['NITROSTATE_APP_LISTEN'] = `${apps.listen}:0`
+    if (apps.advertise !== apps.listen) variables['NITROSTATE_APP_ADVERTISE'] = `${apps.advertise}:0`
+  }
+  Object.assign(variables, prepared, { [tagVariable]: tag })
+  if (kind === 'port') variables['PORT'] = String(port)
+  if (memoryMb > 0) {
+    // Of two values the later one counts, so a release can name its own.
+    const heap = `--max-old-space-size=${Math.ceil(memoryMb * heapShare)}`
+    variables['NODE_OPTIONS'] = `${heap} ${variables['NODE_OPTIONS'] ?? ''}`.trimEnd()
+  }
+  return variables
+}

@@ -1,0 +1,50 @@
+/** When a process is ready: an app has registered, a port accepts or its health path answers 2xx, a worker has lived for 3 s. */
+import type { Group } from './group.ts'
+import type { HostPorts, InstanceRecord } from './ports.ts'
+import type { Registry } from './registry.ts'
+
+const workerMs = 3_000
+
+/** `address` is that of {@link Report}. */
+export type Stand = { readonly state: 'waiting' | 'starting' } | { readonly state: 'ready'; readonly address: string }
+
+export class Readiness {
+  private readonly ports: HostPorts
+  private readonly record: InstanceRecord
+  private readonly group: Group
+  private readonly stopLooking: (() => void) | undefined
+  private registered: string | undefined
+  /** Since when the command runs; undefined while it waits for its lock. */
+  private runsSinceMs: number | undefined
+
+  constructor(ports: HostPorts, registry: Registry, record: InstanceRecord, group: Group, changed: () => void) {
+    this.ports = ports
+    this.record = record
+    this.group = group
+    if (record.release.kind !== 'app') return
+    this.stopLooking = registry.look(record.place.namespace, record.startId, group.isAdopted, (address) => {
+      this.registered = address
+      changed()
+    })
+  }
+
+  async look(): Promise<Stand> {
+    const { machine, clock } = this.ports
+    const { isUnderLock, pid } = this.group
+    if (this.runsSinceMs === undefined && isUnderLock && !machine.processes.holdsLock(pid)) return { state: 'waiting' }
+    this.runsSinceMs ??= clock.monotonicMs()
+    const address = await this.address(clock.monotonicMs() - this.runsSinceMs)
+    return address === undefined ? { state: 'starting' } : { state: 'ready', address }
+  }
+
+  private async address(livedMs: number): Promise<string | undefined> {
+    const { release, port } = this.record
+    if (release.kind === 'port') return this.ports.machine.probes.answering(port, release.health)
+    if (release.kind === 'app') return this.registered
+    return livedMs >= workerMs ? '' : undefined
+  }
+
+  close(): void {
+    this.stopLooking?.()
+  }
+}

@@ -1,0 +1,88 @@
+/** Waiting that can be cut short, and following keys through all failures. */
+import { isNitroError, messageOf } from '../../../base/index.ts'
+import type { Scheduler } from '../../../base/index.ts'
+import type { KeyRange } from '../../api/index.ts'
+import type { HostPorts } from './ports.ts'
+
+/** Between two attempts to reach the cluster. */
+export const retryMs = 500
+
+/** Resolves after a time, or as soon as the signal aborts. */
+export function pause(scheduler: Scheduler, ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve()
+    const end = (): void => {
+      timer.cancel()
+      signal.removeEventListener('abort', end)
+      resolve()
+    }
+    const timer = scheduler.after(ms, end)
+    signal.addEventListener('abort', end)
+  })
+}
+
+/** For one loop that looks at its world, sleeps, and is woken when that has changed. */
+export class Alarm {
+  private readonly scheduler: Scheduler
+  private wake: (() => void) | undefined
+  private hasRung = false
+
+  constructor(scheduler: Scheduler) {
+    this.scheduler = scheduler
+  }
+
+  /** Ends the present sleep, or else the next one. */
+  readonly ring = (): void => {
+    this.hasRung = true
+    this.wake?.()
+  }
+
+  /** Without a time it sleeps until it is woken. */
+  async sleep(ms?: number): Promise<void> {
+    if (!this.hasRung) {
+      const woken = new Promise<void>((resolve) => void (this.wake = resolve))
+      const timer = ms === undefined ? undefined : this.scheduler.after(ms, this.ring)
+      await woken
+      timer?.cancel()
+    }
+    this.wake = undefined
+    this.hasRung = false
+  }
+}
+
+/** Values by their keys; undefined for a key that was deleted. */
+export type Changes = readonly (readonly [key: string, value: Uint8Array | undefined])[]
+
+/** Gives `take` the keys of a range and their changes, until the signal aborts or the client is closed. `isAll`: there are no others. */
+export async function followKeys(
+  { client, scheduler, logger }: Pick<HostPorts, 'client' | 'scheduler' | 'logger'>,
+  range: KeyRange,
+  signal: AbortSignal,
+  take: (changes: Changes, isAll: boolean) => void | Promise<void>,
+): Promise<void> {
+  let isTold = false
+  while (!signal.aborted) {
+    try {
+      for await (const item of client.store.follow(range, { signal })) {
+        isTold = false
+        if (item.type === 'state') {
+          await take(
+            item.entries.map((entry) => [entry.keyText(), entry.value] as const),
+            true,
+          )
+        } else if (item.type === 'events') {
+          const events = item.events.filter(({ type }) => type !== 'emit')
+          await take(
+            events.map((event) => [event.keyText(), event.entry?.value] as const),
+            false,
+          )
+        }
+      }
+    } catch (error) {
+      if (signal.aborted || isNitroError(error, 'Closed')) return
+      if (!isTold) logger.warn({ reason: messageOf(error) }, 'cannot follow the cluster; services go on as they are')
+      isTold = true
+    }
+    await pause(scheduler, retryMs, signal)
+  }
+}
