@@ -111,6 +111,12 @@ export const metricTable = {
   nitrostate_runner_memory_restarts_total: ['counter', 'Processes that were ended because they took too much memory.'],
   nitrostate_runner_adoptions_total: ['counter', 'Processes that this runner took over from the one before.'],
   nitrostate_runner_strays_total: ['counter', 'Processes that were killed because they belonged to no instance.'],
+  nitrostate_runner_is_planner: ['gauge', '1 if this runner plans for the cluster.'],
+  nitrostate_runner_placements_total: ['counter', 'Instances that this runner has given to hosts as the planner.'],
+  nitrostate_runner_services_failed: [
+    'gauge',
+    'Services that are not as they are wanted, and say why; 0 but on the planner.',
+  ],
   nitrostate_event_loop_lateness_seconds: ['histogram', 'How late ticks ran.'],
 } as const satisfies Record<string, Row>
 

@@ -37,6 +37,10 @@ export const hostsPrefix = `${own}hosts/`
 export const drainedPrefix = `${own}drained/`
 /** The id of the cluster in which services may run. A restored backup has another, and starts nothing. */
 export const runsInKey = `${own}runs-in`
+/** Whether services may run in a cluster, given the text of {@link runsInKey}. The planner writes the key where it is missing. */
+export const mayRunIn = (clusterId: string, runsIn: string | undefined): boolean => (runsIn ?? clusterId) === clusterId
+/** The election of the planner. Its name lies among the product's keys, so that only runners may take part. */
+export const plannerElection = `${own}planner`
 
 export const placedPrefix = (host?: string): string => `${own}placed/${host === undefined ? '' : `${host}/`}`
 export const placedKey = ({ namespace, name, instance, host }: InstancePlace): string =>

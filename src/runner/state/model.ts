@@ -99,6 +99,8 @@ export interface Progress {
   readonly state: 'moving' | 'done' | 'failed'
   /** The newest release that has been ready; 0 if none has. It runs in place of one that failed. */
   readonly good: number
+  /** How the good release ran. A change of these can fail as a release can, and then they hold again. */
+  readonly goodAs?: Pick<Placed, 'single' | 'memoryMb'> | undefined
   readonly since: number
   /** With `failed`: the error that whoever waits for it gets. */
   readonly failure?: Failure | undefined

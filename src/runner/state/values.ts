@@ -99,6 +99,7 @@ export const readReport = reader<Report>('the report', {
 
 export const readProgress = reader<Progress>('the progress', {
   ...{ revision: count, state: oneOf('moving', 'done', 'failed'), good: count, since: time },
+  goodAs: optional(shaped({ single: truth, memoryMb: count })),
   failure: optional(shaped({ code: oneOf('BuildFailed', 'ReleaseFailed', 'NoRoom'), message: text, lines: texts })),
 })
 

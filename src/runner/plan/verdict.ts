@@ -1,0 +1,48 @@
+/** Whether an instance has failed, and what people are told then. */
+import type { End, Failure } from '../state/model.ts'
+import type { Member } from './roster.ts'
+import { patience } from './situation.ts'
+import type { Waits } from './situation.ts'
+
+/** Whoever may write reports can't make the planner write more than this. */
+const linesLengthMax = 2_048
+
+/** `isNew`: the instance has yet to prove itself. One that has run for months has restarts that say nothing. */
+export function failureOf(member: Member, isNew: boolean, waits: Waits): Failure | undefined {
+  const { state, seat, placed, report, startedMs } = member
+  if (state === 'ready' || seat.presence !== 'present') return undefined
+  const failed = (code: Failure['code'], what: string): Failure => ({
+    ...{ code, message: `release ${placed.release} ${what}` },
+    lines: lastOf(state === undefined ? [] : (report?.lines ?? [])),
+  })
+  const where = `on ${seat.name}`
+  if (state === 'unbuilt') return failed('BuildFailed', `could not be installed ${where}`)
+  const restarts = report?.restarts ?? 0
+  if (isNew && state === 'crashing' && restarts >= patience.restarts) {
+    return failed('ReleaseFailed', `has ended ${restarts + 1} times ${where}${told(report?.last)}`)
+  }
+  if (startedMs !== undefined) {
+    if (!waits.isOver(Math.max(startedMs, seat.sinceMs), patience.readyMs)) return undefined
+    return failed('ReleaseFailed', `was not ready within ${patience.readyMs / 1_000} s ${where}${told(report?.last)}`)
+  }
+  if (!waits.isOver(Math.max(member.sinceMs, seat.sinceMs), patience.startMs)) return undefined
+  const within = `within ${patience.startMs / 60_000} minutes ${where}`
+  if (state === 'installing') return failed('BuildFailed', `was not installed ${within}`)
+  return failed('ReleaseFailed', `${state === 'waiting' ? 'did not get its lock' : 'was not started'} ${within}`)
+}
+
+function told(end: End | undefined): string {
+  if (typeof end?.signal === 'string') return `, last by ${end.signal.slice(0, 20)}`
+  return typeof end?.code === 'number' ? `, last with exit code ${end.code}` : ''
+}
+
+function lastOf(lines: readonly string[]): string[] {
+  const kept: string[] = []
+  let left = linesLengthMax
+  for (const line of lines.toReversed()) {
+    if (left <= 0) break
+    kept.unshift(line.slice(0, left))
+    left -= line.length + 1
+  }
+  return kept
+}
