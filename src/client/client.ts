@@ -58,6 +58,8 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly engine: Engine
   /** The client's identity, for its own servers and connections; undefined if it has none. */
   readonly identity: ClientIdentity | undefined
+  /** The token of its present login, to hand on to services; undefined without a login, for an identity alone, and for the owner. */
+  readonly token?: string | undefined
   /** The address of the node that the client is connected to; empty while it is disconnected. */
   readonly endpoint: string
   /** Rejects pending requests with `Closed`, and ends the session and the connection. */
@@ -219,6 +221,10 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
     return this.login === undefined
       ? run(options)
       : this.login.request(kind, options, () => this.connector.current, run)
+  }
+
+  get token(): string | undefined {
+    return this.login?.usersToken
   }
 
   get endpoint(): string {

@@ -158,6 +158,11 @@ export class ClientLogin {
     }
   }
 
+  /** The owner's token is that of a member, which is for nodes alone. */
+  get usersToken(): string | undefined {
+    return 'owner' in this.credentials ? undefined : this.token
+  }
+
   /** Gets a new token if it would soon be over: the owner's is meant for one call. */
   async refresh(connection: Connection): Promise<void> {
     if ('owner' in this.credentials) await this.on(connection)
