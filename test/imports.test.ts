@@ -62,7 +62,7 @@ const publicFiles = new Set(['index.ts', 'codec.ts'])
 const besides = new Set([
   ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
   ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
-  'execution/format/stream-query-codec.ts',
+  ...['execution/format/stream-query-codec.ts', 'src/service/tools.ts'],
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',
@@ -99,7 +99,11 @@ function folderOf(path: string): string {
 function importsOf(source: Source): Import[] {
   const statement =
     /^\s*(?:import|export)\b(\s+type\b)?(?:[^'"`;()=]*?\bfrom)?\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]/gm
-  return [...source.text.matchAll(statement)].map((match) => ({
+  // The code that a template writes is text here.
+  const code = source.path.startsWith('src/cli/templates/')
+    ? source.text.replaceAll(/`\\\n[^]*?(?<!\\)`\n/g, (text) => text.replaceAll(/./g, ' '))
+    : source.text
+  return [...code.matchAll(statement)].map((match) => ({
     place: at(source, lineAt(source.text, match.index + match[0].search(/\S/))),
     from: source.path,
     target: match[2] ?? match[3] ?? '',

@@ -21,6 +21,7 @@ export class ExitWith extends Error {
 const codeOf: Partial<Record<ErrorCode, number>> = {
   InvalidArgument: exitCodes.usage,
   NotFound: exitCodes.notFound,
+  EndpointNotFound: exitCodes.notFound,
   LeaseNotFound: exitCodes.notFound,
   LeaseLost: exitCodes.lost,
   LockLost: exitCodes.lost,

@@ -222,6 +222,11 @@ const rules: Readonly<Record<string, Rule>> = {
 /** Commands that can read an old revision. */
 const atRevision: ReadonlySet<string | undefined> = new Set(['get', 'range', 'watch', 'history'])
 
+/** Whether command lines of other programs begin with this word. */
+export function isHabit(word: string): boolean {
+  return Object.keys(rules).some((words) => words.split(' ', 1)[0] === word.toLowerCase())
+}
+
 /** The equivalent of a typed command line; undefined if no rule matches, or if the equivalent is the typed line itself. */
 export function habitOf(args: Words): Words | undefined {
   if (args.length === 1 && (args[0] === '-v' || args[0] === '-version')) return ['--version']

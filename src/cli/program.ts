@@ -5,6 +5,7 @@ import { version } from '../server/index.ts'
 import { wordsAfterDashes } from './child.ts'
 import { authCommand } from './commands/auth.ts'
 import { benchCommand } from './commands/bench.ts'
+import { callCommand } from './commands/call.ts'
 import { compactCommand } from './commands/compact.ts'
 import { completionCommand } from './commands/completion.ts'
 import { delCommand } from './commands/del.ts'
@@ -22,6 +23,7 @@ import { electCommand, lockCommand } from './commands/lock.ts'
 import { locksCommand } from './commands/locks.ts'
 import { loginCommand } from './commands/login.ts'
 import { memberCommand } from './commands/member.ts'
+import { newCommand } from './commands/new.ts'
 import { observeCommand } from './commands/observe.ts'
 import { putCommand } from './commands/put.ts'
 import { rangeCommand } from './commands/range.ts'
@@ -39,6 +41,7 @@ import type { CliContext } from './context.ts'
 import { errorText, exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
 import { layOutHelp } from './help.ts'
 import { adviceFor, withoutGuess } from './mistakes.ts'
+import { withServices } from './service-words.ts'
 import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
 
 const examples = `
@@ -87,6 +90,8 @@ function buildProgram(context: CliContext, childWords: number): Command {
       'Services:',
       [
         // In the order in which people meet them.
+        newCommand(context, root),
+        callCommand(context),
         serviceCommand(context),
       ],
     ],
@@ -153,7 +158,7 @@ function withoutHelp(args: readonly string[], root: Command): readonly string[] 
 /** Runs one command line and resolves with the exit code; never rejects. */
 export async function runCli(given: readonly string[], context: CliContext): Promise<number> {
   const root = buildProgram(context, wordsAfterDashes(given))
-  const args = withoutHelp(given, root)
+  const { args, remark = '' } = await withServices(withoutHelp(given, root), root, context)
   const pending: Promise<void>[] = []
   forEachCommand(root, (command) => {
     layOutHelp(command)
@@ -176,6 +181,7 @@ export async function runCli(given: readonly string[], context: CliContext): Pro
     if (isUsage && error.exitCode === 0) return exitCodes.ok
     if (!isUsage && !(error instanceof ExitWith)) await context.stderr.write(errorText(error, context.invocation))
     if (isUsage || isNitroError(error)) await context.stderr.write(adviceFor(args, root, error, context.invocation))
+    if (remark !== '') await context.stderr.write(remark)
     return isUsage ? exitCodes.usage : exitCodeFor(error)
   } finally {
     await Promise.all(pending)

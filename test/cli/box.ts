@@ -22,7 +22,7 @@ export interface BoxOptions {
   readonly down?: readonly string[]
   /** A real node's, for commands that need more than keys. */
   readonly node?: Pick<Client, 'store' | 'leases' | 'session'> &
-    Partial<Pick<Client, 'sync' | 'auth' | 'trust' | 'engine'>>
+    Partial<Pick<Client, 'sync' | 'auth' | 'trust' | 'engine' | 'streams'>>
   readonly time?: Clock & Scheduler
   readonly runChild?: CliContext['runChild']
   readonly obstacleOf?: CliContext['obstacleOf']
@@ -79,7 +79,7 @@ export async function runBoxed(args: readonly string[], options: BoxOptions = {}
       return {
         store: options.node?.store ?? options.store ?? new FakeStore(),
         leases: options.node?.leases ?? unused(),
-        streams: unused(),
+        streams: options.node?.streams ?? unused(),
         session: options.node?.session ?? (() => Promise.reject(new Error('no sessions here'))),
         sync: options.node?.sync ?? unused(),
         programs: unused(),

@@ -162,7 +162,7 @@ function typesOfValues({ enum: values, const: value }: JsonSchema): readonly str
 }
 
 /** Follows a reference within the schema, such as `#/$defs/Address`. */
-function referred(root: JsonSchema, reference: string): unknown {
+export function referred(root: JsonSchema, reference: string): unknown {
   if (!reference.startsWith('#')) return undefined
   let at: unknown = root
   for (const word of reference.slice(1).split('/').filter(Boolean)) {

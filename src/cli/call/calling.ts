@@ -1,0 +1,165 @@
+/** One call of the command line: it asks the service what the endpoint takes, makes the input, and prints the answers. */
+import type { Command } from 'commander'
+import { NitroError, isNitroError, text, utf8 } from '../../../base/index.ts'
+import { readRelease, readWanted, releaseKey, wantedKey } from '../../runner/codec.ts'
+import type { Description, EndpointDescription, ServiceError } from '../../service/index.ts'
+import { endpointName, nearestName, serviceName } from '../../service/tools.ts'
+import { untilInterrupted, type Guest } from '../app.ts'
+import { escapeText } from '../bytes-text.ts'
+import { note, type CliContext } from '../context.ts'
+import { ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'
+import { printEach, printJson } from '../json-output.ts'
+import { announce } from '../namespace.ts'
+import { printRows } from '../output.ts'
+import { readFlags, wantsHelp } from './flags.ts'
+import { endpointHelp } from './help.ts'
+import { manyMessages, oneMessage } from './input.ts'
+
+/** The words of the command line, as they were typed. */
+export interface Asked {
+  readonly service: string
+  readonly endpoint: string | undefined
+  readonly flags: readonly string[]
+}
+
+/** Errors whose usual hints are about the cluster, which here is not who failed. */
+const ofService: ReadonlySet<string> = new Set([
+  'Timeout',
+  'Unavailable',
+  'Overloaded',
+  'ConnectionClosed',
+  'ServiceError',
+])
+
+/** Calls an endpoint; without one, lists them. */
+export async function callService(context: CliContext, command: Command, guest: Guest, asked: Asked): Promise<void> {
+  const service = serviceName(asked.service)
+  try {
+    if (asked.endpoint === undefined) await listEndpoints(context, guest, service)
+    else await callEndpoint(context, command, guest, { ...asked, service, endpoint: asked.endpoint })
+  } catch (error) {
+    if (isNitroError(error, 'ServiceNotFound')) throw await absent(context, guest, service, error)
+    if (!isNitroError(error) || !ofService.has(error.code)) throw error
+    const { reason = error.code } = error as Partial<ServiceError>
+    const happened = error.executed === 'maybe' ? ' (the call may have run)' : ''
+    await note(context, `error: ${escapeText(`${reason}: ${error.message}`)}${happened}`)
+    throw new ExitWith(exitCodeFor(error))
+  }
+}
+
+/** The endpoints of a service, asked with the login of the command. */
+export function describe({ app, client }: Guest, service: string): Promise<Description> {
+  const headers = client.token === undefined ? {} : { authorization: `Bearer ${client.token}` }
+  return app.call(service, 'nitro.describe', undefined, { idempotent: true, headers })
+}
+
+async function listEndpoints(context: CliContext, guest: Guest, service: string): Promise<void> {
+  const { endpoints } = await describe(guest, service)
+  const rows = endpoints.map(({ name, reads, manyOutputs, doc }) => ({
+    ...{ endpoint: name, reads, answers: manyOutputs ? 'many' : 'one', description: doc },
+  }))
+  await printRows(context, guest.output ?? 'table', rows, 'endpoint')
+  if (guest.output === undefined)
+    await note(context, `"${context.invocation} call ${service} ENDPOINT --help" shows its flags.`)
+}
+
+/** Undefined for somebody who may call single endpoints, but not ask the service about itself. */
+async function contractOf(guest: Guest, service: string, endpoint: string): Promise<EndpointDescription | undefined> {
+  let description: Description
+  try {
+    description = await describe(guest, service)
+  } catch (error) {
+    if (isNitroError(error, 'PermissionDenied') && error.details['service'] !== undefined) return undefined
+    throw error
+  }
+  const found = description.endpoints.find(({ name }) => name === endpoint)
+  if (found !== undefined) return found
+  const names = description.endpoints.map(({ name }) => name)
+  const nearest = nearestName(endpoint, names)
+  const advice = nearest === undefined ? `it has ${names.join(', ')}` : `did you mean ${nearest}?`
+  throw new NitroError('EndpointNotFound', `the service ${service} has no endpoint ${endpoint}; ${advice}`)
+}
+
+async function callEndpoint(
+  context: CliContext,
+  command: Command,
+  guest: Guest,
+  { service, endpoint: typed, flags }: Asked & { readonly endpoint: string },
+): Promise<void> {
+  const endpoint = endpointName(service, typed)
+  const contract = await contractOf(guest, service, endpoint)
+  if (wantsHelp(flags, contract?.input ?? {})) {
+    if (contract === undefined) return void (await describe(guest, service))
+    return context.stdout.write(endpointHelp(`${context.invocation} call ${service} ${endpoint}`, contract))
+  }
+  const own = command.optsWithGlobals<{ readonly json?: string; readonly timeout?: number }>()
+  const body = await bodyOf(context, flags, own.json, contract)
+  if (contract?.reads !== true) await announce(context, command)
+  // Inputs and answers may come for days.
+  const isLong = contract?.manyInputs === true || contract?.manyOutputs === true
+  const timeoutMs = own.timeout ?? contract?.timeoutMs ?? (isLong ? undefined : guest.timeoutMs)
+  const format = guest.output ?? 'table'
+  const call = async (signal?: AbortSignal): Promise<void> => {
+    const { app, client } = guest
+    const answer = await app.forward({
+      service,
+      endpoint,
+      contentType: 'application/json',
+      body,
+      timeoutMs,
+      signal,
+      token: client.token,
+    })
+    if (answer.body instanceof Uint8Array) await printJson(context, format, JSON.parse(text(answer.body)))
+    else await printEach(context, format, parsed(answer.body))
+  }
+  await (contract?.manyOutputs === true ? untilInterrupted(context, call) : call())
+}
+
+async function bodyOf(
+  context: CliContext,
+  flags: readonly string[],
+  ownJson: string | undefined,
+  contract: EndpointDescription | undefined,
+): Promise<Uint8Array | AsyncIterable<Uint8Array>> {
+  const { input, json = ownJson } = readFlags(flags, contract?.input ?? {})
+  if (json !== undefined && input !== undefined) {
+    throw new NitroError('InvalidArgument', '--json gives the whole input: leave the other flags out')
+  }
+  const whole = JSON.stringify(input ?? {})
+  if (contract?.manyInputs === true) return manyMessages(context, json ?? (input === undefined ? '-' : whole))
+  return json === undefined ? utf8(whole) : oneMessage(context, json)
+}
+
+async function* parsed(messages: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {
+  for await (const message of messages) yield JSON.parse(text(message))
+}
+
+/** Says why a service has no instance: nobody knows it, it is down, or it is no app. */
+async function absent(context: CliContext, guest: Guest, name: string, error: NitroError): Promise<ExitWith> {
+  const { client, namespace, timeoutMs } = guest
+  const read = <T>(key: string, as: (bytes: Uint8Array) => T): Promise<T | undefined> =>
+    client.store
+      .get(key, { consistency: 'committed', timeoutMs })
+      .then((entry) => entry && as(entry.value))
+      .catch(() => undefined)
+  const wanted = await read(wantedKey({ namespace, name }), readWanted)
+  const release = wanted && (await read(releaseKey({ namespace, name }, wanted.release), readRelease))
+  const end = async (exitCode: number, message: string): Promise<ExitWith> => {
+    await note(context, `error: ${escapeText(message)}`)
+    return new ExitWith(exitCode)
+  }
+  if (wanted === undefined) {
+    const { nearest } = error.details
+    const advice = typeof nearest === 'string' ? `did you mean ${nearest}?` : `see "${context.invocation} services"`
+    return end(exitCodes.notFound, `ServiceNotFound: the namespace ${namespace} has no service ${name}; ${advice}`)
+  }
+  if (release !== undefined && release.kind !== 'app') {
+    const what = release.kind === 'port' ? `listens on PORT, and the gateway serves it below /${name}` : 'is a worker'
+    return end(exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`)
+  }
+  const why = wanted.running
+    ? `is not ready; see "${context.invocation} services ${name}"`
+    : `is stopped; "${context.invocation} service start ${name}" starts it`
+  return end(exitCodes.unavailable, `Unavailable: ${name} ${why}`)
+}

@@ -1,0 +1,89 @@
+/** The fields of an input, as its JSON Schema tells them. Schemas come from services, so nothing in them is trusted to have its type. */
+import type { JsonSchema } from '../../service/index.ts'
+import { referred } from '../../service/tools.ts'
+
+/** What a schema says of one value, with its references and alternatives put together. */
+export interface Shape {
+  /** Empty if anything is allowed. */
+  readonly types: ReadonlySet<string>
+  /** The only values that are allowed; empty if the schema lists none. */
+  readonly choices: readonly unknown[]
+  readonly description: string | undefined
+  readonly usual: unknown
+  /** Of an object. */
+  readonly names: readonly string[]
+  readonly required: ReadonlySet<unknown>
+  /** Whether it takes other names than `names`. */
+  readonly isOpen: boolean
+  member(name: string): Shape
+  item(): Shape
+}
+
+/** A value that one flag gives. */
+export interface Field {
+  /** As in `address.city`. */
+  readonly name: string
+  readonly shape: Shape
+  readonly isRequired: boolean
+}
+
+/** Schemas may refer to themselves. */
+const alternativesMax = 100
+const depthMax = 4
+const fieldsMax = 500
+
+export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]): Shape {
+  const all = schemas.filter(isSchema)
+  for (const one of all) {
+    if (all.length > alternativesMax) break
+    const reference = typeof one['$ref'] === 'string' ? referred(root, one['$ref']) : undefined
+    all.push(...[reference, one['anyOf'], one['oneOf'], one['allOf']].flat().filter(isSchema))
+  }
+  const each = (key: string): readonly unknown[] => all.map((one) => one[key]).filter((one) => one !== undefined)
+  const properties = each('properties').filter(isSchema)
+  const others = each('additionalProperties').filter((one) => one !== false)
+  const choices = [...each('enum').flat(), ...each('const')]
+  const names = [...new Set(properties.flatMap((one) => Object.keys(one)))]
+  const lists = each('required').filter((one) => Array.isArray(one))
+  return {
+    types: new Set(each('type').flat().map(String)),
+    ...{ choices, names, usual: each('default')[0] },
+    description: each('description').find((one) => typeof one === 'string'),
+    // Of alternatives, only what all of them need.
+    required: new Set(
+      lists.length < properties.length ? [] : names.filter((name) => lists.every((one) => one.includes(name))),
+    ),
+    isOpen: properties.length === 0 || others.length > 0,
+    member: (name) =>
+      shapeOf(
+        root,
+        names.includes(name) ? properties.map((one) => (Object.hasOwn(one, name) ? one[name] : undefined)) : others,
+      ),
+    item: () => shapeOf(root, each('items')),
+  }
+}
+
+/** The fields of an object; those of objects in it stand in their place. */
+export function fieldsOf(shape: Shape): readonly Field[] {
+  const fields: Field[] = []
+  const visit = (object: Shape, path: readonly string[], isNeeded: boolean): void => {
+    for (const name of object.names) {
+      if (fields.length === fieldsMax) return
+      const member = object.member(name)
+      const isRequired = isNeeded && object.required.has(name)
+      if (member.names.length > 0 && path.length + 1 < depthMax) visit(member, [...path, name], isRequired)
+      else fields.push({ name: [...path, name].join('.'), shape: member, isRequired })
+    }
+  }
+  visit(shape, [], true)
+  return fields
+}
+
+/** Whether its flag needs no value. */
+export function isSwitch({ types }: Shape): boolean {
+  return types.has('boolean') && [...types].every((type) => type === 'boolean' || type === 'null')
+}
+
+function isSchema(value: unknown): value is JsonSchema {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

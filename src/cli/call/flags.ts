@@ -1,0 +1,84 @@
+/** The words after an endpoint as its input: `--name Jane --address.city Bern --tag a --tag b`. Texts get their types as in a form. */
+import { NitroError } from '../../../base/index.ts'
+import type { JsonSchema } from '../../service/index.ts'
+import { nearestName, valueOfFields } from '../../service/tools.ts'
+import { fieldsOf, isSwitch, shapeOf, type Shape } from './fields.ts'
+
+/** What the words say. */
+export interface Flags {
+  /** Undefined without any flag of a field. */
+  readonly input: unknown
+  /** The value of `--json`, unless the input has a field of that name. */
+  readonly json: string | undefined
+}
+
+interface Place {
+  readonly path: readonly string[]
+  readonly shape: Shape
+}
+
+/** Whether the words ask for help, and not for a field of that name. */
+export function wantsHelp(words: readonly string[], schema: JsonSchema): boolean {
+  return (words.includes('--help') && !shapeOf(schema).names.includes('help')) || words[0] === '-h'
+}
+
+/** Throws `InvalidArgument`. */
+export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
+  const root = shapeOf(schema)
+  const fields: (readonly [name: string, text: string])[] = []
+  const left = [...words]
+  let json: string | undefined
+  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+    const [, name, joined] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? []
+    if (name === undefined)
+      throw refused(`"${word}" is no flag: fields are given as --name VALUE, and options before the endpoint`)
+    const value = (): string => {
+      const text = joined ?? (left[0]?.startsWith('--') === true ? undefined : left.shift())
+      if (text === undefined)
+        throw refused(`--${name} needs a value; one that begins with -- is written --${name}=VALUE`)
+      return text
+    }
+    if (name === 'json' && !root.names.includes(name)) {
+      json = value()
+      continue
+    }
+    const denied = name.startsWith('no-') && joined === undefined ? placeOf(root, name.slice('no-'.length)) : undefined
+    const isDenied = denied !== undefined && isSwitch(denied.shape)
+    const place = isDenied ? denied : placeOf(root, name)
+    if (place === undefined) throw unknown(root, name)
+    const isBare = isSwitch(place.shape) && joined === undefined && !/^(true|false)$/.test(left[0] ?? '')
+    const [first = '', ...below] = place.path
+    fields.push([first + below.map((one) => `[${one}]`).join(''), isDenied ? 'false' : isBare ? 'true' : value()])
+  }
+  return { input: fields.length === 0 ? undefined : valueOfFields(fields, schema), json }
+}
+
+/** The name `first-name` finds `firstName`, too. Undefined if the schema has no such field. */
+function placeOf(shape: Shape, name: string): Place | undefined {
+  const [typed = '', ...rest] = shape.names.includes(name) ? [name] : name.split('.')
+  const isItem = shape.types.has('array') && /^\d+$/.test(typed)
+  const takesAll = shape.isOpen && (shape.types.size === 0 || shape.types.has('object'))
+  const known = shape.names.includes(typed) ? typed : shape.names.find((one) => plain(one) === plain(typed))
+  if (typed === '' || (known === undefined && !isItem && !takesAll)) return undefined
+  const word = known ?? typed
+  const member = isItem ? shape.item() : shape.member(word)
+  const below = rest.length === 0 ? { path: [], shape: member } : placeOf(member, rest.join('.'))
+  return below && { path: [word, ...below.path], shape: below.shape }
+}
+
+function plain(name: string): string {
+  return name.toLowerCase().replaceAll(/[-_]/g, '')
+}
+
+function unknown(root: Shape, name: string): NitroError {
+  if (root.types.size > 0 && !root.types.has('object')) return refused('the input has no fields: give it with --json')
+  const names = fieldsOf(root).map((field) => field.name)
+  const nearest = nearestName(name, names)
+  const advice =
+    nearest === undefined ? 'options of nitrostate stand before the endpoint' : `did you mean --${nearest}?`
+  return refused(`the input has no field "${name}"; ${advice}`)
+}
+
+function refused(message: string): NitroError {
+  return new NitroError('InvalidArgument', message)
+}

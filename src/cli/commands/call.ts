@@ -1,0 +1,33 @@
+/** `nitrostate call SERVICE ENDPOINT` */
+import { Command } from 'commander'
+import { withApp } from '../app.ts'
+import type { CliContext } from '../context.ts'
+import { usesCall } from '../service-words.ts'
+
+const examples = `
+After the endpoint every flag is a field of its input; options of nitrostate stand before it.
+The word "call" may be left out, unless a built-in command has the name of the service.
+Exit code 3 means that there is no such service or endpoint.
+
+Examples:
+  nitrostate helloworld call --name Jane
+  nitrostate helloworld                   # list its endpoints
+  nitrostate helloworld call --help       # list the fields of an endpoint
+  nitrostate -o json shop order --address.city Bern --item tea --item milk
+  nitrostate call shop order --json order.json`
+
+/** Calls an endpoint, with flags that its schema gives. */
+export function callCommand(context: CliContext): Command {
+  return usesCall(new Command('call'))
+    .description('call an endpoint of a service; prints its answer')
+    .argument('<service>', 'name of the service')
+    .argument('[endpoint]', 'name of the endpoint; without it, they are listed')
+    .argument('[flags...]', 'fields of the input, such as --name Jane')
+    .addHelpText('after', examples)
+    .action(
+      async (service: string, endpoint: string | undefined, flags: string[], _options: unknown, command: Command) => {
+        const { callService } = await import('../call/calling.ts')
+        await withApp(context, command, (guest) => callService(context, command, guest, { service, endpoint, flags }))
+      },
+    )
+}

@@ -1,0 +1,145 @@
+/**
+ * Services as commands: `nitrostate helloworld call --name Jane` is `nitrostate call helloworld call --name Jane`. After the endpoint every
+ * word is the service's, so a `--` is put there before the command line is parsed.
+ */
+import { Command, CommanderError } from 'commander'
+import { isNitroError } from '../../base/index.ts'
+import { wantedKey } from '../runner/codec.ts'
+import type { CliContext } from './context.ts'
+import { exitCodeFor, exitCodes } from './exit-codes.ts'
+import { isHabit } from './habits.ts'
+import { withoutGuess } from './mistakes.ts'
+import { namespaceOf, usesNamespace } from './namespace.ts'
+import { openClient, readProof, sharedOptions } from './shared.ts'
+
+type Words = readonly string[]
+
+/** How long an unknown word is looked up among the services. */
+export const lookupMs = 1_000
+
+/** A command line that calls a service, taken apart. */
+export interface CallWords {
+  /** Our own options, with their values. */
+  readonly ours: Words
+  /** Whether it names the command `call`. */
+  readonly isExplicit: boolean
+  readonly service: string
+  readonly endpoint: string | undefined
+  readonly theirs: Words
+}
+
+/** The options of `call`; each has a value. */
+export function usesCall(command: Command): Command {
+  return usesNamespace(command).option('--json <file>', 'the input as JSON: a file, - for standard input, or the text')
+}
+
+/** Whether the command line answers this first word by itself, so that no service can have it as a command. */
+export function isOwnWord(word: string, root: Command): boolean {
+  return root.commands.some((command) => command.name() === word) || isHabit(word)
+}
+
+/** Undefined if the command line names no service. */
+export function callWordsOf(args: Words, root: Command): CallWords | undefined {
+  const flags = new Set(usesCall(new Command()).options.flatMap(({ short, long }) => [short, long]))
+  const ours: string[] = []
+  const left = [...args]
+  const nextWord = (): string | undefined => {
+    for (let word = left[0]; word?.startsWith('-') === true; word = left[0]) {
+      if (flags.has(word)) ours.push(...left.splice(0, 2))
+      else if (flags.has(word.startsWith('--') ? word.split('=', 1)[0] : word.slice(0, 2)))
+        ours.push(...left.splice(0, 1))
+      else return undefined
+    }
+    return left.shift()
+  }
+  const first = nextWord()
+  const isExplicit = first === 'call'
+  if (first === undefined || (!isExplicit && (isOwnWord(first, root) || !/^[a-z][\w-]*$/i.test(first))))
+    return undefined
+  const service = isExplicit ? nextWord() : first
+  return service === undefined ? undefined : { isExplicit, service, endpoint: nextWord(), ours, theirs: left }
+}
+
+/** The command line to parse, and a line for the case that it fails. */
+export async function withServices(
+  args: Words,
+  root: Command,
+  context: CliContext,
+): Promise<{ readonly args: Words; readonly remark?: string }> {
+  const words = callWordsOf(args, root)
+  if (words === undefined) return { args }
+  const { ours, service, endpoint, theirs } = words
+  // Without an endpoint, as at the gateway, flags go to the one that is named `call`.
+  const wantsList = theirs.every((word) => word === '--help' || word === '-h')
+  const rest = endpoint === undefined && wantsList ? [] : [endpoint ?? 'call', ...theirs]
+  const call = { args: ['call', ...ours, '--', service, ...rest] }
+  if (words.isExplicit) return call
+  const found = await lookUp(context, words)
+  if (found === 'there') return call
+  if (rest.length === 0 || isSlip(service, root)) return { args }
+  // The call says what is wrong: there is no such service, or no right to see it.
+  if (found === 'refused') return call
+  if (found === 'absent') return { ...call, remark: `It is no command either. See "${context.invocation} --help".\n` }
+  const longer = `"${context.invocation} call ${service} ..." says more`
+  return { args, remark: `hint: if ${service} is a service: no cluster has answered within a second; ${longer}\n` }
+}
+
+/** Whether a word is a built-in command with a slip of the fingers. */
+function isSlip(word: string, root: Command): boolean {
+  const names = quiet(new Command())
+  for (const command of root.commands) names.command(command.name())
+  try {
+    names.parse([word], { from: 'user' })
+    return false
+  } catch (error) {
+    return error instanceof CommanderError && withoutGuess(error.message, [word]).includes('Did you mean')
+  }
+}
+
+function quiet(command: Command): Command {
+  return command.exitOverride().configureOutput({ outputError() {} })
+}
+
+/** A command that has parsed our options and read who it acts for. Throws what is wrong with them. */
+export async function commandOf(context: CliContext, ours: Words): Promise<Command> {
+  const command = quiet(usesCall(new Command())).parse(ours, { from: 'user' })
+  await readProof(context, command)
+  return command
+}
+
+/** What `ask` gives, or undefined after {@link lookupMs}. */
+export async function inTime<T>(context: CliContext, ask: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+  const over = new AbortController()
+  const late = new Promise<undefined>((resolve) => over.signal.addEventListener('abort', () => resolve(undefined)))
+  const timer = context.scheduler.after(lookupMs, () => over.abort())
+  try {
+    return await Promise.race([ask(over.signal), late])
+  } finally {
+    timer.cancel()
+  }
+}
+
+/** A service is there if it has an instance, or is wanted. */
+async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 'absent' | 'refused' | 'no answer'> {
+  try {
+    const { serviceName, servicePrefix } = await import('../service/tools.ts')
+    const command = await commandOf(context, words.ours)
+    const place = { namespace: namespaceOf(context, command), name: serviceName(words.service) }
+    const shared = { ...sharedOptions(context, command), timeoutMs: lookupMs }
+    const found = await inTime(context, async (signal) => {
+      const client = await openClient(context, shared, shared.endpoints)
+      try {
+        // Calls go on while the cluster has no leader.
+        const options = { consistency: 'committed', signal } as const
+        const prefix = servicePrefix(place.namespace, place.name)
+        const { count } = await client.store.range({ prefix, countOnly: true, ...options })
+        return count > 0 || (await client.store.get(wantedKey(place), options)) !== undefined
+      } finally {
+        await client.close()
+      }
+    })
+    return found === undefined ? 'no answer' : found ? 'there' : 'absent'
+  } catch (error) {
+    return isNitroError(error) && exitCodeFor(error) === exitCodes.unavailable ? 'no answer' : 'refused'
+  }
+}
