@@ -2,7 +2,9 @@
 import type { Project, Template } from './template.ts'
 
 const typed = 'export function serve(app: App): App'
-const documented = `/** @param {import('nitrostate/service').App} app */\nexport function serve(app)`
+const documented = `\
+/** @param {import('nitrostate/service').App} app */
+export function serve(app)`
 
 const service = ({ name, language }: Project): string => `\
 import { service${language === 'ts' ? ', type App' : ''} } from 'nitrostate/service'
