@@ -37,7 +37,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/service':
     'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
-  'src/runner': 'base net src/api src/client src/entry src/service prom-client node:',
+  'src/runner': 'base net src/api src/store src/client src/entry src/service prom-client node:',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
@@ -77,7 +77,7 @@ const besides = new Set([
 const wings: Readonly<Record<string, string>> = {
   execution: 'format keys leases sessions sync documents streams auth trust user-programs programs machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
-  'src/runner': 'state plan deploy host prepare system',
+  'src/runner': 'state plan deploy sources host prepare system',
   'src/gateway/etcd': 'schema rpc json node services',
 }
 

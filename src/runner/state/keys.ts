@@ -12,11 +12,21 @@ const own = of(ownNamespace)
 export const wantedPrefix = (namespace: string): string => `${of(namespace)}apps/`
 export const wantedKey = ({ namespace, name }: ServicePlace): string => wantedPrefix(namespace) + name
 
-export const releasesPrefix = ({ namespace, name }: ServicePlace): string => `${of(namespace)}releases/${name}/`
+export const allReleasesPrefix = (namespace: string): string => `${of(namespace)}releases/`
+export const releasesPrefix = ({ namespace, name }: ServicePlace): string => `${allReleasesPrefix(namespace)}${name}/`
 export const releaseKey = (service: ServicePlace, release: number): string => releasesPrefix(service) + release
 
 export const sourcesPrefix = (namespace: string): string => `${of(namespace)}source/`
 export const sourcePrefix = (namespace: string, hash: string): string => `${sourcesPrefix(namespace)}${hash}/`
+export const pieceKey = (namespace: string, hash: string, piece: number): string =>
+  sourcePrefix(namespace, hash) + piece
+/** A key on a lease for each upload that is under way. */
+export const claimsPrefix = (namespace: string, hash?: string): string =>
+  `${of(namespace)}uploads/${hash === undefined ? '' : `${hash}/`}`
+
+export const removedPrefix = (namespace: string): string => `${of(namespace)}removed/`
+/** The last number of a removed service's releases. The next go on from there: a host that was away must not take the old code for them. */
+export const removedKey = ({ namespace, name }: ServicePlace): string => removedPrefix(namespace) + name
 
 export const progressPrefix = (namespace: string): string => `${of(namespace)}progress/`
 export const progressKey = ({ namespace, name }: ServicePlace): string => progressPrefix(namespace) + name

@@ -14,6 +14,11 @@ export const runLimits = {
   releasesKept: 5,
   /** Of a packed folder. */
   folderBytesMax: 8 << 20,
+  /** Of the code of a release without its packages, wherever it comes from. */
+  unpackedBytesMax: 256 << 20,
+  filesMax: 50_000,
+  /** Of a release's command, variables and the like. */
+  releaseBytesMax: 64 << 10,
 } as const
 
 type Check = (value: unknown) => boolean

@@ -1,0 +1,11 @@
+/** What people do to services, as reads and writes of keys. Nothing here needs Node. */
+export { checkPlace } from './change.ts'
+export type { Change } from './change.ts'
+export { drain, emptied, endStandstill, readHosts, resume, standsStill } from './hosts.ts'
+export { addNamespace, developerRole, readNamespaces, removeNamespace } from './namespaces.ts'
+export type { DeployPorts } from './ports.ts'
+export { noSuchService, readReleases, readService, readServices } from './reading.ts'
+export type { Instance, ServiceState } from './reading.ts'
+export { deploy, remove } from './releases.ts'
+export type { Deployed } from './releases.ts'
+export { gone, settled } from './waiting.ts'
