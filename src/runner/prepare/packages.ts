@@ -1,0 +1,163 @@
+/**
+ * Installs the packages of a release, and builds it. What one lockfile gives is kept, and later releases get it as hard links. The package
+ * `nitrostate` is that of the runner: npm does not hear of it, so no registry is asked for it.
+ */
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { link, mkdir, readFile, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
+import type { JsonObject } from '../sources/manifest.ts'
+import { runTool } from '../sources/tools.ts'
+import type { Shelf } from './shelf.ts'
+
+export interface Installation {
+  readonly directory: string
+  /** A package from a registry was built before it was published. */
+  readonly isPublished: boolean
+  readonly signal: AbortSignal
+  readonly say: (line: string) => void
+}
+
+const own = 'nitrostate'
+const modules = 'node_modules'
+const sections = ['dependencies', 'optionalDependencies', 'peerDependencies', 'devDependencies'] as const
+const installScripts = ['preinstall', 'install', 'postinstall'] as const
+
+/** What addons are built for. */
+export const platform: string = [process.platform, process.arch, process.versions.modules].join(' ')
+
+/** A name on a shelf for whatever is made of these. */
+export function nameFor(...parts: readonly unknown[]): string {
+  return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 24)
+}
+
+/** Gives the name of its packages on the shelf; empty if it has none there. Throws `BuildFailed`, `InvalidArgument`. */
+export async function install(shelf: Shelf, installation: Installation): Promise<string> {
+  const { directory, isPublished, say } = installation
+  const found = await readObject(directory, 'package.json')
+  // Otherwise Node and npm would go by that of some directory above.
+  if (found === undefined) await replace(join(directory, 'package.json'), '{}\n')
+  const manifest = found ?? {}
+  const isBuilt = !isPublished && scriptOf(manifest, 'build') !== undefined
+  if (!isPublished) await rm(join(directory, modules), { recursive: true, force: true })
+  const name = await installPackages(shelf, installation, forNpm(manifest, isPublished), isBuilt)
+  await linkOwnPackage(directory)
+  if (isBuilt) {
+    say('npm run build')
+    await runTool('npm', ['run', 'build'], installation)
+  }
+  return name
+}
+
+async function installPackages(
+  shelf: Shelf,
+  installation: Installation,
+  manifest: JsonObject,
+  isBuilt: boolean,
+): Promise<string> {
+  const { directory, isPublished, signal, say } = installation
+  const needed = sections.slice(0, isBuilt ? undefined : -1).flatMap((one) => Object.values(objectOf(manifest[one])))
+  const usesFiles =
+    installScripts.some((one) => scriptOf(manifest, one) !== undefined) ||
+    manifest['workspaces'] !== undefined ||
+    existsSync(join(directory, 'binding.gyp')) ||
+    needed.some((spec) => /^(?:file:|link:|[./~]\/|\.\.)|\.t(?:gz|ar|ar\.gz)$/.test(String(spec)))
+  if (needed.length === 0 && !usesFiles) return ''
+  const lockName = ['npm-shrinkwrap.json', 'package-lock.json'].find((one) => existsSync(join(directory, one)))
+  const lock = lockName === undefined ? undefined : lockForNpm((await readObject(directory, lockName)) ?? {})
+  const args = [lock === undefined ? 'install' : 'ci', isBuilt ? '--include=dev' : '--omit=dev']
+  const run = (): Promise<unknown> => {
+    say(`npm ${args.join(' ')}`)
+    const files = { 'package.json': manifest, ...(lockName === undefined ? {} : { [lockName]: lock }) }
+    return withFiles(directory, files, () => runTool('npm', [...args, '--prefix=.'], installation))
+  }
+  // What depends on the files of the release is of no use to another one.
+  if (usesFiles || (isPublished && existsSync(join(directory, modules)))) return run().then(() => '')
+  const settings = await readFile(join(directory, '.npmrc'), 'utf8').catch(() => '')
+  const packages = lock && { ...lock, name: '', version: '', packages: { ...objectOf(lock['packages']), '': {} } }
+  const name = nameFor(
+    platform,
+    args,
+    packages,
+    settings,
+    [...sections, 'overrides'].map((one) => manifest[one]),
+  )
+  const make = async (kept: string): Promise<void> => {
+    await run()
+    await mkdir(join(directory, modules), { recursive: true })
+    await linkTree(join(directory, modules), join(kept, modules), signal)
+  }
+  await shelf.with(name, signal, make, async (kept) => {
+    if (existsSync(join(directory, modules))) return
+    say('takes the packages that are installed already')
+    await linkTree(join(kept, modules), join(directory, modules), signal)
+  })
+  return name
+}
+
+/** Also without the script `prepare`, which is for those who work on the code and needs their tools. */
+function forNpm(manifest: JsonObject, isPublished: boolean): JsonObject {
+  const scripts = without(objectOf(manifest['scripts']), (name) => /^(?:pre|post)?prepare$|^prepublish$/.test(name))
+  return { ...withoutOwn(manifest), scripts, ...(isPublished ? { devDependencies: {}, workspaces: undefined } : {}) }
+}
+
+function lockForNpm(lock: JsonObject): JsonObject {
+  if (lock['packages'] === undefined) return withoutOwn(lock)
+  const all = objectOf(lock['packages'])
+  // Where it was installed from a folder, that has an entry, too.
+  const { link: isLink, resolved } = objectOf(all[`${modules}/${own}`])
+  const places = [`${modules}/${own}`, ...(isLink === true ? [String(resolved)] : [])]
+  const packages = without(all, (path) => places.some((place) => `${path}/`.startsWith(`${place}/`)))
+  return { ...withoutOwn(lock), packages: { ...packages, '': withoutOwn(objectOf(all[''])) } }
+}
+
+function withoutOwn(manifest: JsonObject): JsonObject {
+  const present = sections.filter((one) => manifest[one] !== undefined)
+  const others = present.map((one) => [one, without(objectOf(manifest[one]), (name) => name === own)] as const)
+  return { ...manifest, ...Object.fromEntries(others) }
+}
+
+function without(object: JsonObject, isLeftOut: (name: string) => boolean): JsonObject {
+  return Object.fromEntries(Object.entries(object).filter(([name]) => !isLeftOut(name)))
+}
+
+/** Some files have another content while `run` runs. */
+async function withFiles(directory: string, files: JsonObject, run: () => Promise<unknown>): Promise<void> {
+  const before = new Map<string, Buffer>()
+  for (const [name, content] of Object.entries(files)) {
+    const path = join(directory, name)
+    before.set(path, await readFile(path))
+    await replace(path, JSON.stringify(content))
+  }
+  await run()
+  for (const [path, content] of before) await replace(path, content)
+}
+
+/** Never writes through a link. */
+async function replace(path: string, content: string | Buffer): Promise<void> {
+  await rm(path, { force: true })
+  await writeFile(path, content, { flag: 'wx' })
+}
+
+/** Is called before each start, because the runner may have been installed elsewhere since. */
+export async function linkOwnPackage(directory: string): Promise<void> {
+  const target = dirname(createRequire(import.meta.url).resolve(`${own}/package.json`))
+  const path = join(directory, modules, own)
+  if ((await readlink(path).catch(() => '')) === target) return
+  await mkdir(dirname(path), { recursive: true })
+  await rm(path, { recursive: true, force: true })
+  await symlink(target, path)
+}
+
+async function linkTree(from: string, to: string, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted()
+  await mkdir(to)
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    const [source, copy] = [join(from, entry.name), join(to, entry.name)]
+    if (entry.isDirectory()) await linkTree(source, copy, signal)
+    else if (entry.isSymbolicLink()) await symlink(await readlink(source), copy)
+    else await link(source, copy)
+  }
+}
