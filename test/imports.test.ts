@@ -63,6 +63,7 @@ const besides = new Set([
   ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
   ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
   ...['execution/format/stream-query-codec.ts', 'src/service/tools.ts'],
+  ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',

@@ -129,8 +129,8 @@ export function isRoleOfMany(name: string): boolean {
 }
 
 /**
- * What two services of the product need in every namespace. A permission is a range of keys, so it can't pick the same part of each. Neither
- * gains by the rest: the runner gets the identity of any service, and the gateway may act for it.
+ * What two services of the product need in every namespace. A permission is a range of keys, so it can't pick the same part of each.
+ * Neither gains by the rest: the runner gets the identity of any service, and the gateway may act for it.
  */
 const ofAllNamespaces: ReadonlyMap<string, Access> = new Map([
   [runner, 'readwrite'],

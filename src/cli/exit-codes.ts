@@ -69,6 +69,8 @@ const hints: Partial<Record<ErrorCode, string>> = {
   LearnerNotReady: 'the learner is still catching up: watch it in "nitrostate member list" and try again',
   UnsafeMembershipChange: 'add other members or bring them back first: see "nitrostate member list"',
   InviteInvalid: 'whoever runs the cluster can make another one: "nitrostate invite", on a member with --data-dir',
+  ReleaseFailed: 'the whole output is in "nitrostate logs NAME", and "nitrostate services NAME" shows what runs',
+  NoRoom: 'it starts as soon as there is room; see "nitrostate service host list"',
   EncryptionRequired:
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
   CertificateInvalid:
@@ -98,5 +100,13 @@ export function errorText(error: unknown, invocation = 'nitrostate'): string {
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
   const message = asTyped(escapeText(shortMessage(error)), invocation)
   const hint = hints[error.code]?.replaceAll('"nitrostate ', `"${invocation} `)
-  return `error: ${error.code}: ${message}${happened}\n${hint === undefined ? '' : `hint: ${hint}\n`}`
+  const lines = error.code === 'BuildFailed' || error.code === 'ReleaseFailed' ? lastLines(error.details['lines']) : ''
+  return `error: ${error.code}: ${message}${happened}\n${lines}${hint === undefined ? '' : `hint: ${hint}\n`}`
+}
+
+/** The last lines that a program has written, set off from our own. */
+export function lastLines(lines: unknown): string {
+  return Array.isArray(lines)
+    ? lines.map((line) => `  | ${escapeText(String(line).replaceAll('\t', '  '))}\n`).join('')
+    : ''
 }

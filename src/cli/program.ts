@@ -28,8 +28,10 @@ import { observeCommand } from './commands/observe.ts'
 import { putCommand } from './commands/put.ts'
 import { rangeCommand } from './commands/range.ts'
 import { roleCommand } from './commands/role.ts'
+import { runCommand } from './commands/run.ts'
 import { serverCommand } from './commands/server.ts'
 import { serviceCommand } from './commands/service/group.ts'
+import { servicesCommand } from './commands/services.ts'
 import { snapshotCommand } from './commands/snapshot.ts'
 import { statusCommand } from './commands/status.ts'
 import { transferCommand } from './commands/transfer.ts'
@@ -91,6 +93,8 @@ function buildProgram(context: CliContext, childWords: number): Command {
       [
         // In the order in which people meet them.
         newCommand(context, root),
+        runCommand(context, childWords),
+        servicesCommand(context),
         callCommand(context),
         serviceCommand(context),
       ],

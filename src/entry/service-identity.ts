@@ -18,8 +18,8 @@ const voidCodes: ReadonlySet<ErrorCode> = new Set(['CertificateInvalid', 'Certif
 
 /**
  * Sees to it that the file at `path` is a good identity of a service, `NAMESPACE/NAME`. If it is missing, damaged, ended or void, the
- * service is invited, which also gives it its roles; `nitro/runner` and `nitro/gateway` need no others. A file that is there stays while the
- * cluster does not answer. Throws what `trust.invite` and `connect` throw.
+ * service is invited, which also gives it its roles; `nitro/runner` and `nitro/gateway` need no others. A file that is there stays
+ * while the cluster does not answer. Throws what `trust.invite` and `connect` throw.
  */
 export async function keepIdentity(
   by: Inviter,

@@ -4,9 +4,17 @@ import { join } from 'node:path'
 import { NitroError } from '../../../base/index.ts'
 import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
 
-const usual = ['service', 'server', 'index', 'main', 'app'].flatMap((name) =>
-  ['ts', 'js', 'mjs'].map((end) => `${name}.${end}`),
-)
+const usual = [
+  'service',
+  'server',
+  'index',
+  'main',
+  'app',
+  'src/service',
+  'src/server',
+  'src/index',
+  'src/main',
+].flatMap((name) => ['ts', 'js', 'mjs'].map((end) => `${name}.${end}`))
 
 /** `node` is the one that runs this. Throws `BuildFailed`, `InvalidArgument`. */
 export async function commandIn(directory: string, given: readonly string[] | undefined): Promise<readonly string[]> {

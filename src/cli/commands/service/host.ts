@@ -1,0 +1,77 @@
+/** `nitrostate service host list | drain | resume` */
+import { Command } from 'commander'
+import { note, type CliContext } from '../../context.ts'
+import { announce } from '../../namespace.ts'
+import { printRows } from '../../output.ts'
+import { withSite } from '../../run/site.ts'
+import { usesCluster } from '../../shared.ts'
+
+/** The machines that run services. */
+export function hostCommand(context: CliContext): Command {
+  const group = new Command('host').description('list the machines that run services, and empty one')
+  for (const command of [list, drain, resume]) group.addCommand(command(context))
+  return group
+}
+
+function list(context: CliContext): Command {
+  return usesCluster(new Command('list'))
+    .description('list the hosts')
+    .action((_flags: unknown, command: Command) =>
+      withSite(context, command, async (site) => {
+        const { deploying, output } = site
+        const rows = (await deploying.readHosts(site)).map(({ name, host, isDrained, placed }) => {
+          const drained = placed.length === 0 ? 'drained' : 'draining'
+          const labels = Object.entries(host?.labels ?? {}).map((pair) => pair.join('='))
+          return {
+            ...{ name, state: isDrained ? drained : host === undefined ? 'away' : 'up', instances: placed.length },
+            ...{ memoryMb: host?.memoryMb, node: host?.node, address: host?.address },
+            labels: output === 'table' ? labels.join(' ') : labels,
+          }
+        })
+        await printRows(context, output, rows, 'name')
+        const { invocation } = context
+        if (rows.length === 0 && output === 'table')
+          await note(context, `No runner is there; "${invocation} service runner" starts one.`)
+        if (await deploying.standsStill(site)) {
+          await note(
+            context,
+            `This cluster is a restored backup, and starts nothing until "${invocation} service host resume".`,
+          )
+        }
+      }),
+    )
+}
+
+function drain(context: CliContext): Command {
+  return usesCluster(new Command('drain'))
+    .description('move all instances off a host, and place none there until it is resumed')
+    .argument('<name>', 'name of the host')
+    .option('--no-wait', 'do not wait until the host is empty')
+    .action(async (name: string, { wait }: { readonly wait: boolean }, command: Command) => {
+      await announce(context, command)
+      await withSite(context, command, async (site) => {
+        const ran = await site.deploying.drain(site, name)
+        if (wait) await site.deploying.emptied(site, name, ran)
+        const state = wait ? 'runs nothing' : 'is being drained'
+        await note(context, `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`)
+      })
+    })
+}
+
+function resume(context: CliContext): Command {
+  return usesCluster(new Command('resume'))
+    .description('let a drained host run services again, and a restored backup start its services')
+    .argument('[name]', 'name of the host')
+    .action(async (name: string | undefined, _flags: unknown, command: Command) => {
+      await announce(context, command)
+      await withSite(context, command, async (site) => {
+        if (name !== undefined) {
+          await site.deploying.resume(site, name)
+          await note(context, `${name} takes instances again.`)
+        }
+        if (await site.deploying.endStandstill(site)) await note(context, 'The services of this restored backup start.')
+        else if (name === undefined)
+          await note(context, 'The cluster does not stand still. To resume a drained host, name it.')
+      })
+    })
+}

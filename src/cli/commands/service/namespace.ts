@@ -1,0 +1,61 @@
+/** `nitrostate service namespace add | list | remove` */
+import { Command } from 'commander'
+import { isNitroError } from '../../../../base/index.ts'
+import { wantedPrefix } from '../../../runner/codec.ts'
+import { note, type CliContext } from '../../context.ts'
+import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
+import { printRows } from '../../output.ts'
+import { withSite } from '../../run/site.ts'
+import { usesCluster } from '../../shared.ts'
+
+/** Namespaces keep the services of teams apart. */
+export function namespaceCommand(context: CliContext): Command {
+  const group = new Command('namespace').description('add, list and remove namespaces of services')
+  for (const command of [add, list, remove]) group.addCommand(command(context))
+  return group
+}
+
+function add(context: CliContext): Command {
+  return usesCluster(new Command('add'))
+    .description('make a namespace, and the role NAME/developer for those who run services in it')
+    .argument('<name>', 'name of the namespace', namespaceName)
+    .action(async (name: string, _flags: unknown, command: Command) => {
+      await announce(context, command)
+      await withSite(context, command, async (site) => {
+        await site.deploying.addNamespace(site, name)
+        const invite = `${context.invocation} invite --user NAME --role ${site.deploying.developerRole(name)}`
+        await note(context, `The namespace ${name} is there. To let somebody run services in it: ${invite}`)
+      })
+    })
+}
+
+function list(context: CliContext): Command {
+  return usesCluster(new Command('list'))
+    .description('list the namespaces, with the number of their services where you may see it')
+    .action((_flags: unknown, command: Command) =>
+      withSite(context, command, async (site) => {
+        const rows = []
+        for (const name of await site.deploying.readNamespaces(site)) {
+          const services = await site.client.store.range({ prefix: wantedPrefix(name), countOnly: true }).then(
+            ({ count }) => count,
+            (error: unknown) => (isNitroError(error, 'PermissionDenied') ? undefined : Promise.reject(error)),
+          )
+          rows.push({ name, services })
+        }
+        await printRows(context, site.output, rows, 'name')
+      }),
+    )
+}
+
+function remove(context: CliContext): Command {
+  return usesCluster(new Command('remove'))
+    .description('remove a namespace without services, and its role; settings and data stay')
+    .argument('<name>', 'name of the namespace', namespaceName)
+    .addOption(yesOption())
+    .action(async (name: string, _flags: unknown, command: Command) => {
+      await announce(context, command)
+      await confirm(context, command, `Remove the namespace ${name}?`)
+      await withSite(context, command, (site) => site.deploying.removeNamespace(site, name))
+      await note(context, `Removed the namespace ${name}.`)
+    })
+}

@@ -1,0 +1,170 @@
+/** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
+import { isNitroError } from '../../../base/index.ts'
+import type { End, Source, Wanted } from '../../runner/codec.ts'
+import type { ServiceState } from '../../runner/deploy/index.ts'
+import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
+import { escapeText } from '../bytes-text.ts'
+import { note, type CliContext } from '../context.ts'
+import { lastLines } from '../exit-codes.ts'
+import { printRows } from '../output.ts'
+import type { Row } from '../output.ts'
+import { shellLine } from '../shell.ts'
+import type { Site } from './site.ts'
+
+/** These lists are needed most while the cluster has no leader. */
+const reading = { consistency: 'committed' } as const
+
+/** Those that are run, and apps that run by themselves. */
+export async function printServices(context: CliContext, site: Site): Promise<void> {
+  const { client, deploying, namespace, output } = site
+  const [services, registered] = await Promise.all([
+    deploying.readServices(client.store, namespace, reading),
+    appsOf(site),
+  ])
+  const isTable = output === 'table'
+  const rowOf = (name: string, state: string, ready: number, service?: ServiceState): Row => {
+    const { wanted, progress } = service ?? {}
+    const instances = wanted?.running === false ? 0 : wanted?.instances
+    const counts = isTable
+      ? { ready: instances === undefined ? String(ready) : `${ready} of ${instances}` }
+      : { ready, instances }
+    const hosts = [...new Set(service?.instances.map(({ host }) => host))].sort()
+    const releases = [...new Set(service?.instances.map(({ release }) => release))].sort((a, b) => a - b)
+    const release =
+      isTable && releases.length > 0 ? releases.join(', ') : isTable ? wanted?.release.toString() : wanted?.release
+    const facts = isTable ? { hosts: hosts.join(', ') } : { hosts, good: progress?.good, ...settingsRow(wanted) }
+    return { name, state, ...counts, release, ...facts, problem: service && problemOf(service) }
+  }
+  const run = new Set(services.map(({ name }) => name))
+  const rows = [
+    ...services.map((one) => rowOf(one.name, stateOf(one), readyOf(one), one)),
+    ...[...registered].filter(([name]) => !run.has(name)).map(([name, all]) => rowOf(name, 'by itself', all.length)),
+  ].sort((a, b) => (String(a['name']) < String(b['name']) ? -1 : 1))
+  await printRows(context, output, rows, 'name')
+  if (rows.length === 0 && isTable) await note(context, `No service is there; "${context.invocation} run" starts one.`)
+}
+
+function settingsRow(wanted: Wanted | undefined): Row {
+  if (wanted === undefined) return {}
+  const { single, memoryMb, domain, on } = wanted
+  return { single, memoryMb, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
+}
+
+function readyOf({ instances }: ServiceState): number {
+  return instances.filter(({ state }) => state === 'ready').length
+}
+
+function stateOf(service: ServiceState): string {
+  const { wanted, progress, revision, instances } = service
+  if (progress?.revision !== revision) return 'waiting'
+  if (progress.state === 'failed' || wanted === undefined) return 'failed'
+  if (!wanted.running || wanted.instances === 0) return instances.length === 0 ? 'stopped' : 'stopping'
+  if (progress.state === 'moving') return progress.good === 0 ? 'starting' : 'updating'
+  const ready = readyOf(service)
+  if (ready === 0) return 'down'
+  return ready < (wanted.instances === 'each host' ? instances.length : wanted.instances) ? 'degraded' : 'running'
+}
+
+function problemOf({ progress, revision, instances }: ServiceState): string | undefined {
+  if (progress?.revision !== revision) return 'no runner has taken up the last change yet'
+  const crashing = instances.find(({ state }) => state === 'crashing' || state === 'unbuilt')
+  const why = crashing?.last === undefined ? 'does not start' : `ends with ${causeOf(crashing.last)}`
+  return progress.failure?.message ?? (crashing && `instance ${crashing.instance} ${why}`)
+}
+
+/** Throws `NotFound`. */
+export async function printInstances(context: CliContext, site: Site, name: string): Promise<void> {
+  const { client, deploying, namespace, output } = site
+  const service = await deploying.readService(client.store, { namespace, name }, reading)
+  if (service.revision === 0 && service.instances.length === 0) {
+    const apps = (await appsOf(site, `${name}/`)).get(name)
+    if (apps === undefined) throw deploying.noSuchService(service)
+    return printRows(context, output, apps, 'instance')
+  }
+  const nowMs = context.clock.wallMs()
+  const rows = service.instances.map(
+    ({ instance, host, state, release, pid, restarts, last, since, address, adopted, lines }) => {
+      const own = { instance, host, state, release, pid: pid === 0 ? undefined : pid, restarts }
+      if (output !== 'table') {
+        const ended = { lastCode: last?.code ?? undefined, lastSignal: last?.signal ?? undefined, lastAt: last?.at }
+        return { ...own, since, address, adopted, ...ended, lines }
+      }
+      const lastEnd = last && `${causeOf(last)}, ${spanOf(nowMs - last.at)} ago`
+      return { ...own, lastEnd, up: state === 'ready' ? spanOf(nowMs - since) : undefined }
+    },
+  )
+  await printRows(context, output, rows, 'instance')
+  if (output !== 'table' || service.revision === 0) return
+  const problem = problemOf(service)
+  if (problem === undefined && rows.length === 0) await note(context, `${name} is ${stateOf(service)}.`)
+  const lines = service.progress?.failure?.lines ?? service.instances.find((one) => one.lines !== undefined)?.lines
+  if (problem !== undefined) await context.stderr.write(`${name}: ${escapeText(problem)}\n${lastLines(lines)}`)
+}
+
+/** Throws `NotFound`. */
+export async function printReleases(context: CliContext, site: Site, name: string): Promise<void> {
+  const { client, deploying, namespace, output } = site
+  const service = await deploying.readService(client.store, { namespace, name }, reading)
+  if (service.revision === 0) throw deploying.noSuchService(service)
+  const nowMs = context.clock.wallMs()
+  const rows = [...(await deploying.readReleases(client.store, service, reading))].flatMap(
+    ([release, value]): Row[] => {
+      if (value === undefined) return []
+      const { kind, source, by, at, health, command } = value
+      const env = Object.entries(value.env).map((pair) => pair.join('='))
+      const instances = service.instances.filter((one) => one.release === release).length
+      const own = {
+        release,
+        wanted: release === service.wanted?.release,
+        instances,
+        kind,
+        source: sourceOf(source),
+        by,
+      }
+      if (output !== 'table') return [{ ...own, at, health, command, env }]
+      return [{ ...own, made: `${spanOf(nowMs - at)} ago`, command: command && shellLine(command), env: env.join(' ') }]
+    },
+  )
+  await printRows(context, output, rows, 'release')
+}
+
+function sourceOf(source: Source): string {
+  if ('folder' in source) return `folder ${source.folder.slice(0, 12)}`
+  if ('npm' in source) return `npm:${source.npm}`
+  return `${source.git}#${source.commit.slice(0, 12)}${source.path === '' ? '' : `:${source.path}`}`
+}
+
+/** The entries of the registry, by their services. Those of topics are no services. */
+async function appsOf({ client, namespace }: Site, part = ''): Promise<ReadonlyMap<string, readonly Row[]>> {
+  const prefix = servicesPrefix(namespace)
+  const apps = new Map<string, Row[]>()
+  for await (const entry of client.store.entries({ prefix: prefix + part, ...reading })) {
+    const [service = '', id = ''] = entry.keyText().slice(prefix.length).split('/')
+    if (service === 'topics') continue
+    try {
+      const { address, version, user } = decodeEntry({ service, id }, entry.value)
+      if (!apps.has(service)) apps.set(service, [])
+      apps.get(service)?.push({ instance: id, address, version, user })
+    } catch (error) {
+      if (!isNitroError(error)) throw error
+    }
+  }
+  return apps
+}
+
+function causeOf({ code, signal }: End): string {
+  return signal ?? (code === null ? 'an unknown code' : `exit code ${code}`)
+}
+
+/** In its largest unit. The clocks of two machines may differ, so nothing lies ahead. */
+function spanOf(ms: number): string {
+  const seconds = Math.max(0, Math.round(ms / 1000))
+  const [size, unit] = (
+    [
+      [86_400, 'days'],
+      [3_600, 'h'],
+      [60, 'min'],
+    ] as const
+  ).find(([one]) => seconds >= 2 * one) ?? [1, 's']
+  return `${Math.floor(seconds / size)} ${unit}`
+}

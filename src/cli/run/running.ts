@@ -1,0 +1,170 @@
+/** What `nitrostate run` does: from the code to a release, once or at each save. */
+import { type FSWatcher, watch } from 'node:fs'
+import { join } from 'node:path'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import { isFolder, listFolder, openCode, usesServices } from '../../runner/sources/index.ts'
+import type { Code } from '../../runner/sources/index.ts'
+import { note, type CliContext } from '../context.ts'
+import { errorText } from '../exit-codes.ts'
+import { showProgress } from '../progress.ts'
+import { readSettings, settingsOf } from './settings.ts'
+import type { SettingFlags, Settings } from './settings.ts'
+import type { Site } from './site.ts'
+import { tell } from './telling.ts'
+
+export interface RunWish {
+  /** A folder, a repository or a package. */
+  readonly typed: string
+  readonly flags: SettingFlags
+  /** Empty for what the code itself says; undefined if it is not mentioned. */
+  readonly command: readonly string[] | undefined
+  readonly waits: boolean
+}
+
+/** Editors save in several steps. */
+const quietMs = 200
+
+/** Makes a release and tells how it comes to run. */
+export async function runOnce(context: CliContext, site: Site, wish: RunWish): Promise<void> {
+  await release(context, site, wish, await read(wish, site))
+}
+
+/** The code, which is not on the disk any more if it was fetched, and how it is to run. */
+interface Read extends Pick<Code, 'packed' | 'summary'> {
+  readonly settings: Settings & { readonly name: string }
+  /** The kind for a service that is new. */
+  readonly guess: 'app' | 'port' | undefined
+}
+
+async function read({ typed, flags, command }: RunWish, { signal }: Site): Promise<Read> {
+  const code = await openCode(typed, signal)
+  try {
+    const given = settingsOf(flags, await readSettings(code.directory))
+    const name =
+      given.name ??
+      code.name
+        .toLowerCase()
+        .replaceAll(/[^a-z\d]+/g, '-')
+        .replaceAll(/^-|-$/g, '')
+    if (!/^[a-z]/.test(name))
+      throw new NitroError('InvalidArgument', `"${code.name}" is no name of a service: give one with --name`)
+    const settings = { ...given, name, source: code.source, running: true, command: command ?? given.command }
+    const guess = given.kind === undefined ? ((await usesServices(code)) ? 'app' : 'port') : undefined
+    return { packed: code.packed, summary: code.summary, settings, guess }
+  } finally {
+    await code.close()
+  }
+}
+
+async function release(
+  context: CliContext,
+  site: Site,
+  { waits }: RunWish,
+  { packed, summary, settings, guess }: Read,
+): Promise<void> {
+  const { deploying, namespace, by } = site
+  const service = { namespace, name: settings.name }
+  deploying.checkPlace(service)
+  const isNew = guess !== undefined && (await deploying.readService(site.client.store, service)).revision === 0
+  if (isNew && guess === 'port')
+    await note(context, `${service.name} is taken for a program that listens on PORT; --kind says otherwise.`)
+  let sentKb = 0
+  const sent = (bytes: number): void => void (sentKb = Math.ceil(bytes / 1000))
+  const progress = showProgress(context, 'uploads kB', () => sentKb, Math.ceil((packed?.bytes.length ?? 0) / 1000))
+  const change = isNew ? { ...settings, kind: guess } : settings
+  const written = deploying.deploy(site, service, change, { by, packed, sent })
+  await Promise.allSettled([written])
+  await progress.stop()
+  const deployed = await written
+  await tell(context, site, deployed, { summary, waits })
+}
+
+/** Makes a release at each save, until the site's signal aborts. A save that changes something ends the wait for the release before. */
+export async function runAtEachSave(
+  context: CliContext,
+  site: Site & { readonly signal: AbortSignal },
+  wish: RunWish,
+): Promise<void> {
+  if (!(await isFolder(wish.typed)))
+    throw new NitroError('InvalidArgument', `--watch needs a folder, and ${wish.typed} is none`)
+  const saves = new Saves(context, wish.typed, site.signal)
+  const say = async (error: unknown): Promise<void> => {
+    if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation))
+    else if (!(error instanceof DOMException)) throw error
+  }
+  let [last, over, underWay] = ['', new AbortController(), Promise.resolve()]
+  try {
+    do {
+      try {
+        await saves.follow()
+        const found = await read(wish, site)
+        if (JSON.stringify(found.settings) === last) continue
+        if (last === '')
+          await note(context, `Each save in ${wish.typed} makes a release. Ctrl-C ends this, and the service goes on.`)
+        last = JSON.stringify(found.settings)
+        over.abort()
+        await underWay
+        over = new AbortController()
+        underWay = release(context, { ...site, signal: over.signal }, wish, found).catch(say)
+      } catch (error) {
+        // Mistakes of the command line itself would come again with each save.
+        if (last === '') throw error
+        await say(error)
+      }
+    } while (await saves.next())
+  } finally {
+    saves.close()
+    over.abort()
+    await underWay
+  }
+}
+
+/** Watches the directories that are packed. A recursive watch would also go through all of `node_modules`. */
+class Saves {
+  private readonly context: CliContext
+  private readonly folder: string
+  private readonly signal: AbortSignal
+  private watchers: readonly FSWatcher[] = []
+  private hasChanged = false
+  private wake = (): void => {}
+
+  constructor(context: CliContext, folder: string, signal: AbortSignal) {
+    this.context = context
+    this.folder = folder
+    this.signal = signal
+    signal.addEventListener('abort', () => this.wake())
+  }
+
+  /** Takes in the directories that are there at this moment. */
+  async follow(): Promise<void> {
+    const { root, entries } = await listFolder(this.folder)
+    const before = this.watchers
+    const changed = (): void => {
+      this.hasChanged = true
+      this.wake()
+    }
+    const paths = ['', ...entries.filter(({ type }) => type === 'directory').map(({ path }) => path)]
+    this.watchers = paths.flatMap((path) => {
+      try {
+        return watch(join(root, path), changed).on('error', changed)
+      } catch (error) {
+        const { code, message } = error as NodeJS.ErrnoException
+        if (code === 'ENOENT') return []
+        throw new NitroError('InvalidArgument', `cannot watch ${this.folder}: ${message}`, { cause: error })
+      }
+    })
+    for (const watcher of before) watcher.close()
+  }
+
+  /** True a moment after the next change, false at the end. */
+  async next(): Promise<boolean> {
+    if (!this.hasChanged && !this.signal.aborted) await new Promise<void>((resolve) => (this.wake = resolve))
+    if (!this.signal.aborted) await new Promise<void>((resolve) => void this.context.scheduler.after(quietMs, resolve))
+    this.hasChanged = false
+    return !this.signal.aborted
+  }
+
+  close(): void {
+    for (const watcher of this.watchers) watcher.close()
+  }
+}

@@ -1,0 +1,144 @@
+/** How a service is to run, as flags say it and as `nitrostate.json` does. Both are read by the same parsers. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { NitroError } from '../../../base/index.ts'
+import { runLimits } from '../../runner/codec.ts'
+import type { Change } from '../../runner/deploy/index.ts'
+import { readConfigFile } from '../../server/index.ts'
+import { oneOf } from '../arguments.ts'
+import { namespaceName } from '../namespace.ts'
+
+/** A change, and the name of the service if one is given. */
+export type Settings = Change & { readonly name?: string | undefined }
+
+type Pairs = Readonly<Record<string, string>>
+
+/** What commander makes of the flags. */
+export interface SettingFlags extends Pick<Settings, 'name' | 'instances' | 'single' | 'kind'> {
+  readonly env?: Pairs
+  readonly unset?: readonly string[]
+  readonly on?: Pairs
+  readonly anywhere?: true
+  readonly memory?: number
+  readonly health?: string | false
+  readonly domain?: string | false
+}
+
+const kinds = ['app', 'port', 'worker'] as const
+const fileName = 'nitrostate.json'
+/** Node does not start with less. */
+const memoryMbMin = 32
+
+/** Adds the flags that `run` and `service update` share. */
+export function usesSettings(command: Command): Command {
+  return command
+    .option('--instances <n>', 'how many run, or "each" for one on each host (default: 1)', instances)
+    .option(
+      '--env <name=value>',
+      'set a variable; the value config:PATH is read from the settings; repeat for more',
+      pairs,
+    )
+    .option('--unset <name>', 'remove a variable; repeat for more', names)
+    .option('--single', 'never run it twice, not even during an update')
+    .option('--no-single', 'allow more than one again')
+    .option('--on <label=value>', 'only on hosts with this label; repeat for more', pairs)
+    .addOption(new Option('--anywhere', 'on any host again').conflicts('on'))
+    .option('--memory <size>', 'restart an instance that grows beyond, such as 512M or 2G; 0 for no limit', memory)
+    .addOption(oneOf(new Option('--kind <kind>', 'an app, a program that listens on PORT, or a worker'), kinds))
+    .option('--health <path>', 'it is ready when this path answers 2xx')
+    .option('--no-health', 'ask no path any more')
+    .option('--domain <name>', 'a name under which the gateway serves a program that listens on PORT')
+    .option('--no-domain', 'give the name up')
+    .option('--no-wait', 'end when the change is written, not when it has come about')
+}
+
+function instances(value: string): Settings['instances'] {
+  if (/^each(?:[ -]host)?$/i.test(value)) return 'each host'
+  if (/^\d+$/.test(value) && Number(value) <= runLimits.instancesMax) return Number(value)
+  throw new InvalidArgumentError(`Expected a whole number from 0 to ${runLimits.instancesMax}, or "each".`)
+}
+
+function memory(value: string): number {
+  if (value === '0') return 0
+  const [, number, unit = ''] = /^(\d{1,7}(?:\.\d+)?) ?([mg])(?:i|b|ib)?$/i.exec(value.trim()) ?? []
+  const mb = Math.round(Number(number) * (unit.toLowerCase() === 'g' ? 1024 : 1))
+  if (mb >= memoryMbMin) return mb
+  throw new InvalidArgumentError(`Expected a size with its unit, such as 512M or 2G, and ${memoryMbMin}M at least.`)
+}
+
+function names(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, value]
+}
+
+function pairs(value: string, before: Pairs = {}): Pairs {
+  const at = value.indexOf('=')
+  if (at < 1) throw new InvalidArgumentError('Expected a name and its value, as in NAME=value.')
+  return { ...before, [value.slice(0, at)]: value.slice(at + 1) }
+}
+
+/** What the flags say, over what a file says. Only what is mentioned is there. */
+export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
+  const { name, instances, single, kind, memory: memoryMb, unset = [] } = flags
+  const env = { ...file.env, ...Object.fromEntries(unset.map((one) => [one, null])), ...flags.env }
+  const orNone = (value: string | false | undefined): string | undefined => (value === false ? '' : value)
+  const given = {
+    ...{ name, instances, single, kind, memoryMb, health: orNone(flags.health), domain: orNone(flags.domain) },
+    ...{ on: flags.anywhere === true ? {} : flags.on, env: Object.keys(env).length === 0 ? undefined : env },
+  }
+  return { ...file, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
+}
+
+function expected(what: string): never {
+  throw new InvalidArgumentError(`Expected ${what}.`)
+}
+
+const isObject = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value)
+const text = (value: unknown): string => (isPlain(value) ? String(value) : expected('a text'))
+
+function texts(value: unknown): Pairs {
+  if (!isObject(value) || !Object.values(value).every(isPlain))
+    expected('an object of texts, such as { "NAME": "value" }')
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, String(one)]))
+}
+
+function words(value: unknown): readonly string[] {
+  if (Array.isArray(value) && value.every((one) => typeof one === 'string')) return value
+  if (typeof value === 'string' && /^[\w@%+=:,./ -]*$/.test(value)) return value.split(' ').filter(Boolean)
+  return expected('a list of words, such as ["node", "server.js"]; no shell reads it')
+}
+
+const members: Readonly<Record<string, (value: unknown) => Settings>> = {
+  name: (value) => ({ name: namespaceName(text(value)) }),
+  kind: (value) => ({ kind: kinds.find((one) => one === value) ?? expected(`one of ${kinds.join(', ')}`) }),
+  command: (value) => ({ command: words(value) }),
+  instances: (value) => ({ instances: instances(text(value)) }),
+  env: (value) => ({ env: texts(value) }),
+  single: (value) => ({ single: typeof value === 'boolean' ? value : expected('true or false') }),
+  on: (value) => ({ on: texts(value) }),
+  memory: (value) => ({ memoryMb: memory(text(value)) }),
+  health: (value) => ({ health: value === false ? '' : text(value) }),
+  domain: (value) => ({ domain: value === false ? '' : text(value) }),
+}
+
+/** What the file in a directory says; nothing if there is none. Throws `InvalidArgument`, which names the key. */
+export async function readSettings(directory: string): Promise<Settings> {
+  const path = join(directory, fileName)
+  if (!existsSync(path)) return {}
+  const { content } = await readConfigFile(path)
+  if (!isObject(content)) throw new NitroError('InvalidArgument', `${fileName} is no JSON object`)
+  const read = Object.entries(content).map(([name, value]) => {
+    const member = Object.hasOwn(members, name) ? members[name] : undefined
+    try {
+      if (member !== undefined) return value === null ? {} : member(value)
+    } catch (error) {
+      if (!(error instanceof InvalidArgumentError)) throw error
+      throw new NitroError('InvalidArgument', `"${name}" of ${fileName} is wrong. ${error.message}`)
+    }
+    const message = `${fileName} has the unknown key "${name}"; known are ${Object.keys(members).join(', ')}`
+    throw new NitroError('InvalidArgument', message)
+  })
+  return Object.assign({}, ...read) as Settings
+}

@@ -1,0 +1,57 @@
+/** Where a command for services works: the cluster, the namespace, and as whom. */
+import { userInfo } from 'node:os'
+import type { Command } from 'commander'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import type { DeployPorts } from '../../runner/deploy/index.ts'
+import type { CliContext } from '../context.ts'
+import { namespaceOf } from '../namespace.ts'
+import type { OutputFormat } from '../output.ts'
+import { withClient } from '../shared.ts'
+import type { SharedOptions } from '../shared.ts'
+import { shellLine } from '../shell.ts'
+
+export interface Site extends DeployPorts {
+  readonly client: Client
+  readonly namespace: string
+  readonly output: OutputFormat
+  /** Who acts, as releases show it. */
+  readonly by: string
+  /** Is loaded with the first such command, so that the others start no slower. */
+  readonly deploying: typeof import('../../runner/deploy/index.ts')
+}
+
+/** Connects, and runs `run`. Whoever is refused hears of the role that allows it. */
+export async function withSite<T>(context: CliContext, command: Command, run: (site: Site) => Promise<T>): Promise<T> {
+  const deploying = await import('../../runner/deploy/index.ts')
+  const { clock, scheduler, invocation } = context
+  const namespace = namespaceOf(context, command)
+  return withClient(context, command, async (client, shared) => {
+    try {
+      const output = shared.output ?? 'table'
+      return await run({ client, clock, scheduler, namespace, output, deploying, by: actorOf(shared) })
+    } catch (error) {
+      const { user, access } = isNitroError(error, 'PermissionDenied') ? error.details : {}
+      const isRoots = command.parent?.name() === 'host' || command.parent?.name() === 'namespace'
+      if (typeof user !== 'string' || access === undefined) throw error
+      if (isRoots) throw new NitroError('PermissionDenied', 'only root may do this', { cause: error })
+      const steps = [
+        ['service', 'namespace', 'add', namespace],
+        ['user', 'grant-role', user, deploying.developerRole(namespace)],
+      ]
+      const remedy = steps.map((step) => `${invocation} ${shellLine(step)}`).join(' && ')
+      const message = `${user} is no developer of the namespace ${namespace}; root can allow it: ${remedy}`
+      throw new NitroError('PermissionDenied', message, { details: { user, service: namespace }, cause: error })
+    }
+  })
+}
+
+/** Without a login, the user of this machine. */
+function actorOf({ login }: SharedOptions): string {
+  try {
+    return login?.user ?? login?.identity?.user ?? userInfo().username
+  } catch {
+    // Users of containers often have no name.
+    return ''
+  }
+}

@@ -1,0 +1,114 @@
+/** Tells how a change comes about, in one line that grows: `release 1: 4 files, 1.4 kB; m1 installs (7 s), starts; 1 of 1 ready`. */
+import { isNitroError } from '../../../base/index.ts'
+import type { Deployed, ServiceState } from '../../runner/deploy/index.ts'
+import { escapeText } from '../bytes-text.ts'
+import type { CliContext } from '../context.ts'
+import { printRecord } from '../output.ts'
+import type { Site } from './site.ts'
+
+export interface Telling {
+  /** What the code is, if the change brings some. */
+  readonly summary?: string | undefined
+  readonly waits: boolean
+}
+
+/** Waits for the change, unless told not to. Throws what `settled` throws. */
+export async function tell(
+  context: CliContext,
+  site: Site,
+  deployed: Deployed,
+  { summary, waits }: Telling,
+): Promise<void> {
+  const { name, wanted, earlier, isNewRelease } = deployed
+  const line = new Line(context, site.output === 'table')
+  const startMs = context.clock.monotonicMs()
+  await line.begin(wanted.running ? `release ${wanted.release}` : name)
+  if (summary !== undefined) await line.add(isNewRelease ? summary : `${summary}, as before`)
+  let ready: number | undefined
+  try {
+    if (waits) {
+      const steps = summary === undefined ? undefined : new Steps(context, line, wanted.release)
+      const { instances } = await site.deploying.settled(
+        site,
+        deployed,
+        (state) => steps?.see(state) ?? Promise.resolve(),
+      )
+      ready = instances.filter(({ state }) => state === 'ready').length
+      const count = wanted.instances === 'each host' ? ready : wanted.instances
+      const ended = `${earlier.length === 1 ? 'release' : 'releases'} ${earlier.join(' and ')} ended`
+      const took = `${Math.round((context.clock.monotonicMs() - startMs) / 1000)} s`
+      const outcome = [`${ready} of ${count} ready`, ...(earlier.length === 0 ? [] : [ended, took])].join(', ')
+      await line.add(wanted.running ? outcome : 'stopped')
+    } else await line.add('written')
+  } catch (error) {
+    await line.end(isNitroError(error) ? 'failed' : 'not waited for')
+    throw error
+  }
+  await line.end()
+  if (site.output !== 'table')
+    await printRecord(context, site.output, { name, release: wanted.release, ready }, 'release')
+}
+
+class Line {
+  private readonly context: CliContext
+  private readonly isShown: boolean
+  private before = ': '
+
+  constructor(context: CliContext, isShown: boolean) {
+    this.context = context
+    this.isShown = isShown
+  }
+
+  begin(title: string): Promise<void> {
+    return this.write(title)
+  }
+
+  async add(part: string): Promise<void> {
+    await this.write(this.before + part)
+    this.before = '; '
+  }
+
+  /** Goes on with the last part. */
+  async write(text: string): Promise<void> {
+    if (this.isShown) await this.context.stdout.write(escapeText(text))
+  }
+
+  async end(last?: string): Promise<void> {
+    if (last !== undefined) await this.add(last)
+    if (this.isShown) await this.context.stdout.write('\n')
+  }
+}
+
+/** What each host does with the first instance of a release. */
+class Steps {
+  private readonly context: CliContext
+  private readonly line: Line
+  private readonly release: number
+  /** Since when a host installs; undefined once it has started. */
+  private readonly hosts = new Map<string, number | undefined>()
+  private last = ''
+
+  constructor(context: CliContext, line: Line, release: number) {
+    this.context = context
+    this.line = line
+    this.release = release
+  }
+
+  async see({ instances }: ServiceState): Promise<void> {
+    const nowMs = this.context.clock.monotonicMs()
+    for (const { host, state } of instances.filter(({ release }) => release === this.release)) {
+      const sinceMs = this.hosts.get(host)
+      if (state === 'installing' && !this.hosts.has(host)) {
+        this.hosts.set(host, nowMs)
+        this.last = host
+        await this.line.add(`${host} installs`)
+      } else if (sinceMs !== undefined && state !== 'installing' && state !== 'unbuilt') {
+        this.hosts.set(host, undefined)
+        const seconds = Math.round((nowMs - sinceMs) / 1000)
+        if (this.last === host) await this.line.write(`${seconds === 0 ? '' : ` (${seconds} s)`}, starts`)
+        else await this.line.add(`${host} starts`)
+        this.last = ''
+      }
+    }
+  }
+}
