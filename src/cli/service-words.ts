@@ -10,7 +10,7 @@ import { exitCodeFor, exitCodes } from './exit-codes.ts'
 import { isHabit } from './habits.ts'
 import { withoutGuess } from './mistakes.ts'
 import { namespaceOf, usesNamespace } from './namespace.ts'
-import { openClient, readProof, sharedOptions } from './shared.ts'
+import { readProof, sharedOptions } from './shared.ts'
 
 type Words = readonly string[]
 
@@ -125,9 +125,9 @@ async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 
     const { serviceName, servicePrefix } = await import('../service/tools.ts')
     const command = await commandOf(context, words.ours)
     const place = { namespace: namespaceOf(context, command), name: serviceName(words.service) }
-    const shared = { ...sharedOptions(context, command), timeoutMs: lookupMs }
+    const { endpoints, login } = sharedOptions(context, command)
     const found = await inTime(context, async (signal) => {
-      const client = await openClient(context, shared, shared.endpoints)
+      const client = await context.connect({ endpoints, ...login, failFast: true, signal })
       try {
         // Calls go on while the cluster has no leader.
         const options = { consistency: 'committed', signal } as const

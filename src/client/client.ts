@@ -239,7 +239,7 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
 
   /** Resolves when the first endpoint has answered. */
   connected(): Promise<void> {
-    const { signal, connectTimeoutMs, ports } = this.settings
+    const { signal, connectTimeoutMs, failFast, ports } = this.settings
     return new Promise((resolve, reject) => {
       const end = (settle: () => void): void => {
         timer.cancel()
@@ -255,7 +255,7 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
       signal?.addEventListener('abort', abort)
       this.onUp = () => end(resolve)
       this.onRoundFailed = () => {
-        const refusal = this.connector.permanentRefusal()
+        const refusal = this.connector.permanentRefusal() ?? (failFast ? this.connector.unavailable() : undefined)
         if (refusal !== undefined) end(() => reject(refusal))
       }
       this.onRefused = (error) => end(() => reject(error))

@@ -83,6 +83,8 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
   readonly timeoutMs?: number | undefined
   /** How long `connect` waits for the first endpoint to answer, in milliseconds. Default 5,000. */
   readonly connectTimeoutMs?: number | undefined
+  /** Whether `connect` gives up as soon as each endpoint has failed once. Default false. */
+  readonly failFast?: boolean | undefined
   /**
    * Whether to move to the leader when a node tells its address, and to leave a node that has known no leader for some seconds.
    * Default true, but false for an owner. With false, the client stays with the node that it is connected to, and that node answers.
@@ -109,6 +111,7 @@ export interface ClientSettings {
   readonly name: string
   readonly timeoutMs: number
   readonly connectTimeoutMs: number
+  readonly failFast: boolean
   readonly followLeader: boolean
   readonly agree: boolean
   readonly logger: Logger
@@ -145,6 +148,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     name,
     timeoutMs: checkMs(options.timeoutMs ?? 10_000, 'timeoutMs'),
     connectTimeoutMs: checkMs(options.connectTimeoutMs ?? 5_000, 'connectTimeoutMs'),
+    failFast: options.failFast === true,
     followLeader: options.followLeader ?? options.owner === undefined,
     agree: options.agree === true,
     logger: options.logger ?? silentLogger,
