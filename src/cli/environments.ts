@@ -1,8 +1,8 @@
 /** Environments: names for an identity file and a namespace. They are kept in one file beside the identity of `local`. */
 import { readFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { NitroError, messageOf } from '../../base/index.ts'
-import { identityPath } from '../identity/index.ts'
+import { identityPath, writeOwn } from '../identity/index.ts'
 import type { CliContext } from './context.ts'
 
 /** The environment that is always there. Its identity, if it has one, is the file that `login` makes by default. */
@@ -17,24 +17,32 @@ export interface Environment {
 }
 
 /** What the file holds. */
-interface Environments {
+export interface Environments {
   readonly use: string
   readonly added: readonly Environment[]
 }
 
 type Variables = Pick<CliContext, 'environment'>
 
-/** Undefined where nobody has a home. */
-function environmentsPath({ environment }: Variables): string | undefined {
+/** Throws `InvalidArgument` where nobody has a home. */
+export function environmentsPath({ environment }: Variables): string {
   const identity = identityPath(environment)
-  return identity === undefined ? undefined : join(dirname(identity), 'environments.json')
+  if (identity !== undefined) return resolve(dirname(identity), 'environments.json')
+  throw new NitroError(
+    'InvalidArgument',
+    'there is no home directory to keep environments in: set HOME or XDG_CONFIG_HOME',
+  )
+}
+
+export function writeEnvironments(context: Variables, environments: Environments): Promise<void> {
+  return writeOwn(environmentsPath(context), `${JSON.stringify(environments, undefined, 2)}\n`)
 }
 
 /** Throws `InvalidArgument` for a file that can't be read. */
-async function readEnvironments(context: Variables): Promise<Environments> {
-  const path = environmentsPath(context)
+export async function readEnvironments(context: Variables): Promise<Environments> {
   const none = { use: localName, added: [] }
-  if (path === undefined) return none
+  if (identityPath(context.environment) === undefined) return none
+  const path = environmentsPath(context)
   try {
     const { use, added } = JSON.parse(await readFile(path, 'utf8')) as Record<string, unknown>
     if (typeof use === 'string' && Array.isArray(added) && added.every(isEnvironment)) return { use, added }

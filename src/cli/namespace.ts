@@ -31,10 +31,14 @@ export function namespaceOf(_context: CliContext, command: Command): string {
   return namespace ?? environment?.namespace ?? (second === undefined ? undefined : first) ?? 'default'
 }
 
+const announced = new WeakSet<Command>()
+
 /** Outside `local`, prints environment and namespace, as in `prod/shop:`. A command calls it before it changes something. */
 export async function announce(context: CliContext, command: Command): Promise<void> {
   const { environment } = proofOf(command)
-  if (environment !== undefined) await note(context, `${environment.name}/${namespaceOf(context, command)}:`)
+  if (environment === undefined || announced.has(command)) return
+  announced.add(command)
+  await note(context, `${environment.name}/${namespaceOf(context, command)}:`)
 }
 
 /** The option of commands that call {@link confirm}. */

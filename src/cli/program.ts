@@ -2,15 +2,17 @@
 import { Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
 import { version } from '../server/index.ts'
+import { isChanging } from './changing.ts'
 import { wordsAfterDashes } from './child.ts'
 import { authCommand } from './commands/auth.ts'
 import { benchCommand } from './commands/bench.ts'
 import { callCommand } from './commands/call.ts'
 import { compactCommand } from './commands/compact.ts'
-import { completionCommand } from './commands/completion.ts'
+import { completeCommand, completionCommand } from './commands/completion.ts'
 import { delCommand } from './commands/del.ts'
 import { devCommand } from './commands/dev.ts'
 import { docCommand } from './commands/doc.ts'
+import { envCommand } from './commands/env.ts'
 import { exportCommand } from './commands/export.ts'
 import { getCommand } from './commands/get.ts'
 import { hashCommand } from './commands/hash.ts'
@@ -43,6 +45,7 @@ import type { CliContext } from './context.ts'
 import { errorText, exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
 import { layOutHelp } from './help.ts'
 import { adviceFor, withoutGuess } from './mistakes.ts'
+import { announce } from './namespace.ts'
 import { withServices } from './service-words.ts'
 import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
 
@@ -72,6 +75,7 @@ function buildProgram(context: CliContext, childWords: number): Command {
   usesCluster(root, rootNames)
     .hook('preAction', refuseUnusedOptions)
     .hook('preAction', (_root, command) => readProof(context, command))
+    .hook('preAction', (_root, command) => (isChanging(command) ? announce(context, command) : undefined))
   const groups: readonly (readonly [heading: string, commands: readonly Command[]])[] = [
     ['Nodes:', [devCommand(context), serverCommand(context)]],
     [
@@ -115,6 +119,7 @@ function buildProgram(context: CliContext, childWords: number): Command {
       [
         inviteCommand(context),
         loginCommand(context),
+        envCommand(context),
         trustCommand(context),
         authCommand(context),
         userCommand(context),
@@ -137,6 +142,7 @@ function buildProgram(context: CliContext, childWords: number): Command {
   for (const [heading, commands] of groups) {
     for (const command of commands) root.addCommand(command.helpGroup(heading))
   }
+  root.addCommand(completeCommand(context, root), { hidden: true })
   root.helpCommand(false)
   return root
 }

@@ -202,6 +202,24 @@ describe('an unknown first word', () => {
   })
 })
 
+test.each([
+  ['', 'shop'],
+  ['call', 'shop'],
+  ['service config get --namespace far', 'get'],
+  ['-o json shop', 'order'],
+  ['shop order', '--address.city'],
+  ['call shop order --gift', '--firstName'],
+  ['shop order --size', 'large'],
+])('after "%s" a shell is offered %s', async (typed, word) => {
+  expect((await run(`__complete -- ${typed}`.trim())).out.split('\n')).toContain(word)
+})
+
+test('a shell is offered nothing that it would expand, and no error', async () => {
+  await node.store.put(wantedKey({ namespace: 'odd', name: '$(date)' }), '')
+  for (const typed of ['service config get --namespace odd', 'nobody', 'shop order --firstName'])
+    expect(await run(`__complete -- ${typed}`)).toMatchObject({ code: 0, out: '', err: '' })
+})
+
 test('a schema that refers to itself has flags of any depth', () => {
   const schema = {
     type: 'object',

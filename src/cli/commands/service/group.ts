@@ -1,8 +1,10 @@
 /** `nitrostate service ...` */
 import { Command } from 'commander'
 import type { CliContext } from '../../context.ts'
+import { configCommand } from './config.ts'
 import { hostCommand } from './host.ts'
 import { namespaceCommand } from './namespace.ts'
+import { streamCommand } from './stream.ts'
 import { removeCommand, startCommand, stopCommand, updateCommand } from './update.ts'
 
 /** The commands that look after services, their settings and streams, and the processes that run and serve them. */
@@ -10,6 +12,7 @@ export function serviceCommand(context: CliContext): Command {
   const commands: readonly ((context: CliContext) => Command)[] = [
     // In the order of the help page.
     ...[updateCommand, startCommand, stopCommand, removeCommand],
+    ...[configCommand, streamCommand],
     ...[hostCommand, namespaceCommand],
   ]
   const group = new Command('service').description('manage services, their settings, streams, hosts and namespaces')

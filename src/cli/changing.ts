@@ -1,0 +1,27 @@
+/** The commands for keys and clusters that change something, and so name their environment. Those for services do it by themselves. */
+import type { Command } from 'commander'
+
+/** By their first words, the second ones that do; empty for all. */
+const changing: Readonly<Record<string, readonly string[]>> = {
+  ...Object.fromEntries(
+    ['put', 'del', 'txn', 'compact', 'import', 'lock', 'elect', 'invite', 'transfer', 'bench'].map((name) => [
+      name,
+      [],
+    ]),
+  ),
+  lease: ['grant', 'revoke'],
+  doc: ['delete', 'forget'],
+  trust: ['revoke', 'require', 'allow-plain'],
+  auth: ['enable', 'disable'],
+  user: ['add', 'delete', 'passwd', 'grant-role', 'revoke-role'],
+  role: ['add', 'delete', 'grant-permission', 'revoke-permission'],
+  member: ['add', 'promote', 'update', 'remove', 'replace'],
+}
+
+export function isChanging(command: Command): boolean {
+  const path: string[] = []
+  for (let at = command; at.parent !== null; at = at.parent) path.unshift(at.name())
+  const [first = '', second = ''] = path
+  const seconds = changing[first]
+  return seconds !== undefined && (seconds.length === 0 || seconds.includes(second))
+}

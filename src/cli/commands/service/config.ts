@@ -1,0 +1,159 @@
+/** `nitrostate service config get|set|delete|versions|rollback` */
+import { Argument, Command, Option } from 'commander'
+import { NitroError, text } from '../../../../base/index.ts'
+import type { Settings, SettingsChange } from '../../../service/index.ts'
+import { withApp, type Guest } from '../../app.ts'
+import { integer } from '../../arguments.ts'
+import { note, readText, type CliContext } from '../../context.ts'
+import { printJson } from '../../json-output.ts'
+import { announce, usesNamespace } from '../../namespace.ts'
+import { printRecord, printRows, writeText } from '../../output.ts'
+import { readPassword } from '../../password.ts'
+
+interface SetFlags {
+  readonly secret?: true
+  readonly text?: true
+  readonly json?: true
+}
+
+const examples = `
+Examples:
+  nitrostate service config set shop db.poolSize 20
+  nitrostate service config set shop db.password --secret    # asks for it, and encrypts it
+  nitrostate service config get shop                         # all settings, without secrets
+  nitrostate service config versions shop
+  nitrostate service config rollback shop 1`
+
+/** The settings that an app has with `app.settings()` and `app.config()`. */
+export function configCommand(context: CliContext): Command {
+  return new Command('config')
+    .description('read and change the settings and secrets of a service')
+    .addHelpText('after', examples)
+    .addCommand(getCommand(context))
+    .addCommand(setCommand(context))
+    .addCommand(deleteCommand(context))
+    .addCommand(versionsCommand(context))
+    .addCommand(rollbackCommand(context))
+}
+
+const about = (name: string, description: string): Command =>
+  usesNamespace(new Command(name)).description(description).argument('<service>', 'name of the service')
+
+function getCommand(context: CliContext): Command {
+  return about('get', 'print a setting, or all; exit code 3 if there is none')
+    .argument('[path]', 'such as db.url; a secret is printed only if this is its own path')
+    .action((service: string, path: string | undefined, _options: unknown, command: Command) =>
+      withApp(context, command, async (guest) => {
+        const { json } = await import('../../../service/tools.ts')
+        const found = await shown(guest, service, path)
+        if (found === undefined) throw missing(guest, service, path)
+        const value: unknown = JSON.parse(text(json.encode(found, { service, endpoint: '', side: 'output' })))
+        const { output = 'value' } = guest
+        if (output === 'value' && typeof value === 'string') await writeText(context, `${value}\n`)
+        else await printJson(context, output === 'value' ? 'table' : output, value)
+      }),
+    )
+}
+
+/** What is at a path, with a word in place of each secret below it. */
+async function shown(
+  { app, client, namespace, timeoutMs }: Guest,
+  service: string,
+  path: string | undefined,
+): Promise<unknown> {
+  const { withoutSecrets } = await import('../../../service/tools.ts')
+  const found = await withoutSecrets(client.store, { namespace, service, path }, { timeoutMs })
+  return found.isSecret ? app.settings(service).get(path, { timeoutMs }) : found.value
+}
+
+function missing({ namespace }: Guest, service: string, path: string | undefined): NitroError {
+  return new NitroError(
+    'NotFound',
+    `${namespace}/${service} has no ${path === undefined ? 'settings' : `setting ${path}`}`,
+  )
+}
+
+function setCommand(context: CliContext): Command {
+  return about('set', 'write a setting; prints the new version')
+    .argument('<path>', 'such as db.url')
+    .argument('[value]', 'JSON, or else a text; if it is missing or "-", standard input')
+    .option('--secret', 'encrypt it; it is a text unless --json is given')
+    .addOption(new Option('--text', 'the value is a text, whatever it looks like').conflicts('json'))
+    .option('--json', 'the value must be JSON')
+    .action(async (service: string, path: string, given: string | undefined, flags: SetFlags, command: Command) => {
+      await announce(context, command)
+      const value = valueOf(given === undefined || given === '-' ? await typed(context, flags) : given, flags)
+      await change(context, command, service, (settings, { timeoutMs }) =>
+        settings.set(path, value, { secret: flags.secret, timeoutMs }),
+      )
+    })
+}
+
+/** Standard input without its last line end. */
+async function typed(context: CliContext, { secret }: SetFlags): Promise<string> {
+  if (context.stdin.isTerminal && secret === true) return readPassword(context)
+  if (context.stdin.isTerminal) await note(context, 'Type the value, then press Ctrl-D.')
+  const input = await readText(context.stdin)
+  if (input === '') throw new NitroError('InvalidArgument', 'no value: give one as an argument, or on standard input')
+  return input.replace(/\r?\n$/, '')
+}
+
+/** Digits that a number would lose, as those of `1.10`, make a text. */
+function valueOf(given: string, flags: SetFlags): unknown {
+  if (flags.json !== true && (flags.text === true || flags.secret === true)) return given
+  try {
+    const value: unknown = JSON.parse(given)
+    return typeof value === 'number' && String(value) !== given && flags.json !== true ? given : value
+  } catch {
+    if (flags.json !== true && !/^\s*[{[]/.test(given)) return given
+    // The parser's message would quote a secret.
+    throw new NitroError('InvalidArgument', 'the value is no JSON; if it is a text, say so with --text')
+  }
+}
+
+function deleteCommand(context: CliContext): Command {
+  return about('delete', 'delete a setting with all below it; prints the new version')
+    .argument('<path>', 'such as db.url')
+    .action((service: string, path: string, _options: unknown, command: Command) =>
+      change(context, command, service, async (settings, guest) => {
+        const { withoutSecrets } = await import('../../../service/tools.ts')
+        const { client, namespace, timeoutMs } = guest
+        const { value, isSecret } = await withoutSecrets(client.store, { namespace, service, path }, { timeoutMs })
+        if (value === undefined && !isSecret) throw missing(guest, service, path)
+        return settings.delete(path, { timeoutMs })
+      }),
+    )
+}
+
+function versionsCommand(context: CliContext): Command {
+  return about('versions', 'list the last 100 versions of the settings, newest first').action(
+    (service: string, _options: unknown, command: Command) =>
+      withApp(context, command, async (guest) => {
+        const versions = await guest.app.settings(service).versions({ timeoutMs: guest.timeoutMs })
+        if (versions.length === 0) throw missing(guest, service, undefined)
+        const rows = versions.map(({ version, atMs, paths }) => ({ version, at: new Date(atMs).toISOString(), paths }))
+        await printRows(context, guest.output ?? 'table', rows, 'version')
+      }),
+  )
+}
+
+function rollbackCommand(context: CliContext): Command {
+  return about('rollback', 'write the settings as they were at a version; prints the new version')
+    .addArgument(new Argument('<version>', 'one of those that "versions" lists').argParser(integer(1)))
+    .action((service: string, version: number, _options: unknown, command: Command) =>
+      change(context, command, service, (settings, { timeoutMs }) => settings.rollback(version, { timeoutMs })),
+    )
+}
+
+async function change(
+  context: CliContext,
+  command: Command,
+  service: string,
+  make: (settings: Settings, guest: Guest) => Promise<SettingsChange>,
+): Promise<void> {
+  await announce(context, command)
+  await withApp(context, command, async (guest) => {
+    const { version } = await make(guest.app.settings(service), guest)
+    await printRecord(context, guest.output ?? 'table', { version }, 'version')
+  })
+}

@@ -1,0 +1,128 @@
+/** `nitrostate service stream list|read|groups|retry|set` */
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { integer } from '../../arguments.ts'
+import { untilInterrupted, withApp } from '../../app.ts'
+import { note, type CliContext } from '../../context.ts'
+import { printEach } from '../../json-output.ts'
+import { announce, usesNamespace } from '../../namespace.ts'
+import { printRecord, printRows } from '../../output.ts'
+import type { Reading, Retention } from '../../streams.ts'
+
+const examples = `
+Examples:
+  nitrostate service stream read orders --from latest --follow
+  nitrostate service stream groups orders                 # how far each group is
+  nitrostate service stream read orders.dead.billing      # what billing has given up, and why
+  nitrostate service stream retry orders billing          # append these events again
+  nitrostate service stream set orders --retain-size 1G --retain-time 30d`
+
+const load = (): Promise<typeof import('../../streams.ts')> => import('../../streams.ts')
+
+/** The streams that apps have with `app.stream`. */
+export function streamCommand(context: CliContext): Command {
+  return new Command('stream')
+    .description('look at streams and their groups, and retry dead letters')
+    .addHelpText('after', examples)
+    .addCommand(listCommand(context))
+    .addCommand(readCommand(context))
+    .addCommand(groupsCommand(context))
+    .addCommand(retryCommand(context))
+    .addCommand(setCommand(context))
+}
+
+const about = (name: string, description: string): Command =>
+  usesNamespace(new Command(name)).description(description).argument('<stream>', 'name of the stream')
+
+function listCommand(context: CliContext): Command {
+  return usesNamespace(new Command('list'))
+    .description('list the streams of the namespace')
+    .action((_options: unknown, command: Command) =>
+      withApp(context, command, async ({ client, namespace, output = 'table', timeoutMs }) => {
+        const prefix = `${namespace}/`
+        const rows = []
+        for await (const { name, first, next, bytes, groups } of client.streams.list({ prefix, timeoutMs })) {
+          rows.push({ name: name.slice(prefix.length), events: next - first, last: next - 1, bytes, groups })
+        }
+        await printRows(context, output, rows, 'name')
+        if (rows.length === 0 && output === 'table') await note(context, `The namespace ${namespace} has no streams.`)
+      }),
+    )
+}
+
+function readCommand(context: CliContext): Command {
+  return about('read', 'print the events of a stream as JSON, one on each line')
+    .addOption(
+      new Option(
+        '--from <start>',
+        'earliest (default), latest, a sequence, or a time such as 2026-01-31T12:00Z',
+      ).argParser(start),
+    )
+    .addOption(new Option('--limit <count>', 'print at most this many events').argParser(integer(1)))
+    .option('--follow', 'wait for more events, until Ctrl-C')
+    .action((name: string, reading: Reading, command: Command) =>
+      withApp(context, command, (guest) =>
+        untilInterrupted(context, async (signal) => {
+          const { eventsOf } = await load()
+          await printEach(context, guest.output ?? 'jsonl', eventsOf(guest, name, reading, signal))
+        }),
+      ),
+    )
+}
+
+function groupsCommand(context: CliContext): Command {
+  return about('groups', 'list the groups of a stream: how far they are, and their dead letters').action(
+    (name: string, _options: unknown, command: Command) =>
+      withApp(context, command, async (guest) => {
+        const rows = await (await load()).groupsOf(guest, name)
+        await printRows(context, guest.output ?? 'table', rows, 'group')
+        if (rows.length === 0 && guest.output === undefined) await note(context, `${name} has no groups.`)
+      }),
+  )
+}
+
+function retryCommand(context: CliContext): Command {
+  return about('retry', 'append the dead letters of a group to the stream again, each once')
+    .argument('<group>', 'name of the group')
+    .option('--all-groups', 'do it although other groups get the events a second time')
+    .action(async (name: string, group: string, { allGroups }: { readonly allGroups?: true }, command: Command) => {
+      await announce(context, command)
+      await withApp(context, command, async (guest) => {
+        const retried = await (await load()).retry(guest, name, group, allGroups === true)
+        await printRecord(context, guest.output ?? 'table', { retried }, 'retried')
+      })
+    })
+}
+
+function setCommand(context: CliContext): Command {
+  return about('set', 'set how much of a stream stays, or make one; prints what holds')
+    .addOption(new Option('--partitions <count>', 'for a new stream: 1 to 256 (default: 8)').argParser(integer(1, 256)))
+    .addOption(new Option('--retain-size <size>', 'how much stays, such as 500K, 64M or 1G').argParser(size))
+    .addOption(new Option('--retain-time <time>', 'how long events stay, such as 30m, 12h or 7d').argParser(age))
+    .action(async (name: string, retention: Retention, command: Command) => {
+      await announce(context, command)
+      await withApp(context, command, async (guest) => {
+        const settings = await (await load()).setStream(guest, name, retention)
+        await printRecord(context, guest.output ?? 'table', { ...settings }, 'retainBytes')
+      })
+    })
+}
+
+function start(value: string): Reading['from'] {
+  if (value === 'earliest' || value === 'latest') return value
+  if (/^\d+$/.test(value)) return integer(1)(value)
+  if (/^\d{4}-\d\d-\d\d/.test(value) && Date.parse(value) >= 0) return new Date(value)
+  throw new InvalidArgumentError('Expected earliest, latest, a sequence, or a time such as 2026-01-31T12:00Z.')
+}
+
+/** The unit must be given: a small number without one would drop all events. */
+const amount =
+  (units: Readonly<Record<string, number>>, example: string) =>
+  (value: string): number => {
+    const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([a-z])(?:i?b)?$/i.exec(value) ?? []
+    const whole = Math.round(Number(number) * (units[unit.toLowerCase()] ?? Number.NaN))
+    if (Number.isSafeInteger(whole) && whole >= 1) return whole
+    throw new InvalidArgumentError(`Expected ${example}.`)
+  }
+
+const size = amount({ k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }, 'a size such as 500K, 64M or 1G')
+const age = amount({ s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }, 'a time such as 30m, 12h or 7d')

@@ -1,0 +1,164 @@
+/** What `service stream` does to the streams of a namespace. Events are read as bytes, so one that no app could read is shown, too. */
+import { NitroError, isNitroError, text } from '../../base/index.ts'
+import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
+import { decodeMsgpack, groupName, json, streamName } from '../service/tools.ts'
+import type { Guest } from './app.ts'
+import { bytesMember } from './bytes-text.ts'
+import type { Row } from './output.ts'
+
+/** Which events are printed. */
+export interface Reading {
+  readonly from?: 'earliest' | 'latest' | number | Date
+  readonly limit?: number
+  readonly follow?: true
+}
+
+/** In bytes and milliseconds. */
+export interface Retention {
+  readonly partitions?: number
+  readonly retainSize?: number
+  readonly retainTime?: number
+}
+
+/** The group on a stream of dead letters that remembers which have been appended again. */
+const retriedGroup = 'retried'
+const waitMs = 10_000
+
+const fullName = ({ namespace }: Guest, name: string): string => `${namespace}/${streamName(name)}`
+const deadLetters = (name: string, group: string): string => `${name}.dead.${group}`
+
+/** Throws `NotFound`. */
+async function statusOf(guest: Guest, name: string): Promise<StreamStatus> {
+  const status = await guest.client.streams.status(fullName(guest, name), { timeoutMs: guest.timeoutMs })
+  if (status !== undefined) return status
+  throw new NitroError('NotFound', `the namespace ${guest.namespace} has no stream ${name}`)
+}
+
+/** Events below the sequence `end`; without an end it waits for more. */
+async function* stored(
+  { client, timeoutMs }: Guest,
+  { name, number }: Pick<StreamStatus, 'name' | 'number'>,
+  { from, end, signal }: { readonly from: number | Date; readonly end: number; readonly signal?: AbortSignal },
+): AsyncIterable<StreamEvent> {
+  const wait = end === Infinity ? waitMs : 0
+  while (typeof from !== 'number' || from < end) {
+    const page = await client.streams.read(name, { from, number, waitMs: wait, timeoutMs: timeoutMs + wait, signal })
+    yield* page.events.filter(({ sequence }) => sequence < end)
+    number = page.number
+    // A time that has not come yet stays what is asked for.
+    if (typeof from === 'number') from = Math.max(from, page.upTo)
+    else if (page.events.length > 0 || page.upTo < page.next) from = page.upTo
+    else if (wait === 0) return
+  }
+}
+
+/** Events as JSON values; with the output `value`, only their values. */
+export async function* eventsOf(
+  guest: Guest,
+  name: string,
+  { from = 'earliest', limit = Infinity, follow }: Reading,
+  signal: AbortSignal,
+): AsyncIterable<unknown> {
+  const status = await statusOf(guest, name).catch((error: unknown) => {
+    if (follow === true && isNitroError(error, 'NotFound')) return { name: fullName(guest, name), number: 0, next: 1 }
+    throw error
+  })
+  const first = from === 'earliest' ? 1 : from === 'latest' ? status.next : from
+  let count = 0
+  for await (const event of stored(guest, status, {
+    from: first,
+    end: follow === true ? Infinity : status.next,
+    signal,
+  })) {
+    const { sequence, atMs, key, burial } = event
+    const value = valueOf(event)
+    const at = new Date(atMs).toISOString()
+    yield guest.output === 'value' ? value : { sequence, at, ...(key && bytesMember('key', key)), ...value, burial }
+    if (++count === limit) return
+  }
+}
+
+function valueOf({ value }: StreamEvent): Readonly<Record<string, unknown>> {
+  try {
+    return { value: JSON.parse(text(json.encode(decodeMsgpack(value), { service: '', endpoint: '', side: 'output' }))) }
+  } catch {
+    return bytesMember('value', value)
+  }
+}
+
+export async function groupsOf(guest: Guest, name: string): Promise<readonly Row[]> {
+  const { app, timeoutMs } = guest
+  await statusOf(guest, name)
+  const rows: Row[] = []
+  for (const { name: group, position, lag } of (await app.stream(name).status({ timeoutMs })).groups) {
+    // Only groups of apps have names that a stream of dead letters can carry.
+    const dead = /^[\w-]{1,63}$/.test(group)
+      ? await app.stream(deadLetters(name, group)).status({ timeoutMs })
+      : undefined
+    const left = dead && (dead.groups.find((one) => one.name === retriedGroup)?.lag ?? dead.last + 1 - dead.first)
+    rows.push({ group, position, lag, deadLetters: left })
+  }
+  return rows
+}
+
+/** Returns how many events it has appended. Each is appended and noted in one step, so none twice, whoever else does the same. */
+export async function retry(guest: Guest, name: string, group: string, isForAll: boolean): Promise<number> {
+  const {
+    client: { streams, store },
+    timeoutMs,
+  } = guest
+  const status = await statusOf(guest, name)
+  const others = status.groups.map((one) => one.name).filter((one) => one !== groupName(group))
+  const deadName = fullName(guest, deadLetters(name, groupName(group)))
+  if ((await streams.status(deadName, { timeoutMs })) === undefined) {
+    if (others.length < status.groups.length) return 0
+    throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
+  }
+  if (others.length > 0 && !isForAll) {
+    const message = `other groups would get the events a second time: ${others.join(', ')}; --all-groups accepts that`
+    throw new NitroError('InvalidArgument', message)
+  }
+  await streams.begin(deadName, retriedGroup, 1, { timeoutMs })
+  const dead = await statusOf(guest, deadLetters(name, group))
+  const places = dead.groups.find((one) => one.name === retriedGroup)?.places.map(({ next }) => next) ?? [1]
+  let retried = 0
+  // Up to the present end, since what fails again comes back here.
+  for await (const { sequence, partition, key, value } of stored(guest, dead, {
+    from: Math.min(...places),
+    end: dead.next,
+  })) {
+    if (sequence < (places[partition] ?? 1)) continue
+    try {
+      await store
+        .txn()
+        .then(streams.moved(deadName, retriedGroup, [{ partition, next: sequence + 1 }], { number: dead.number }))
+        .then(streams.appended(status.name, [{ value, key }]))
+        .commit({ timeoutMs })
+      retried++
+    } catch (error) {
+      if (!isNitroError(error, 'NotHeld')) throw error
+    }
+  }
+  return retried
+}
+
+/** Without anything to set, it only tells what holds, and makes no stream. */
+export async function setStream(
+  guest: Guest,
+  name: string,
+  { partitions, retainSize, retainTime }: Retention,
+): Promise<StreamSettings> {
+  const { client, timeoutMs } = guest
+  const wanted = {
+    ...(partitions === undefined ? {} : { partitions }),
+    ...(retainSize === undefined ? {} : { retainBytes: retainSize }),
+    ...(retainTime === undefined ? {} : { retainMs: retainTime }),
+  }
+  // This says in words that the number of partitions never changes.
+  await guest.app.stream(name, wanted).status({ timeoutMs })
+  const holds =
+    Object.keys(wanted).length === 0
+      ? await statusOf(guest, name)
+      : await client.streams.set(fullName(guest, name), wanted, { timeoutMs })
+  return { partitions: holds.partitions, retainBytes: holds.retainBytes, retainMs: holds.retainMs }
+}

@@ -1,0 +1,140 @@
+/** `service config` and `service stream`, on a real node in memory. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { openNode, type Node } from '../../src/node/index.ts'
+import { createApp, type App } from '../../src/service/index.ts'
+import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
+
+let node: Node
+let app: App
+let cluster: NonNullable<BoxOptions['node']>
+
+beforeAll(async () => {
+  node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
+  await node.ready()
+  // A node in memory has no authority, which would give this key.
+  const auth = { namespaceKey: async () => new Uint8Array(32).fill(7) } as unknown as Node['auth']
+  cluster = { store: node.store, leases: node.leases, session: node.session, streams: node.streams, auth }
+  app = createApp({ cluster: node })
+})
+
+afterAll(async () => {
+  await app.close()
+  await node.close()
+})
+
+const run = (line: string, options: BoxOptions = {}): Promise<Outcome> =>
+  runBoxed(['service', ...line.split(' ')], { node: cluster, ...options })
+const json = async (line: string): Promise<unknown> => JSON.parse((await run(`${line} -o json`)).out)
+
+describe('service config', () => {
+  test('writes what an app reads, with the type that was meant', async () => {
+    const lines = ['size 20', 'on true', 'url pg://db', 'version 1.10', 'zip 3000 --text', 'list [1,"a"]']
+    for (const line of lines) expect((await run(`config set typed db.${line}`)).code, line).toBe(0)
+    await run('config set typed note', { input: 'two\nlines\n' })
+    const all = {
+      db: { size: 20, on: true, url: 'pg://db', version: '1.10', zip: '3000', list: [1, 'a'] },
+      note: 'two\nlines',
+    }
+    expect(await app.settings('typed').get()).toEqual(all)
+    expect(await json('config get typed')).toEqual(all)
+    expect((await run('config get typed db.url')).out).toBe('pg://db\n')
+  })
+
+  test('prints a secret only by its own path, and stores no plain text', async () => {
+    await run('config set safe db.password --secret', { typed: ['12345678\r'] })
+    expect(await json('config get safe')).toEqual({ db: { password: '(secret)' } })
+    expect(await json('config get safe db.password')).toBe('12345678')
+    const { entries } = await node.store.range({ prefix: '\0ndefault/' })
+    expect(entries.length).toBeGreaterThan(0)
+    expect(entries.filter(({ value }) => Buffer.from(value).includes('12345678'))).toEqual([])
+  })
+
+  test('deletes, lists versions, and goes back', async () => {
+    await run('config set past a 1')
+    expect(await json('config delete past a')).toEqual({ version: 2 })
+    expect(await json('config versions past')).toMatchObject([{ version: 2, paths: ['a'] }, { version: 1 }])
+    expect((await run('config get past a')).code).toBe(3)
+    expect(await json('config rollback past 1')).toEqual({ version: 3 })
+    expect(await json('config get past a')).toBe(1)
+  })
+})
+
+describe('service stream', () => {
+  /** Gives up the first events of a stream, as a consumer does. */
+  async function bury(name: string, group: string, count: number): Promise<void> {
+    const stream = `default/${name}`
+    await node.streams.begin(stream, group, 1)
+    const { events } = await node.streams.read(stream, { from: 1 })
+    for (const event of events.slice(0, count))
+      await node.streams.bury(stream, group, event, { attempts: 5, reason: 'no' })
+  }
+
+  test('makes, lists and reads a stream, also events that are no MessagePack', async () => {
+    const settings = { partitions: 2, retainBytes: 1 << 30, retainMs: 30 * 86_400_000 }
+    expect(await json('stream set seen --partitions 2 --retain-size 1G --retain-time 30d')).toEqual(settings)
+    expect(await json('stream set seen')).toEqual(settings)
+    expect(await run('stream set seen --partitions 3')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('never changes'),
+    })
+    await app.stream('seen').append([{ n: 1 }, 'two'], { key: 'k' })
+    await node.streams.append('default/seen', [{ value: 'plain text' }])
+    expect(await json('stream list')).toMatchObject([{ name: 'seen', events: 3, last: 3 }])
+    expect(await json('stream read seen')).toMatchObject([
+      { sequence: 1, key: 'k', value: { n: 1 } },
+      {},
+      { value: 'plain text' },
+    ])
+    expect((await run('stream read seen --from 2 --limit 1 -o value')).out).toBe('two\n')
+    expect((await run('stream read seen --from 2999-01-01')).out).toBe('')
+  })
+
+  test('follows a stream that is not there yet', async () => {
+    const reading = run('stream read later --follow --limit 1 -o value')
+    await app.stream('later').append('here')
+    expect(await reading).toMatchObject({ code: 0, out: 'here\n' })
+  })
+
+  test('retries each dead letter once, also if two do it at the same time', async () => {
+    for (const key of ['a', 'b', 'c']) await app.stream('orders').append(key, { key })
+    await bury('orders', 'billing', 2)
+    expect(await json('stream groups orders')).toEqual([{ group: 'billing', position: 3, lag: 1, deadLetters: 2 }])
+    const both = await Promise.all([1, 2].map(() => run('stream retry orders billing -o value')))
+    expect(both.reduce((sum, { out }) => sum + Number(out), 0)).toBe(2)
+    expect(await json('stream retry orders billing')).toEqual({ retried: 0 })
+    expect(await json('stream read orders --from 4')).toMatchObject([
+      { key: 'a', value: 'a' },
+      { key: 'b', value: 'b' },
+    ])
+    expect(await json('stream groups orders')).toMatchObject([{ lag: 3, deadLetters: 0 }])
+  })
+
+  test('gives other groups nothing twice unless it is told to', async () => {
+    await app.stream('shared').append(1)
+    await bury('shared', 'billing', 1)
+    await bury('shared', 'mail', 0)
+    expect(await run('stream retry shared billing')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('time: mail;'),
+    })
+    expect(await json('stream retry shared billing --all-groups')).toEqual({ retried: 1 })
+    expect((await run('stream retry shared nobody')).code).toBe(3)
+  })
+})
+
+test.each([
+  ['config get nobody', 3],
+  ['config delete nobody a', 3],
+  ['config rollback nobody 1', 3],
+  ['config set a b..c 1', 2],
+  ['config set a b {x', 2],
+  ['config set a b', 2],
+  ['stream read nothing', 3],
+  ['stream groups nothing', 3],
+  ['stream set nothing', 3],
+  ['stream read a/b', 2],
+  ['stream read a --from soon', 2],
+  ['stream set a --retain-time 7', 2],
+])('%s ends with %i', async (line, code) => {
+  expect(await run(line)).toMatchObject({ code, out: '' })
+})
