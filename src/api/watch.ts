@@ -1,5 +1,6 @@
 /** Watches: the changes of some keys, revision by revision, as they are written. */
 import type { DecodedRevision, KeyRange as CodedRange } from '../../execution/index.ts'
+import type { Consistency } from './engine.ts'
 import type { BytesLike, Entry, KeyRange } from './store.ts'
 
 /** What to watch: one `key`, a `prefix`, `start` with `end`, or, with none of them, everything. */
@@ -68,6 +69,8 @@ export type FollowItem =
 
 /** Options of {@link Store.follow}. */
 export interface FollowOptions {
+  /** Of the states. A `committed` one may be old, but comes without a majority, and the changes since follow. Default `linearizable`. */
+  readonly consistency?: Consistency | undefined
   /** Each event also carries the previous record of its key. */
   readonly prev?: boolean | undefined
   /** Aborting this signal ends the iteration, which throws `signal.reason`. */

@@ -266,7 +266,8 @@ class EngineStore implements Store {
   }
 
   follow(range: KeyRange = {}, options: FollowOptions = {}): AsyncIterable<FollowItem> {
-    const read = (of: KeyRange, signal: AbortSignal | undefined): Promise<StateOfRange> => this.wholeRange(of, signal)
+    const read = (of: KeyRange, signal: AbortSignal | undefined): Promise<StateOfRange> =>
+      this.wholeRange(of, { signal, consistency: options.consistency })
     return follow({ read, watch: (watched) => this.watch(watched) }, range, options)
   }
 
@@ -294,10 +295,10 @@ class EngineStore implements Store {
   }
 
   /** Reads all records of a range at one revision. Throws `Compacted` if that revision was compacted away between two pages. */
-  private async wholeRange(range: KeyRange, signal: AbortSignal | undefined): Promise<StateOfRange> {
+  private async wholeRange(range: KeyRange, options: ReadOptions): Promise<StateOfRange> {
     const entries: Entry[] = []
     let revision: number | undefined
-    for await (const page of this.pages(codedRange(range), () => pageRecords, { signal })) {
+    for await (const page of this.pages(codedRange(range), () => pageRecords, options)) {
       // The first page is read at the current revision, and the other pages at the same revision.
       revision ??= page.revision
       entries.push(...page.entries)
