@@ -30,6 +30,8 @@ export interface Encryption {
   readonly listener?: () => ListenerCredentials
   /** What listeners show to whoever asks for this host name (SNI); undefined for the same as to others. */
   readonly named?: ((host: string) => ListenerCredentials | undefined) | undefined
+  /** Listeners ask nobody for a certificate: browsers would let people choose one. */
+  readonly isPublic?: boolean
   /** Whether this end is a member: whoever it connects to lets it go first. */
   readonly isMember?: boolean
   /** What dialed ends are shown; undefined for nothing. */

@@ -19,9 +19,13 @@ export interface PageRules {
   /** Origins of pages that may call, as `readOrigin` returns them. Their host names count as names of this server, too. */
   readonly allowOrigin: ReadonlySet<string>
   /** Names of this server in small letters, without a port. `any` is for whoever lets in listed pages alone: their origins say enough. */
-  readonly hosts?: ReadonlySet<string> | 'any' | undefined
+  readonly hosts?: Pick<ReadonlySet<string>, 'has'> | 'any' | undefined
+  /** A proxy encrypts, and says so in `X-Forwarded-Proto`. No page can send that header without asking first. */
+  readonly isBehindProxy?: boolean | undefined
   /** What the option is called where people set it, for messages. Default `allowOrigin`. */
   readonly option?: string | undefined
+  /** What the option for `hosts` is called, if people can set it. */
+  readonly hostsOption?: string | undefined
 }
 
 /** What the rules look at. Each header is undefined if it is absent. */
@@ -40,7 +44,9 @@ export type PageVerdict =
 export type PageRule = 'Host' | 'Origin' | 'Sec-Fetch-Site' | 'Accept-Language'
 
 /** Decides whether a request may be answered, or comes from a foreign page. */
-export function judgePage(rules: PageRules, { header, isEncrypted }: PageRequest): PageVerdict {
+export function judgePage(rules: PageRules, request: PageRequest): PageVerdict {
+  const { header } = request
+  const isEncrypted = request.isEncrypted || (rules.isBehindProxy === true && header('x-forwarded-proto') === 'https')
   const option = rules.option ?? 'allowOrigin'
   const refuse = (rule: PageRule, why: string, remedy: string): PageVerdict => {
     return { passes: false, rule, message: `refused by the rule ${rule} for web pages: ${why}; ${remedy}` }
@@ -50,7 +56,8 @@ export function judgePage(rules: PageRules, { header, isEncrypted }: PageRequest
   const name = host === '' ? '' : hostNameOf(host)
   if (name === undefined) return refuse('Host', `${quoted(host)} is no host`, 'name the server in the address')
   if (name !== '' && !isKnownHost(name, rules)) {
-    const remedy = `call it by its IP address, or list ${scheme}://${host} in ${option}`
+    const listed = rules.hostsOption === undefined ? `${scheme}://${host} in ${option}` : `it in ${rules.hostsOption}`
+    const remedy = `call it by its IP address, or list ${listed}`
     return refuse('Host', `this server was not told that it is ${quoted(name)}`, remedy)
   }
   const origin = header('origin')
@@ -108,7 +115,7 @@ export function preflightHeaders(header: PageRequest['header']): Readonly<Record
 }
 
 /** The host without its port, and IPv6 addresses without brackets; undefined if it is malformed. */
-function hostNameOf(host: string): string | undefined {
+export function hostNameOf(host: string): string | undefined {
   const [, six, name] = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::\d{1,5})?$/.exec(host) ?? []
   return six ?? name?.replace(/\.$/, '')
 }

@@ -13,6 +13,7 @@ export { securityOf } from './encryption.ts'
 export { type Endpoint, isUrl, linkPath, normalEndpoint, readEndpoint } from './endpoint.ts'
 export { type Address, formatAddress, isLoopback, parseAddress } from './address.ts'
 export {
+  hostNameOf,
   isPreflight,
   judgePage,
   pageHeaders,

@@ -3,6 +3,6 @@
 export * from './index.ts'
 export { acceptOver, dialOver } from './over-socket.ts'
 export { socketTransport } from './sockets.ts'
-export { type Http2Handler, wsTransport, type WsTransportOptions } from './ws.ts'
+export { type Http2Handler, type OpenPort, type UpgradeHandler, wsTransport, type WsTransportOptions } from './ws.ts'
 export type { HttpHandler } from './ws-requests.ts'
 export type { TextSocket, TextSocketHandler, TextSocketHandlers } from './text-socket.ts'

@@ -65,9 +65,9 @@ export class TlsListener {
   constructor(options: TlsListenerOptions) {
     this.options = options
     this.turns = new HandshakeTurns(options)
-    const { named } = options.encryption
+    const { named, isPublic = false } = options.encryption
     this.server = createServer({
-      ...{ minVersion, requestCert: true, rejectUnauthorized: false, sessionIdContext, ...noAuthorities },
+      ...{ minVersion, requestCert: !isPublic, rejectUnauthorized: false, sessionIdContext, ...noAuthorities },
       handshakeTimeout: options.timeoutMs,
       // Clients of gRPC offer `h2` alone or beside names of their own; curl and browsers offer HTTP/1.1 too, which knows all our routes.
       ALPNCallback: ({ protocols }) => ['http/1.1', 'h2'].find((one) => protocols.includes(one)),

@@ -31,6 +31,16 @@ import { closeTimeoutMs, type LinkSettings, plainRefused } from './wslink-option
 /** Takes over a connection that speaks HTTP/2, from its first byte. When the listener closes, the connection ends in any case. */
 export type Http2Handler = (socket: Socket) => void
 
+/** Gets a request for a WebSocket, and must refuse foreign pages. It keeps the connection, or calls `next` for `webSocket`. */
+export type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer, next: () => void) => void
+
+/** A port that is listened on. */
+export interface OpenPort {
+  connections(): number
+  /** Gives the port up. Connections that are there go on until the listener closes. */
+  stopAccepting(): void
+}
+
 /** Options of {@link wsTransport}. */
 export interface WsTransportOptions {
   readonly scheduler: Scheduler
@@ -44,6 +54,10 @@ export interface WsTransportOptions {
   readonly http?: HttpHandler | undefined
   /** Takes WebSockets that are not links. Without it they are refused. */
   readonly webSocket?: TextSocketHandler | undefined
+  /** Comes before `webSocket`. With it there are no links, and `allowOrigins` does not count. */
+  readonly upgrade?: UpgradeHandler | undefined
+  /** Gets each port that is opened. */
+  readonly opened?: ((port: OpenPort) => void) | undefined
   /** Origins of web pages that may open these WebSockets. Default: none. */
   readonly allowOrigins?: ReadonlySet<string> | undefined
   /** Whether these pages may open links, too. Whoever accepts one must look at `Link.page`. */
@@ -182,12 +196,14 @@ async function listen(
       accept(link)
     },
     webSocket: options.webSocket,
+    upgrade: options.upgrade,
     allowOrigins: options.allowOrigins,
     linksPages: options.linksPages,
     handed: hand,
   })
   try {
     const bound = await bind(door, place, address)
+    options.opened?.({ connections: () => sockets.size, stopAccepting: () => void door.close() })
     encryption?.listening?.({
       plainConnections: () => plainSockets.size,
       endPlain: () => plainSockets.forEach((socket) => socket.destroy()),
@@ -204,6 +220,7 @@ async function listen(
 export interface UpgradeTakers {
   readonly link: (link: Link, socket: Socket) => void
   readonly webSocket?: TextSocketHandler | undefined
+  readonly upgrade?: UpgradeHandler | undefined
   readonly allowOrigins?: ReadonlySet<string> | undefined
   readonly linksPages?: boolean | undefined
   /** Gets each connection that `webSocket` takes. */
@@ -227,7 +244,7 @@ const noOrigins: ReadonlySet<string> = new Set()
 
 /** Accepts a server's requests for WebSockets: makes links of them, or WebSockets for `webSocket`. */
 export function upgrades(server: Server, settings: LinkSettings, takers: UpgradeTakers): void {
-  const { link, webSocket, allowOrigins = noOrigins, linksPages = false, handed } = takers
+  const { link, webSocket, upgrade, allowOrigins = noOrigins, linksPages = false, handed } = takers
   const wsServer = new WebSocketServer({
     noServer: true,
     clientTracking: false,
@@ -245,6 +262,14 @@ export function upgrades(server: Server, settings: LinkSettings, takers: Upgrade
     // Until `ws` takes the socket over, a reset must not become an uncaught error.
     const ignore = (): void => {}
     socket.on('error', ignore)
+    if (upgrade !== undefined) {
+      handed?.(socket)
+      return upgrade(request, socket, head, () => {
+        const taker = webSocket?.(request)
+        if (taker === undefined) refuse(socket, 404)
+        else wsServer.handleUpgrade(request, socket, head, (ws) => taker(textSocket(ws, socket)))
+      })
+    }
     const take = request.url === linkPath ? undefined : webSocket?.(request)
     if (request.url !== linkPath && take === undefined) return refuse(socket, 404)
     const security = securityOf(socket)
