@@ -196,7 +196,7 @@ class AppCalls implements Calling, TermedCalls {
       input: isOne ? this.checkSize(body) : undefined,
       // Without a limit of the caller, the service knows best how long its endpoint may take.
       timeoutMs: checkTimeout(timeoutMs),
-      isRepeatable: call.idempotencyKey !== undefined,
+      isRepeatable: call.idempotencyKey !== undefined || call.idempotent === true,
       around: ambient(),
     }
     const request = new PassedOn(this.ports, this.routeTo(service, endpoint, noOptions), parcel, call, (message) =>

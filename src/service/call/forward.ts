@@ -14,6 +14,8 @@ export interface ForwardedCall extends RequestOptions {
   readonly token?: string | undefined
   /** The user for whom the call is made, if there is no login. Only the user `nitro/gateway` is believed. */
   readonly onBehalfOf?: string | undefined
+  /** The call may run twice, so it is repeated also when it may have run. */
+  readonly idempotent?: boolean | undefined
   readonly idempotencyKey?: string | undefined
 }
 

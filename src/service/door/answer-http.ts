@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { asNitroError, systemClock, systemScheduler } from '../../../base/index.ts'
 import type { App, ServiceLimits } from '../api.ts'
+import type { ForwardedCall } from '../call/forward.ts'
 import type { Arrival } from '../wire/arrival.ts'
 import { httpDoor } from './door.ts'
 import { noHeaders } from './answers.ts'
@@ -18,7 +19,7 @@ export interface AnswerHttpOptions {
 }
 
 /** Messages are passed on as they are, so it is enough to know what they are called. */
-const codecs: readonly CodecTypes[] = [
+export const forwardedCodecs: readonly CodecTypes[] = [
   { name: 'json', types: ['application/json'] },
   { name: 'msgpack', types: ['application/msgpack', 'application/x-msgpack', 'application/vnd.msgpack'] },
   { name: 'text', types: ['text/plain'] },
@@ -40,7 +41,13 @@ export function answerHttp(
   const { onBehalfOf = 'public', limits, ...pages } = options
   const door = httpDoor({
     ...pages,
-    ...{ codecs, clock: systemClock, scheduler: systemScheduler, isDraining: () => false, home: () => ({}) },
+    ...{
+      codecs: forwardedCodecs,
+      clock: systemClock,
+      scheduler: systemScheduler,
+      isDraining: () => false,
+      home: () => ({}),
+    },
     limits: { callsMax: 1_000, messageBytesMax: 4 << 20, creditBytes: 256 << 10, ...limits },
     directory: {
       keptMs,
@@ -48,24 +55,36 @@ export function answerHttp(
       describe: (service) => app.describe(service),
     },
     take: (arrival) => {
-      passOn(app, arrival, onBehalfOf).catch((error: unknown) => arrival.fail(asNitroError(error), noHeaders))
+      passOn(app, arrival, { onBehalfOf }).catch((error: unknown) => arrival.fail(asNitroError(error), noHeaders))
     },
   })
   return door.http
 }
 
-async function passOn(app: Pick<App, 'forward'>, arrival: Arrival, onBehalfOf: string): Promise<void> {
+/** What whoever passes a call on adds to it. `timeoutMs` is for callers that name none. */
+export type Terms = Pick<ForwardedCall, 'onBehalfOf' | 'idempotent' | 'timeoutMs' | 'headers'>
+
+/** Forwards a call and gives it its answers. Rejects with the call's error, which is not told to the caller yet. */
+export async function passOn(app: Pick<App, 'forward'>, arrival: Arrival, terms: Terms): Promise<void> {
   const { head, shown, input } = arrival
   const abort = new AbortController()
   arrival.whenGone((error) => abort.abort(error))
-  const [contentType = ''] = codecs.find(({ name }) => name === head.codec)?.types ?? []
-  const { service, endpoint, timeoutMs, idempotencyKey } = head
+  const [contentType = ''] = forwardedCodecs.find(({ name }) => name === head.codec)?.types ?? []
+  const { service, endpoint, timeoutMs = terms.timeoutMs, idempotencyKey } = head
   const { body, headers } = await app.forward({
-    ...{ service, endpoint, contentType, idempotencyKey, timeoutMs, signal: abort.signal },
-    headers: Object.fromEntries(head.headers),
+    ...{
+      service,
+      endpoint,
+      contentType,
+      idempotencyKey,
+      timeoutMs,
+      idempotent: terms.idempotent,
+      signal: abort.signal,
+    },
+    headers: { ...Object.fromEntries(head.headers), ...terms.headers },
     body: input ?? arrival.messages(),
     // Without a login the call must not have the rights of the app that passes it on.
-    ...(shown.token === undefined ? { onBehalfOf } : { token: shown.token }),
+    ...(shown.token === undefined ? { onBehalfOf: terms.onBehalfOf } : { token: shown.token }),
   })
   if (body instanceof Uint8Array) return arrival.reply(body, headers)
   for await (const message of body) {

@@ -14,9 +14,10 @@ import { HttpCalls } from './http-calls.ts'
 import { Http1Exchange } from './http1.ts'
 import { Http2Exchange } from './http2.ts'
 import { Requests } from './requests.ts'
+import type { OwnPath } from './requests.ts'
 import { socketCalls } from './socket-calls.ts'
 import { Targets } from './targets.ts'
-import type { Directory } from './targets.ts'
+import type { Directory, Finder } from './targets.ts'
 import type { CodecTypes } from './input.ts'
 
 export interface HttpDoorOptions {
@@ -52,16 +53,41 @@ export interface HttpDoor {
 
 /** Makes the door. Throws `InvalidArgument` for an origin that is none. */
 export function httpDoor(options: HttpDoorOptions): HttpDoor {
-  const { clock, scheduler, limits, isDraining } = options
   const pages: PageRules = {
     allowOrigin: new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, 'allowOrigin'))),
     hosts: new Set((options.hosts ?? []).map((host) => host.toLowerCase())),
   }
-  const targets = new Targets(options.directory, clock)
-  const calls = new HttpCalls({ ...options, targets })
-  const requests = new Requests({ pages, calls, home: () => homeOf(options), isDraining })
+  const paths = new Map<string, OwnPath>([
+    ['/', async () => [200, await homeOf(options)]],
+    ['/health', () => (options.isDraining() ? [503, { status: 'draining' }] : [200, { status: 'ok' }])],
+  ])
+  const door = bareDoor({ ...options, pages, paths, targets: new Targets(options.directory, options.clock) })
   const connections = new Connections()
-  const rpc = new GrpcCalls({ ...options, targets, judge: (headers) => refuseForeign(pages, headers) })
+  return {
+    ...door,
+    http: (request, response) => {
+      connections.begin(request, response)
+      door.http(request, response)
+    },
+    drain: () => {
+      connections.endIdle()
+      door.drain()
+    },
+  }
+}
+
+export interface BareDoorOptions extends Omit<HttpDoorOptions, 'directory' | 'allowOrigin' | 'hosts' | 'home'> {
+  readonly pages: PageRules
+  readonly paths: ReadonlyMap<string, OwnPath>
+  readonly targets: Finder
+}
+
+/** A door for whoever answers other requests at the same port. It leaves idle connections of HTTP/1 to its owner. */
+export function bareDoor(options: BareDoorOptions): HttpDoor {
+  const { clock, scheduler, limits, isDraining, pages, paths } = options
+  const calls = new HttpCalls(options)
+  const requests = new Requests({ pages, calls, paths })
+  const rpc = new GrpcCalls({ ...options, judge: (headers) => refuseForeign(pages, headers) })
   const server = new GrpcServer({
     ...{ clock, scheduler, headOf: rpc.headOf, take: rpc.take, messageBytesMax: limits.messageBytesMax },
     limits: { streamUnsentBytes: limits.creditBytes },
@@ -73,16 +99,12 @@ export function httpDoor(options: HttpDoorOptions): HttpDoor {
   })
   return {
     http: (request: IncomingMessage, response: ServerResponse) => {
-      connections.begin(request, response)
       requests.answer(new Http1Exchange(request, response, { creditBytes: limits.creditBytes, isLast: isDraining }))
     },
     http2: (socket) => server.connection(socket),
-    webSocket: socketCalls({ ...options, targets, pages }),
+    webSocket: socketCalls(options),
     allowOrigins: pages.allowOrigin,
-    drain: () => {
-      connections.endIdle()
-      server.drain()
-    },
+    drain: () => server.drain(),
     close: () => {
       calls.close()
       server.close()

@@ -16,7 +16,7 @@ import { metadataOf } from './http2.ts'
 import { Inbox } from './inbox.ts'
 import { codecNamed, codecOf } from './input.ts'
 import type { CodecTypes } from './input.ts'
-import type { Target, Targets } from './targets.ts'
+import type { Finder, Target } from './targets.ts'
 import { settle } from './turns.ts'
 
 /** What all calls with the same headers share. */
@@ -33,7 +33,7 @@ export interface GrpcCallsOptions {
   readonly take: TakeCall
   readonly codecs: readonly CodecTypes[]
   readonly limits: ServiceLimits
-  readonly targets: Targets
+  readonly targets: Finder
   /** Throws for requests of foreign pages. */
   readonly judge: (headers: HeaderList) => void
 }
@@ -68,6 +68,8 @@ export class GrpcCalls {
 
   readonly take = (wire: GrpcWire, head: GrpcHead, peer: Duplex): void => {
     const fail = (error: unknown): void => finish(wire, asNitroError(error))
+    const header = (name: string): string | undefined =>
+      name === 'authorization' ? head.authorization : head.headers.get(name)
     const begin = (target: Target): void => {
       const shown = shownOf(peer, remoteOf(peer), head.authorization)
       const { service, endpoint, about } = target
@@ -78,7 +80,7 @@ export class GrpcCalls {
         wire.receive(new OneMessage(wire, (input) => this.options.take(new GrpcArrival(wire, callHead, shown, input))))
     }
     settle(
-      () => this.options.targets.find(head.path),
+      () => this.options.targets.find(head.path, undefined, { header }),
       (target) =>
         settle(
           () => begin(target),

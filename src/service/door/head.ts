@@ -11,7 +11,8 @@ export function shownOf(connection: object, remote: string, authorization: strin
   return { certificate, token: tokenOf(authorization), remote }
 }
 
-function tokenOf(authorization: string | undefined): string | undefined {
+/** The login in the header `Authorization`. Throws if it is of another kind. */
+export function tokenOf(authorization: string | undefined): string | undefined {
   if (authorization === undefined) return undefined
   const [, token] = /^Bearer +([^\s]+)$/i.exec(authorization.trim()) ?? []
   if (token !== undefined) return token

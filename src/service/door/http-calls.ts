@@ -16,7 +16,7 @@ import { HttpArrival } from './http-arrival.ts'
 import { Inbox } from './inbox.ts'
 import { codecNamed, codecOf, inputOf, mediaTypeOf, queryInput } from './input.ts'
 import type { CodecTypes, Input } from './input.ts'
-import type { Target, Targets } from './targets.ts'
+import type { Finder, Target } from './targets.ts'
 import { settle, whenThere } from './turns.ts'
 import type { Soon } from './turns.ts'
 import { unpacked } from './unpack.ts'
@@ -27,7 +27,7 @@ export interface HttpCallsOptions {
   readonly limits: ServiceLimits
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly targets: Targets
+  readonly targets: Finder
 }
 
 /** A request that calls an endpoint. */
@@ -235,7 +235,7 @@ export class HttpCalls {
   }
 
   private find({ exchange, path }: CallRequest): Soon<Target> {
-    return this.options.targets.find(path, exchange.header('micro-endpoint'))
+    return this.options.targets.find(path, exchange.header('micro-endpoint'), exchange)
   }
 
   private arrival(

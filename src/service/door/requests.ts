@@ -6,15 +6,17 @@ import { sendError } from './answers.ts'
 import { HttpError, jsonOf } from './errors.ts'
 import type { Exchange, Fields } from './exchange.ts'
 import type { HttpCalls } from './http-calls.ts'
+import type { Asker } from './targets.ts'
 import { settle } from './turns.ts'
 import type { Soon } from './turns.ts'
+
+/** Answers `GET` of a path that is no call, with a value for JSON. */
+export type OwnPath = (asker: Asker) => Soon<readonly [status: number, value: unknown]>
 
 export interface RequestsOptions {
   readonly pages: PageRules
   readonly calls: HttpCalls
-  /** What `GET /` answers. */
-  readonly home: () => Soon<Readonly<Record<string, unknown>>>
-  readonly isDraining: () => boolean
+  readonly paths: ReadonlyMap<string, OwnPath>
 }
 
 const methods = 'GET, HEAD, POST, OPTIONS'
@@ -29,7 +31,7 @@ export class Requests {
 
   /** Answers one request. Never throws. */
   answer(exchange: Exchange): void {
-    const { pages, calls } = this.options
+    const { pages, calls, paths } = this.options
     const header = (name: string): string | undefined => exchange.header(name)
     const verdict = judgePage(pages, { header, isEncrypted: exchange.isEncrypted })
     // A cache must not give one page the answer for another one.
@@ -42,8 +44,6 @@ export class Requests {
     const { page } = verdict
     const base = page === undefined ? plain : { ...plain, ...pageHeaders(page), 'access-control-expose-headers': '*' }
     const { method } = exchange
-    // A request may name the whole address, as it does to a proxy (RFC 9112, section 3.2.2).
-    const target = exchange.target.replace(/^https?:\/\/[^/?]*/i, '') || '/'
     if (page !== undefined && isPreflight(method, header)) {
       return exchange.answer(204, { ...base, ...preflightHeaders(header) }, noBody)
     }
@@ -56,27 +56,23 @@ export class Requests {
       })
       return sendError(exchange, base, error)
     }
-    const at = target.indexOf('?')
-    const path = at < 0 ? target : target.slice(0, at)
-    const query = at < 0 ? '' : target.slice(at + 1)
-    const isCall = !isRead || header('micro-endpoint') !== undefined
-    if (!isCall && path === '/') return this.home(exchange, base)
-    if (!isCall && path === '/health') return this.health(exchange, base)
-    calls.take({ exchange, path, query, base })
-  }
-
-  private home(exchange: Exchange, base: Fields): void {
+    const { path, query } = pathAndQuery(exchange.target)
+    const own = isRead && header('micro-endpoint') === undefined ? paths.get(path) : undefined
+    if (own === undefined) return calls.take({ exchange, path, query, base })
     settle(
-      this.options.home,
-      (home) => sendJson(exchange, 200, base, home),
+      () => own(exchange),
+      ([status, value]) => sendJson(exchange, status, base, value),
       (error) => sendError(exchange, base, asNitroError(error)),
     )
   }
+}
 
-  private health(exchange: Exchange, base: Fields): void {
-    const isDraining = this.options.isDraining()
-    sendJson(exchange, isDraining ? 503 : 200, base, { status: isDraining ? 'draining' : 'ok' })
-  }
+/** What a request asks for. The query is without its question mark. */
+export function pathAndQuery(target: string): { readonly path: string; readonly query: string } {
+  // A request may name the whole address, as it does to a proxy (RFC 9112, section 3.2.2).
+  const rest = target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?]*/i, '') || '/'
+  const at = rest.indexOf('?')
+  return at < 0 ? { path: rest, query: '' } : { path: rest.slice(0, at), query: rest.slice(at + 1) }
 }
 
 function sendJson(exchange: Exchange, status: number, base: Fields, value: unknown): void {

@@ -15,12 +15,12 @@ import { shownOf, remoteOf } from './head.ts'
 import { HttpArrival, left } from './http-arrival.ts'
 import { headerOf, isEncrypted, metadataOfRequest } from './http1.ts'
 import { Inbox } from './inbox.ts'
-import type { Target, Targets } from './targets.ts'
+import type { Finder, Target } from './targets.ts'
 
 export interface SocketCallsOptions {
   readonly take: TakeCall
   readonly limits: ServiceLimits
-  readonly targets: Targets
+  readonly targets: Finder
   readonly pages: PageRules
 }
 
@@ -40,7 +40,9 @@ export function socketCalls(options: SocketCallsOptions): TextSocketHandler {
 
 async function begin(call: SocketCall, request: IncomingMessage, { take, targets }: SocketCallsOptions): Promise<void> {
   const [path = '/'] = (request.url ?? '/').split('?', 1)
-  const target = await targets.find(path, headerOf(request, 'micro-endpoint'))
+  const header = (name: string): string | undefined =>
+    name === 'authorization' ? loginOf(request) : headerOf(request, name)
+  const target = await targets.find(path, header('micro-endpoint'), { header })
   const shown = shownOf(request.socket, remoteOf(request.socket), loginOf(request))
   const arrival = await call.arrival(target, metadataOfRequest(request), shown)
   if (arrival !== undefined) take(arrival)

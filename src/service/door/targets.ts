@@ -24,10 +24,21 @@ export interface Target {
   readonly about: EndpointDescription
 }
 
+/** Whoever sends a request. */
+export interface Asker {
+  /** By a name in small letters. */
+  readonly header: (name: string) => string | undefined
+}
+
+/** Finds the endpoint of a path, or of the header `Micro-Endpoint` if there is one. Throws `ServiceNotFound` and `EndpointNotFound`. */
+export interface Finder {
+  find(path: string, named: string | undefined, asker: Asker): Soon<Target>
+}
+
 /** Callers can write each name in many ways, so there is a bound to what is remembered. */
 const rememberedMax = 1_000
 
-export class Targets {
+export class Targets implements Finder {
   private readonly directory: Directory
   private readonly clock: Clock
   private known = new Map<string, { readonly target: Target; readonly atMs: number }>()
@@ -37,15 +48,13 @@ export class Targets {
     this.clock = clock
   }
 
-  /** Finds the endpoint of a path, or of the header `Micro-Endpoint` if there is one. Throws `ServiceNotFound` and `EndpointNotFound`. */
   find(path: string, named?: string): Soon<Target> {
     const typed = named ?? path
     const { keptMs = Infinity } = this.directory
     const known = this.known.get(typed)
     if (known !== undefined && (keptMs === Infinity || this.clock.monotonicMs() - known.atMs < keptMs))
       return known.target
-    const words = named === undefined ? wordsOf(path) : named.split('.').map((word) => word.trim())
-    return whenThere(this.search(words), (target) => {
+    return whenThere(this.search(wordsOf(path, named)), (target) => {
       if (this.known.size >= rememberedMax) this.known = new Map()
       this.known.set(typed, { target, atMs: this.clock.monotonicMs() })
       return target
@@ -59,7 +68,7 @@ export class Targets {
       throw new NitroError('ServiceNotFound', 'the path names no service: POST /SERVICE/METHOD, or send Micro-Endpoint')
     }
     return whenThere(directory.services(), (services) => {
-      const service = services.find((name) => plain(name) === plain(first))
+      const service = services.includes(first) ? first : services.find((name) => plain(name) === plain(first))
       if (service !== undefined) {
         return whenThere(directory.describe(service), (description) =>
           present(inService(service, description, rest.length === 0 ? 'call' : rest.join('.'))),
@@ -78,7 +87,8 @@ export class Targets {
 }
 
 /** The words of a path: `/greet.v1.Greeter/Hello` is `Greeter` and `Hello`. */
-function wordsOf(path: string): readonly string[] {
+export function wordsOf(path: string, named: string | undefined): readonly string[] {
+  if (named !== undefined) return named.split('.').map((word) => word.trim())
   let decoded = path
   try {
     decoded = decodeURIComponent(path)
@@ -92,7 +102,7 @@ function wordsOf(path: string): readonly string[] {
 }
 
 /** Names in the form in which case, dashes and underscores do not count. */
-function plain(name: string): string {
+export function plain(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
 }
 
@@ -119,7 +129,7 @@ function present(found: Target | NitroError): Target {
   return found
 }
 
-function noService(typed: string, names: readonly string[]): NitroError {
+export function noService(typed: string, names: readonly string[]): NitroError {
   const near = nearestName(typed.toLowerCase(), names)
   const hint = near === undefined ? '' : `; did you mean ${near}?`
   return new NitroError('ServiceNotFound', `there is no service ${quoted(typed)} here${hint}`, { retryable: false })

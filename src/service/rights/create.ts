@@ -17,6 +17,8 @@ export interface RightsOptions {
   readonly user: string | undefined
   /** Hears why the cluster does not say who may call. */
   readonly logger: Logger
+  /** The key whose readers are admitted. Default: that of the right to call. */
+  readonly keyOf?: typeof callKey | undefined
   /** The most answers that are kept. Default 20,000. */
   readonly answersMax?: number | undefined
 }
@@ -108,14 +110,14 @@ class AskedRights implements ClusterRights {
   }
 
   private question(shown: Shown, service: string, endpoint: string, caller: string): Question {
-    const { namespace, auth, clock, user: own } = this.options
+    const { namespace, auth, clock, user: own, keyOf = callKey } = this.options
     const name = `${service}/${endpoint} ${caller}`
     let question = this.questions.get(name)
     if (question === undefined) {
       const { certificate, token, onBehalfOf, isOwn } = shown
       const matter = {
         shown: { certificate, token, onBehalfOf, isOwn },
-        ...{ own, key: callKey(namespace, service, endpoint), name: `${namespace}/${service}/${endpoint}` },
+        ...{ own, key: keyOf(namespace, service, endpoint), name: `${namespace}/${service}/${endpoint}` },
       }
       // Whoever invents logins must not fill the memory with them.
       let isKept = false
