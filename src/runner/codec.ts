@@ -2,4 +2,5 @@
 export type * from './state/asking.ts'
 export * from './state/keys.ts'
 export type * from './state/model.ts'
+export * from './state/relaying.ts'
 export * from './state/values.ts'
