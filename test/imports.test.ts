@@ -38,6 +38,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
   'src/runner': 'base net src/api src/store src/client src/entry src/service prom-client node:',
+  'src/gateway/http': 'base net src/api src/client src/service types:src/runner prom-client node:',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
@@ -46,7 +47,7 @@ const allowed: Readonly<Record<string, string>> = {
     'src/replica src/node src/server src/service src/runner',
   'src/cli':
     'base execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage src/replica src/node ' +
-    'src/entry src/server src/service src/runner src/testing ' +
+    'src/entry src/server src/service src/runner src/gateway/http src/testing ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',
@@ -62,7 +63,7 @@ const publicFiles = new Set(['index.ts', 'codec.ts'])
 const besides = new Set([
   ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
   ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
-  ...['execution/format/stream-query-codec.ts', 'src/service/tools.ts'],
+  ...['execution/format/stream-query-codec.ts', 'src/service/tools.ts', 'src/service/gateway.ts'],
   ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
@@ -78,7 +79,8 @@ const besides = new Set([
 const wings: Readonly<Record<string, string>> = {
   execution: 'format keys leases sessions sync documents streams auth trust user-programs programs machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
-  'src/runner': 'state plan deploy sources host prepare system',
+  'src/runner': 'state plan deploy sources host relay prepare system',
+  'src/gateway/http': 'known sites',
   'src/gateway/etcd': 'schema rpc json node services',
 }
 

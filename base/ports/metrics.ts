@@ -92,6 +92,19 @@ export const metricTable = {
     'Broadcast messages that handlers of this process have ended.',
   ],
   nitrostate_service_messages_failed_total: ['counter', 'Broadcast messages that their handlers ended with an error.'],
+  nitrostate_gateway_requests_total: [
+    'counter',
+    'Requests of HTTP/1 that have ended, by `namespace`, `service` and `status`.',
+  ],
+  nitrostate_gateway_request_duration_seconds: [
+    'histogram',
+    'Time from such a request to its end, by `namespace` and `service`.',
+  ],
+  nitrostate_gateway_calls_total: [
+    'counter',
+    'Calls of any protocol that were passed on to apps, by `namespace`, `service` and `outcome`.',
+  ],
+  nitrostate_gateway_connections: ['gauge', 'Open connections of callers.'],
   nitrostate_stream_events_appended_total: [
     'counter',
     'Events of this process that streams have taken, without those of transactions.',

@@ -14,6 +14,7 @@ import { devCommand } from './commands/dev.ts'
 import { docCommand } from './commands/doc.ts'
 import { envCommand } from './commands/env.ts'
 import { exportCommand } from './commands/export.ts'
+import { gatewayCommand } from './commands/gateway.ts'
 import { getCommand } from './commands/get.ts'
 import { hashCommand } from './commands/hash.ts'
 import { healthCommand } from './commands/health.ts'
@@ -101,6 +102,7 @@ function buildProgram(context: CliContext, childWords: number): Command {
         servicesCommand(context),
         callCommand(context),
         serviceCommand(context),
+        gatewayCommand(context),
       ],
     ],
     ['Documents:', [docCommand(context)]],

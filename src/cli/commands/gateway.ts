@@ -1,0 +1,81 @@
+/** `nitrostate gateway ...` */
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { parseAddress } from '../../../net/index.ts'
+import { duration, endpointList, oneOf } from '../arguments.ts'
+import type { CliContext } from '../context.ts'
+import type { GatewayFlags } from '../gateway/run.ts'
+import { namespaceName } from '../namespace.ts'
+import { defaultEndpoints } from '../shared.ts'
+
+const examples = `
+Examples:
+  # beside a cluster on this machine
+  nitrostate gateway http
+  curl -d name=Jane localhost:8080/helloworld/call
+
+  # for everybody, with an invite that "nitrostate invite --service nitro/gateway" has made
+  nitrostate gateway http --invite @invite.txt --listen 0.0.0.0:443 --cert-file cert.pem --key-file key.pem`
+
+/** The processes by which other protocols reach a cluster. */
+export function gatewayCommand(context: CliContext): Command {
+  return new Command('gateway').description('run a gateway to a cluster').addCommand(httpCommand(context))
+}
+
+function httpCommand(context: CliContext): Command {
+  const option = (flags: string, help: string): Option => new Option(flags, help)
+  const options = [
+    option('--listen <host:port>', 'address to listen on').argParser(address).default('127.0.0.1:8080'),
+    oneOf(option('--if-in-use <what>', 'if the port is in use: fail, wait for it, or take an other one'), [
+      ...['fail', 'wait', 'other'],
+    ]).default('fail'),
+    option(
+      '--endpoints <host:port,...>',
+      `addresses of nodes (env: NITROSTATE_ENDPOINTS, default: those of the identity, else ${defaultEndpoints.join(',')})`,
+    ).argParser(endpointList),
+    option('--identity <file>', 'identity file of the user nitro/gateway (env: NITROSTATE_IDENTITY)').conflicts(
+      'invite',
+    ),
+    option('--invite <invite>', 'invite for nitro/gateway, or @file (env: NITROSTATE_INVITE)'),
+    option('--namespace <name>', 'namespace of requests without Nitro-Namespace (default: default)').argParser(
+      namespaceName,
+    ),
+    option('--host <name>', 'the host whose runner runs on this machine: its websites are reached directly'),
+    option('--server-name <name,...>', 'host names by which callers know this gateway').argParser(hostNames),
+    option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(list),
+    option('--cert-file <file>', 'certificate that browsers know, PEM; read again every 10 s'),
+    option('--key-file <file>', 'its private key, PEM (default: it stands in the same file)'),
+    option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and believe X-Forwarded-*'),
+    option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(address),
+    option('--grace <time>', 'how long requests may go on after SIGTERM (default: 10s)').argParser(duration),
+    oneOf(option('--log-level <level>', 'what is logged'), ['debug', 'info', 'warn', 'error', 'silent']).default(
+      'info',
+    ),
+    option('--exit-with-parent', 'stop when standard input closes'),
+  ]
+  const command = new Command('http').description('pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C')
+  for (const one of options) command.addOption(one)
+  return command.addHelpText('after', examples).action(async () => {
+    const { runGateway } = await import('../gateway/run.ts')
+    await runGateway(context, command.optsWithGlobals<GatewayFlags>())
+  })
+}
+
+/** Port 0 is any free one. */
+function address(value: string): string {
+  try {
+    parseAddress(value)
+    return value
+  } catch {
+    throw new InvalidArgumentError('Expected host:port, such as 127.0.0.1:8080.')
+  }
+}
+
+function list(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...value.split(',').map((one) => one.trim())]
+}
+
+function hostNames(value: string, before: readonly string[] = []): readonly string[] {
+  const names = list(value, before)
+  if (names.every((name) => /^[\w.-]+$/.test(name))) return names
+  throw new InvalidArgumentError('Expected host names without scheme and port, such as api.example.')
+}

@@ -1,0 +1,85 @@
+/** What the gateway answers itself: its services, their OpenAPI document, and its health. */
+import { tokenOf } from '../../service/gateway.ts'
+import type { Asker, Description, OwnPath } from '../../service/gateway.ts'
+import { isGranted } from './known/callers.ts'
+import type { Namespace } from './known/namespace.ts'
+import type { Namespaces } from './known/namespaces.ts'
+import type { KnownService } from './known/service.ts'
+import { openApiOf } from './openapi.ts'
+
+/** Questions to the cluster, or to services, that one request has under way. */
+const atOnce = 16
+
+export interface OwnPathsOptions {
+  readonly namespaces: Namespaces
+  readonly version: string
+  readonly isDraining: () => boolean
+}
+
+export function ownPaths({ namespaces, version, isDraining }: OwnPathsOptions): ReadonlyMap<string, OwnPath> {
+  const home: OwnPath = async (asker) => {
+    const { namespace, services } = await seenBy(namespaces, asker)
+    return [200, { version, namespace: namespace.name, services: services.map(summaryOf) }]
+  }
+  const openApi: OwnPath = async (asker) => {
+    const { namespace, services, token } = await seenBy(namespaces, asker)
+    const apps = services.filter(({ kind, instances }) => kind === 'app' && instances.length > 0)
+    const descriptions = await mapped(apps, ({ name }) => callable(namespace, name, token))
+    const isNamed = namespace !== namespaces.home
+    return [200, openApiOf({ version, namespace: namespace.name, isNamed, descriptions })]
+  }
+  // A gateway that has lost its cluster stays ready, since its calls go on.
+  const ready: OwnPath = () => {
+    const status = isDraining() ? 'draining' : namespaces.home.isKnown ? 'ok' : 'waiting for the cluster'
+    return [status === 'ok' ? 200 : 503, { status }]
+  }
+  return new Map<string, OwnPath>([
+    ['/', home],
+    ['/openapi.json', openApi],
+    ['/livez', () => [200, { status: 'ok' }]],
+    ['/readyz', ready],
+  ])
+}
+
+/** The services that a caller may know of, by their names. */
+async function seenBy(
+  namespaces: Namespaces,
+  asker: Asker,
+): Promise<{ namespace: Namespace; token: string | undefined; services: readonly KnownService[] }> {
+  const token = tokenOf(asker.header('authorization'))
+  const namespace = await namespaces.of(asker.header('nitro-namespace'))
+  const all = [...namespace.services.values()].filter(({ kind }) => kind !== 'worker')
+  all.sort((one, other) => (one.name < other.name ? -1 : 1))
+  const services = await mapped(all, async (one) =>
+    (await isGranted(() => namespace.callers.mustSee(token, one.name))) ? one : undefined,
+  )
+  return { namespace, token, services }
+}
+
+function summaryOf({ name, kind, instances, listening }: KnownService): object {
+  return { name, kind, instances: (kind === 'port' ? listening : instances).length }
+}
+
+/** The endpoints that a caller may call; undefined if the service does not answer. */
+async function callable(
+  { descriptions, callers }: Namespace,
+  name: string,
+  token: string | undefined,
+): Promise<Description | undefined> {
+  const description = await Promise.resolve(descriptions.of(name)).catch(() => undefined)
+  if (description === undefined) return undefined
+  const endpoints = []
+  for (const one of description.endpoints) {
+    if (await isGranted(() => callers.admit(token, name, one.name))) endpoints.push(one)
+  }
+  return { ...description, name, endpoints }
+}
+
+/** Maps a few at a time, and leaves out what becomes undefined. */
+async function mapped<T, U>(list: readonly T[], map: (one: T) => Promise<U | undefined>): Promise<U[]> {
+  const results: U[] = []
+  for (let at = 0; at < list.length; at += atOnce) {
+    for (const one of await Promise.all(list.slice(at, at + atOnce).map(map))) if (one !== undefined) results.push(one)
+  }
+  return results
+}

@@ -1,0 +1,76 @@
+/** Headers on their way to a website and back (RFC 9110, section 7.6). Lists are as Node's `rawHeaders`: name, value, name, value. */
+import type { IncomingMessage } from 'node:http'
+import { headerOf, isEncrypted, remoteOf } from '../../../service/gateway.ts'
+
+/** Those of one connection. */
+const hopByHop: ReadonlySet<string> = new Set(
+  'connection keep-alive proxy-connection proxy-authenticate proxy-authorization te trailer transfer-encoding upgrade http2-settings'.split(
+    ' ',
+  ),
+)
+/** What the gateway says itself. Some servers read `_` as `-`, so that is no way around. */
+const ownPattern = /^(?:host|content-length|expect|nitrostate[-_]user|x[-_]forwarded[-_](?:for|host|proto|prefix))$/
+/** What else programs believe of their proxy. */
+const proxyPattern = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/
+const withoutBody: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS', 'DELETE', 'TRACE'])
+
+export interface Forwarding {
+  /** What was taken off the path. */
+  readonly prefix: string
+  /** The user of the login that has let the caller in; then the website does not get that login. */
+  readonly user: string | undefined
+  readonly isBehindProxy: boolean
+  readonly isUpgrade: boolean
+}
+
+/** The value of `X-Forwarded-For`. What the caller says counts only if it is a proxy. `remote` is `host:port`. */
+export function forwardedFor(remote: string, said: string | undefined, isBehindProxy: boolean): string {
+  const bare = remote.startsWith('[') ? remote.slice(1, remote.indexOf(']')) : remote.slice(0, remote.lastIndexOf(':'))
+  return isBehindProxy && said !== undefined ? `${said}, ${bare}` : bare
+}
+
+export function hasBody({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
+}
+
+/** The headers that a website gets. */
+export function requestHeaders(
+  request: IncomingMessage,
+  { prefix, user, isBehindProxy, isUpgrade }: Forwarding,
+): string[] {
+  const said = (name: string): string | undefined => (isBehindProxy ? headerOf(request, name) : undefined)
+  const isLeftOut = (name: string): boolean =>
+    ownPattern.test(name) ||
+    (!isBehindProxy && proxyPattern.test(name)) ||
+    (user !== undefined && name === 'authorization')
+  const { host = 'localhost' } = request.headers
+  const list = ['Host', host, ...endToEnd(request, isLeftOut)]
+  list.push(...(isUpgrade ? ['Connection', 'Upgrade', 'Upgrade', 'websocket'] : framing(request)))
+  list.push('X-Forwarded-For', forwardedFor(remoteOf(request.socket), said('x-forwarded-for'), isBehindProxy))
+  list.push('X-Forwarded-Host', said('x-forwarded-host') ?? host)
+  list.push('X-Forwarded-Proto', said('x-forwarded-proto') ?? (isEncrypted(request) ? 'https' : 'http'))
+  const whole = (said('x-forwarded-prefix') ?? '') + prefix
+  if (whole !== '') list.push('X-Forwarded-Prefix', whole)
+  if (user !== undefined) list.push('Nitrostate-User', encodeURI(user))
+  return list
+}
+
+/** Where the body ends is said anew, whatever `Connection` names: a body without that would be read as the next request. */
+function framing({ headers, method }: IncomingMessage): readonly string[] {
+  const { 'transfer-encoding': encoding, 'content-length': length } = headers
+  if (encoding !== undefined) return ['Transfer-Encoding', encoding]
+  return length === undefined && withoutBody.has(method) ? [] : ['Content-Length', length ?? '0']
+}
+
+/** The headers of a message that go on. `isLeftOut` gets names in small letters. */
+export function endToEnd({ rawHeaders, headers }: IncomingMessage, isLeftOut?: (name: string) => boolean): string[] {
+  const named = headers.connection?.toLowerCase().split(/\s*,\s*/)
+  const list: string[] = []
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const typed = rawHeaders[at] as string
+    const name = typed.toLowerCase()
+    if (hopByHop.has(name) || named?.includes(name) === true || isLeftOut?.(name) === true) continue
+    list.push(typed, rawHeaders[at + 1] as string)
+  }
+  return list
+}

@@ -1,0 +1,177 @@
+/** Websites, which are services that listen on `PORT`: who may visit one, and which instance gets a request. */
+import { setMaxListeners } from 'node:events'
+import { NitroError, asNitroError } from '../../../../base/index.ts'
+import { judgePage } from '../../../../net/index.ts'
+import type { PageRules } from '../../../../net/index.ts'
+import { HttpError, headerOf, isEncrypted, pathAndQuery, pause, tokenOf } from '../../../service/gateway.ts'
+import { isGranted, withLoginAsked } from '../known/callers.ts'
+import { lapsedMs } from '../known/namespace.ts'
+import type { Namespace } from '../known/namespace.ts'
+import type { Namespaces } from '../known/namespaces.ts'
+import type { GatewayPorts } from '../known/ports.ts'
+import { outageOf } from '../known/service.ts'
+import type { KnownService, Reported } from '../known/service.ts'
+import { hasBody, requestHeaders } from './headers.ts'
+import { Relays } from './relays.ts'
+import { send } from './sending.ts'
+import type { Outcome, Sending } from './sending.ts'
+import { refuse } from './visit.ts'
+import type { Visit } from './visit.ts'
+import { Way } from './way.ts'
+import type { WayOptions } from './way.ts'
+
+/** The endpoint that the right to visit a website is named by. */
+const siteEndpoint = 'call'
+/** Between two rounds over instances that can't be reached. */
+const roundMs = 100
+const outMs = 5_000
+/** These change nothing (RFC 9110, section 9.2.1), so they may be sent a second time. A third could kill a third instance. */
+const safeMethods: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+export interface SitesOptions extends GatewayPorts {
+  readonly namespaces: Namespaces
+  readonly pages: PageRules
+  readonly host: string | undefined
+  readonly patienceMs: number
+  readonly reachMs: number
+  readonly isDraining: () => boolean
+}
+
+export class Sites {
+  private readonly options: SitesOptions
+  private readonly wayOptions: WayOptions
+  /** An instance that starts anew has another report, and so another way. Idle connections of the old one end by themselves. */
+  private readonly ways = new WeakMap<Reported, Way>()
+  private readonly stop = new AbortController()
+  private turn = 0
+
+  constructor(options: SitesOptions) {
+    this.options = options
+    this.wayOptions = { ...options, relays: new Relays(options) }
+    setMaxListeners(0, this.stop.signal)
+  }
+
+  /** Answers a visit. Never throws. */
+  take(visit: Visit, service: KnownService): void {
+    visit.request.on('error', () => undefined)
+    visit.response.on('error', () => undefined)
+    this.answer(visit, service).catch((error: unknown) => refuse(visit, withLoginAsked(asNitroError(error))))
+  }
+
+  private async answer(visit: Visit, service: KnownService): Promise<void> {
+    const { namespaces, pages, scheduler, patienceMs, isDraining } = this.options
+    const { request, response, prefix, head } = visit
+    mustNotBeForeign(pages, visit)
+    const namespace = await namespaces.of(service.namespace)
+    const user = await admitted(namespace, service.name, visit)
+    const { path, query } = pathAndQuery(request.url ?? '/')
+    const search = request.url?.includes('?') === true ? `?${query}` : ''
+    // A page that is shown at `/site` would take its relative links for other services.
+    if (path === prefix && isNavigation(visit))
+      return void response.writeHead(307, { location: `${path}/${search}` }).end()
+    const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
+    await this.pass(namespace, service, {
+      ...{ visit, scheduler, patienceMs, isDraining },
+      path: (path.slice(prefix.length) || '/') + search,
+      headers: requestHeaders(request, forwarding),
+    })
+  }
+
+  private async pass(namespace: Namespace, first: KnownService, sending: Sending): Promise<void> {
+    const { clock, scheduler, reachMs } = this.options
+    const { request } = sending.visit
+    const tried = new Set<Way>()
+    let mayHaveRun = false
+    let untilMs: number | undefined
+    while (!request.socket.destroyed) {
+      const service = namespace.services.get(first.name)
+      const ways = service === undefined ? [] : this.waysTo(service)
+      const way = this.choose(ways.filter((one) => !tried.has(one)))
+      if (ways.length === 0 || this.stop.signal.aborted || clock.monotonicMs() >= (untilMs ?? Infinity)) {
+        throw mayHaveRun ? failureOf('broken', first.name) : outageOf(service ?? first, clock.wallMs())
+      }
+      if (way === undefined) {
+        await pause(scheduler, roundMs, this.stop.signal)
+        tried.clear()
+        continue
+      }
+      const outcome = await this.sendBy(way, sending)
+      if (outcome === 'over') return
+      const mayRepeat: boolean =
+        outcome === 'broken' && !mayHaveRun && safeMethods.has(request.method) && !hasBody(request)
+      if (outcome !== 'unsent' && !mayRepeat) throw failureOf(outcome, first.name)
+      mayHaveRun ||= mayRepeat
+      untilMs ??= clock.monotonicMs() + reachMs
+      tried.add(way)
+    }
+  }
+
+  private async sendBy(way: Way, sending: Sending): Promise<Outcome> {
+    way.underWay++
+    try {
+      const outcome = await send(way, sending)
+      if (outcome === 'unsent') way.outUntilMs = this.options.clock.monotonicMs() + outMs
+      return outcome
+    } finally {
+      way.underWay--
+    }
+  }
+
+  private waysTo({ listening, lapsed, wanted }: KnownService): readonly Way[] {
+    const sinceMs = this.options.clock.monotonicMs() - lapsedMs
+    const isLastHope = listening.length === 0 && wanted?.running === true
+    const reports = isLastHope ? lapsed.filter(({ atMs }) => atMs > sinceMs).map(({ report }) => report) : listening
+    return reports.map((report) => {
+      let way = this.ways.get(report)
+      if (way === undefined) this.ways.set(report, (way = new Way(this.wayOptions, report)))
+      return way
+    })
+  }
+
+  /** The one with the fewest requests, in turn, and one that was out of reach only if there is no other. */
+  private choose(ways: readonly Way[]): Way | undefined {
+    const nowMs = this.options.clock.monotonicMs()
+    const well = ways.filter(({ outUntilMs }) => outUntilMs <= nowMs)
+    const from = well.length > 0 ? well : ways
+    let best: Way | undefined
+    this.turn = (this.turn + 1) % 2 ** 30
+    for (let at = 0; at < from.length; at++) {
+      const way = from[(this.turn + at) % from.length] as Way
+      if (best === undefined || way.underWay < best.underWay) best = way
+    }
+    return best
+  }
+
+  close(): Promise<void> {
+    this.stop.abort()
+    return this.wayOptions.relays.close()
+  }
+}
+
+/** Whether a browser opens the page itself, as for a link. */
+function isNavigation({ request }: Visit): boolean {
+  const { 'sec-fetch-mode': mode, 'sec-fetch-dest': destination = 'document' } = request.headers
+  return request.method === 'GET' && mode === 'navigate' && destination === 'document'
+}
+
+function mustNotBeForeign(pages: PageRules, visit: Visit): void {
+  const { request } = visit
+  const verdict = judgePage(pages, { header: (name) => headerOf(request, name), isEncrypted: isEncrypted(request) })
+  if (verdict.passes || (verdict.rule === 'Sec-Fetch-Site' && isNavigation(visit))) return
+  throw new NitroError('PermissionDenied', verdict.message)
+}
+
+/** The user of the caller's login. Undefined for a website that everybody may visit, since it may have logins of its own. */
+async function admitted({ callers }: Namespace, name: string, { request }: Visit): Promise<string | undefined> {
+  if (await isGranted(() => callers.admit(undefined, name, siteEndpoint))) return undefined
+  return callers.admit(tokenOf(request.headers.authorization), name, siteEndpoint)
+}
+
+function failureOf(outcome: Outcome, name: string): NitroError {
+  if (outcome === 'stalled')
+    return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the body did not go on')
+  if (outcome === 'late') return new NitroError('Timeout', `${name} did not answer in time`, { executed: 'maybe' })
+  return new NitroError('ConnectionClosed', `the instance of ${name} went away before it answered`, {
+    executed: 'maybe',
+  })
+}

@@ -1,0 +1,102 @@
+/** The connections to one instance of a website: made directly on the gateway's own host, else through the instance's runner. */
+import { Agent } from 'node:http'
+import type { ClientRequest, ClientRequestArgs } from 'node:http'
+import { connect } from 'node:net'
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { NitroError } from '../../../../base/index.ts'
+import type { Timer } from '../../../../base/index.ts'
+import { isLoopback, parseAddress } from '../../../../net/index.ts'
+import type { GatewayPorts } from '../known/ports.ts'
+import type { Reported } from '../known/service.ts'
+import type { Relays } from './relays.ts'
+
+const connectMs = 3_000
+/** Shorter than programs keep idle connections, so that none ends one while a request is on its way. */
+const idleMs = 1_000
+/** A runner that stops waits for the connections through it, so none is used for long. */
+const relayedMs = 2_000
+
+export interface WayOptions extends GatewayPorts {
+  readonly relays: Relays
+  /** The host that the gateway runs on, if it was told. */
+  readonly host: string | undefined
+}
+
+export class Way extends Agent {
+  /** Requests that were given to this instance and have no answer yet. */
+  underWay = 0
+  /** Until this monotonic time others are preferred, since this one could not be reached. */
+  outUntilMs = 0
+  private readonly ports: WayOptions
+  private readonly report: Reported
+  private readonly lastUseMs = new WeakMap<Duplex, number>()
+  private readonly idle = new WeakMap<Duplex, Timer>()
+
+  constructor(ports: WayOptions, report: Reported) {
+    super({ keepAlive: true })
+    this.ports = ports
+    this.report = report
+  }
+
+  /** A request gets its socket only when the program has accepted, so one that fails before has not been sent. */
+  override createConnection(
+    _options: ClientRequestArgs,
+    done?: (error: Error | null, stream: Duplex) => void,
+  ): undefined {
+    this.connect().then(
+      (socket) => {
+        socket.on('error', () => undefined).once('close', () => this.idle.get(socket)?.cancel())
+        done?.(null, socket)
+      },
+      (error: Error) => done?.(error, undefined as never),
+    )
+  }
+
+  override keepSocketAlive(socket: Duplex): boolean {
+    const { clock, scheduler } = this.ports
+    if (clock.monotonicMs() > (this.lastUseMs.get(socket) ?? Infinity)) return false
+    if ((super.keepSocketAlive(socket) as unknown) === false) return false
+    this.idle.set(
+      socket,
+      scheduler.after(idleMs, () => socket.destroy()),
+    )
+    return true
+  }
+
+  override reuseSocket(socket: Duplex, request: ClientRequest): void {
+    this.idle.get(socket)?.cancel()
+    super.reuseSocket(socket, request)
+  }
+
+  private async connect(): Promise<Duplex> {
+    const { report, ports } = this
+    if (report.host === ports.host) {
+      try {
+        return await this.directly()
+      } catch {
+        // The runner knows where the program listens now, even while it can't tell the cluster.
+      }
+    }
+    const socket = await ports.relays.connect(report, connectMs)
+    this.lastUseMs.set(socket, ports.clock.monotonicMs() + relayedMs)
+    return socket
+  }
+
+  private directly(): Promise<Socket> {
+    return new Promise((resolve, reject) => {
+      const place = parseAddress(this.report.address)
+      // A report must not make the gateway call other machines.
+      if (!isLoopback(place.host)) throw new NitroError('InsecureAddress', 'the program does not listen on loopback')
+      const socket = connect({ ...place, noDelay: true }, () => {
+        timer.cancel()
+        resolve(socket)
+      })
+      const timer = this.ports.scheduler.after(connectMs, () => socket.destroy(new NitroError('Timeout', 'no answer')))
+      socket.once('error', (error) => {
+        timer.cancel()
+        reject(error)
+      })
+    })
+  }
+}
