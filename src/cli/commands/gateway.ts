@@ -14,7 +14,7 @@ Examples:
   curl -d name=Jane localhost:8080/helloworld/call
 
   # for everybody, with an invite that "nitrostate invite --service nitro/gateway" has made
-  nitrostate gateway http --invite @invite.txt --listen 0.0.0.0:443 --cert-file cert.pem --key-file key.pem`
+  nitrostate gateway http --invite @invite.txt --listen 0.0.0.0:443 --cert-file both.pem`
 
 /** The processes by which other protocols reach a cluster. */
 export function gatewayCommand(context: CliContext): Command {
