@@ -1,0 +1,100 @@
+/** `run`, `services` and `service`, on a real node in memory without a runner. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { NitroError } from '../../base/index.ts'
+import { errorText } from '../../src/cli/exit-codes.ts'
+import { openNode, type Node } from '../../src/node/index.ts'
+import {
+  bytesOf,
+  progressKey,
+  readRelease,
+  readWanted,
+  releaseKey,
+  reportKey,
+  wantedKey,
+} from '../../src/runner/codec.ts'
+import { createApp } from '../../src/service/index.ts'
+import { folderWith } from '../runner/folders.ts'
+import { runBoxed, type Outcome } from './box.ts'
+
+let node: Node
+beforeAll(async () => {
+  node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
+  await node.ready()
+})
+afterAll(() => node.close())
+
+const cli = (...args: string[]): Promise<Outcome> => runBoxed(args, { node })
+const placeOf = (name: string) => ({ namespace: 'default', name })
+const valueAt = async (key: string): Promise<Uint8Array> => (await node.store.get(key))?.value ?? new Uint8Array()
+
+test('flags count before nitrostate.json, which may be saved as Windows saves files', async () => {
+  const settings = {
+    instances: 2,
+    memory: '1G',
+    env: { A: 1, B: 'file', C: 'gone' },
+    command: 'node a.js',
+    on: { zone: 'a' },
+  }
+  const file = Buffer.from(`\uFEFF${JSON.stringify(settings, undefined, 2).replaceAll('\n', '\r\n')}`, 'utf16le')
+  const folder = folderWith({ 'nitrostate.json': file, 'package.json': '{ "name": "@acme/My_Shop" }' })
+  const { code, out, err } = await cli('run', folder, '--env', 'B=a=b', '--unset', 'C', '--instances', 'each')
+  expect([code, out]).toEqual([1, expect.stringMatching(/^release 1: 2 files, \d+ B; failed\n$/)])
+  expect(err).toMatch(/taken for a program that listens on PORT.*\nerror: NoRoom: no runner is there/)
+  const shop = placeOf('my-shop')
+  expect(readWanted(await valueAt(wantedKey(shop)))).toMatchObject({
+    instances: 'each host',
+    memoryMb: 1024,
+    on: { zone: 'a' },
+  })
+  const { env, kind, command } = readRelease(await valueAt(releaseKey(shop, 1)))
+  expect([env, kind, command]).toEqual([{ A: '1', B: 'a=b' }, 'port', ['node', 'a.js']])
+})
+
+test('the words after -- are the command, and code that imports nitrostate/service is an app', async () => {
+  const folder = folderWith({ 'src/a.js': "import 'nitrostate/service'" })
+  const { out } = await cli('run', folder, '--name', 'words', '--no-wait', '-o', 'json', '--', 'node', '--name', 'a b')
+  expect(JSON.parse(out)).toEqual({ name: 'words', release: 1 })
+  expect(readRelease(await valueAt(releaseKey(placeOf('words'), 1)))).toMatchObject({
+    kind: 'app',
+    command: ['node', '--name', 'a b'],
+  })
+})
+
+test.each([
+  ['{ "instanses": 2 }', /unknown key "instanses"; known are name, kind/],
+  ['{ "memory": 512 }', /"memory" of nitrostate.json is wrong.*512M/],
+  ['{ "command": "a && b" }', /"command" .* no shell reads it/],
+  ['{\n"kind": "app",\n}', /is not JSON, line 3/],
+  ['[]', /no JSON object/],
+])('nitrostate.json with %s is a mistake that is named', async (text, why) => {
+  const { code, err } = await cli('run', folderWith({ 'nitrostate.json': text }))
+  expect([code, err]).toEqual([2, expect.stringMatching(why)])
+})
+
+test('services lists what is run, with its trouble, and apps that run by themselves', async () => {
+  await using app = createApp({ cluster: node, name: 'alone' }).handle({ hello: () => 'hello' })
+  await app.start()
+  await cli('run', folderWith({ 'app.js': '' }), '--name', 'mailer', '--no-wait')
+  const mailer = placeOf('mailer')
+  const revision = (await node.store.get(wantedKey(mailer)))?.modRevision ?? 0
+  await node.store.put(progressKey(mailer), bytesOf({ revision, state: 'done', good: 1, since: 0 }))
+  const report = { state: 'crashing', since: 0, release: 1, pid: 0, address: '', restarts: 4, adopted: false } as const
+  const last = { code: 7, signal: null, at: 0 }
+  await node.store.put(
+    reportKey({ ...mailer, instance: 1, host: 'm1' }),
+    bytesOf({ ...report, last, lines: ['\u001b[2Jboom'] }),
+  )
+  const { out } = await cli('services')
+  expect(out).toMatch(/^alone +by itself +1 /m)
+  expect(out).toMatch(/^mailer +down +0 of 1 +1 +m1 +instance 1 ends with exit code 7$/m)
+  expect((await cli('services', 'mailer')).err).toContain(String.raw`  | \u001b[2Jboom`)
+  expect(JSON.parse((await cli('services', 'mailer', '-o', 'json')).out)).toMatchObject([{ restarts: 4, lastCode: 7 }])
+  expect((await cli('services', 'nobody')).code).toBe(3)
+})
+
+test('a release that fails is told with its last lines', () => {
+  const error = new NitroError('BuildFailed', 'npm ci ended with exit code 1', {
+    details: { lines: ['npm error 404'] },
+  })
+  expect(errorText(error)).toBe('error: BuildFailed: npm ci ended with exit code 1\n  | npm error 404\n')
+})

@@ -1,0 +1,155 @@
+/** The preparer on a real disk, with an encrypted node. What needs npm is in `e2e:run`. */
+import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Client } from '../../../src/client/index.ts'
+import { connect } from '../../../src/entry/index.ts'
+import type { Node } from '../../../src/node/index.ts'
+import { createPreparer, pieceKey } from '../../../src/runner/index.ts'
+import type { Preparation, Preparer, Release } from '../../../src/runner/index.ts'
+import { commandIn } from '../../../src/runner/prepare/command.ts'
+import { Shelf } from '../../../src/runner/prepare/shelf.ts'
+import { openCode } from '../../../src/runner/sources/index.ts'
+import { createApp } from '../../../src/service/index.ts'
+import { TrustWorld } from '../../node/trust/world.ts'
+import { root } from '../../sources.ts'
+import { folderWith } from '../folders.ts'
+import type { Files } from '../folders.ts'
+
+const { signal } = new AbortController()
+
+describe('a release', () => {
+  const world = new TrustWorld()
+  let node: Node
+  let client: Client
+  beforeAll(async () => {
+    node = await world.node()
+    client = await world.client(node, await world.identity(node, { service: 'nitro/runner' }))
+  })
+  afterAll(() => world.close())
+
+  const preparerIn = (directory: string): Preparer => createPreparer({ client, endpoints: [node.address], directory })
+
+  async function released(number: number, files: Files, env: Release['env'] = {}): Promise<Preparation> {
+    const { source, packed = { hash: '', bytes: '' } } = await openCode(folderWith(files))
+    await node.store.put(pieceKey('shop', packed.hash, 0), packed.bytes)
+    const place = { namespace: 'shop', name: 'billing', instance: 1, host: 'm1' }
+    return { place, number, release: { kind: 'app', source, env, by: '', at: 0 }, signal, say() {} }
+  }
+
+  test('gets its files, nitrostate without a registry, an identity and its secrets', async () => {
+    await using app = createApp({ cluster: node, namespace: 'shop' })
+    await app.settings('billing').set('db', { url: 'postgres://db', pool: [1] }, { secret: true })
+    const files = { 'service.js': '1', 'package.json': '\uFEFF{ "dependencies": { "nitrostate": "^0.2.0" } }' }
+    const env = { DB: 'config:db.url', POOL: 'config:db.pool', LEVEL: 'info' }
+    const preparer = preparerIn(folderWith())
+    const { directory, command, environment } = await preparer.prepare(await released(1, files, env))
+    expect(command).toEqual([process.execPath, 'service.js'])
+    expect(realpathSync(join(directory, 'node_modules/nitrostate'))).toBe(realpathSync(root))
+    expect(environment).toMatchObject({
+      DB: 'postgres://db',
+      POOL: '[1]',
+      LEVEL: 'info',
+      NITROSTATE_APP_NAME: 'billing',
+    })
+    await using own = await connect({ identity: environment['NITROSTATE_APP_IDENTITY'] ?? '' })
+    expect(own.identity?.user).toBe('shop/billing')
+    const missing = preparer.prepare(await released(2, files, { DB: 'config:other' }))
+    await expect(missing).rejects.toMatchObject({
+      code: 'BuildFailed',
+      message: expect.stringMatching(/DB .* missing/),
+    })
+  })
+
+  test('is built once for instances, runners and releases of the same code, and goes with the last of them', async () => {
+    const home = folderWith()
+    const [first, same, other] = [
+      await released(1, { 'app.js': '1' }),
+      await released(2, { 'app.js': '1' }),
+      await released(3, { 'app.js': '2' }),
+    ]
+    const preparer = preparerIn(home)
+    const [one, twin, third] = await Promise.all([first, first, other].map((each) => preparer.prepare(each)))
+    const next = preparerIn(home)
+    expect([twin?.directory, (await next.prepare(same)).directory]).toEqual([one?.directory, one?.directory])
+    await next.keepOnly([same])
+    expect([one, third].map((each) => existsSync(each?.directory ?? ''))).toEqual([true, false])
+    await next.keepOnly([])
+    expect(['code', 'releases', 'identities'].flatMap((part) => readdirSync(join(home, part)))).toEqual([])
+  })
+
+  test('whose folder was changed in the cluster is not unpacked', async () => {
+    const home = folderWith()
+    const [meant, other] = [await released(1, { 'app.js': 'meant' }), await released(2, { 'app.js': 'other' })]
+    const [key = '', otherKey = ''] = [meant, other].map(({ release }) =>
+      pieceKey('shop', Object.values(release.source).join(), 0),
+    )
+    await node.store.put(key, (await node.store.get(otherKey))?.value ?? '')
+    await expect(preparerIn(home).prepare(meant)).rejects.toThrow(/not the one that was packed/)
+    expect(readdirSync(join(home, 'code'))).toEqual([])
+  })
+})
+
+describe('a shelf', () => {
+  const tasks: (() => Promise<void>)[] = []
+  const shelfOf = (directory: string, boot: string): Shelf =>
+    new Shelf(directory, { boot, later: (task) => void tasks.push(task) })
+  const textOf = (shelf: Shelf, name: string, text: string): Promise<string> =>
+    shelf.with(
+      name,
+      signal,
+      (made) => writeFile(join(made, 'file'), text),
+      async (made) => readFileSync(join(made, 'file'), 'utf8'),
+    )
+
+  test('trusts after a boot only what was synced', async () => {
+    const directory = folderWith()
+    await textOf(shelfOf(directory, 'one'), 'synced', 'first')
+    for (const task of tasks.splice(0)) await task()
+    await textOf(shelfOf(directory, 'one'), 'fresh', 'first')
+    const after = shelfOf(directory, 'two')
+    expect([await textOf(after, 'synced', 'second'), await textOf(after, 'fresh', 'second')]).toEqual([
+      'first',
+      'second',
+    ])
+  })
+
+  test('makes anew what a killed runner has left half made, and sweeps that away', async () => {
+    const directory = folderWith({ 'code-1234/file': 'half', 'code.json': '' })
+    const shelf = shelfOf(directory, 'one')
+    expect(await textOf(shelf, 'code', 'whole')).toBe('whole')
+    await shelf.keepOnly(new Set(['code']), 0)
+    expect([readdirSync(directory).length, await textOf(shelf, 'code', 'again')]).toEqual([2, 'whole'])
+  })
+
+  test('does not sweep what is being made, and lets the next one make what the first gives up', async () => {
+    const shelf = shelfOf(folderWith(), 'one')
+    const sweeping = async (made: string): Promise<void> => {
+      await shelf.keepOnly(new Set(), 0)
+      throw new Error(existsSync(made) ? 'given up' : 'swept')
+    }
+    const first = shelf.with('code', signal, sweeping, async () => '')
+    const second = textOf(shelf, 'code', 'second')
+    await expect(first).rejects.toThrow('given up')
+    expect(await second).toBe('second')
+  })
+})
+
+test.each<[Files, readonly string[]]>([
+  [
+    { 'package.json': '{ "scripts": { "start": "node --no-warnings a.js" }, "main": "b.js" }', 'b.js': '' },
+    ['node', '--no-warnings', 'a.js'],
+  ],
+  [
+    { 'package.json': '{ "scripts": { "start": "A=1 next start -p $PORT" } }' },
+    ['/bin/sh', '-c', 'A=1 next start -p $PORT'],
+  ],
+  [{ 'package.json': '{ "bin": { "a": "cli.js" }, "main": "b" }', 'cli.js': '', 'b.js': '' }, ['node', 'cli.js']],
+  [{ 'package.json': '{ "main": "b" }', 'b.js': '', 'service.js': '' }, ['node', 'b.js']],
+  [{ 'package.json': '{ "main": "index.js" }', 'src/server.mjs': '' }, ['node', 'src/server.mjs']],
+])('the command follows from the files: %#', async (files, command) => {
+  expect(await commandIn(folderWith(files), undefined)).toEqual(
+    command.map((word) => (word === 'node' ? process.execPath : word)),
+  )
+})
