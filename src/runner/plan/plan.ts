@@ -89,7 +89,7 @@ function decide(service: KnownService, wanted: KnownWanted, round: Round): Decis
   if (failure === undefined || fallback === undefined || isSameForm(asked, fallback)) {
     const course = approach(service, { ...facts, target: asked, roster, isStuck: fresh !== undefined })
     const isProven = good === undefined ? roster.current.some(isReady) : course.isThrough
-    const told = course.isSettled ? undefined : (failure ?? course.failure)
+    const told = (roster.current.every(isReady) ? undefined : failure) ?? course.failure
     // An instance that starts again later is its runner's business.
     const isDone = course.isSettled || answer?.state === 'done'
     const state = told === undefined ? (isDone ? 'done' : 'moving') : 'failed'

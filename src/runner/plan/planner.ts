@@ -16,7 +16,7 @@ import type { Step } from './situation.ts'
 import { claim, partsOf, removal, write } from './writing.ts'
 
 export interface PlannerOptions {
-  readonly client: Pick<Client, 'store' | 'sync' | 'admin'>
+  readonly client: Pick<Client, 'sync' | 'admin'> & { readonly store: Pick<Client['store'], 'follow' | 'txn'> }
   /** The name of this runner's host. */
   readonly host: string
   readonly clock: Clock

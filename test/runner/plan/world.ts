@@ -1,0 +1,140 @@
+/** Keys in memory, a planner that writes them, and hosts that report on them when they are told to. */
+import { text, utf8 } from '../../../base/index.ts'
+import type { Entry } from '../../../src/api/index.ts'
+import * as run from '../../../src/runner/codec.ts'
+import type { Host, InstancePlace, Placed, Progress, Report, Wanted } from '../../../src/runner/codec.ts'
+import { Picture } from '../../../src/runner/plan/picture.ts'
+import { plan } from '../../../src/runner/plan/plan.ts'
+import type { Plan } from '../../../src/runner/plan/situation.ts'
+import { host, reportOf, wanted } from './values.ts'
+
+export interface Instance extends InstancePlace, Placed {
+  readonly state: Report['state'] | undefined
+}
+
+const placeOf = (name: string) => ({ namespace: 'default', name })
+
+export class World {
+  nowMs = 0
+  /** What becomes of a release once it is started. Default: it gets ready. */
+  readonly fates = new Map<number, Partial<Report>>()
+  /** Is told of each plan before it is written. */
+  onPlan: ((planned: Plan) => void) | undefined
+  private readonly entries = new Map<string, Entry>()
+  private picture = new Picture('a', 0)
+  private revision = 0
+
+  constructor(hosts: Readonly<Record<string, Partial<Host>>>) {
+    for (const [name, facts] of Object.entries(hosts)) this.enter(name, facts)
+  }
+
+  set(key: string, value: object | undefined): void {
+    const modRevision = ++this.revision
+    const createRevision = this.entries.get(key)?.createRevision ?? modRevision
+    const entry = value && ({ value: utf8(JSON.stringify(value)), modRevision, createRevision } as Entry)
+    if (entry === undefined) this.entries.delete(key)
+    else this.entries.set(key, entry)
+    this.picture.set(key, entry, this.nowMs)
+  }
+
+  get<T>(key: string): T | undefined {
+    const entry = this.entries.get(key)
+    return entry && (JSON.parse(text(entry.value)) as T)
+  }
+
+  enter(name: string, facts: Partial<Host> = {}): void {
+    this.set(run.hostsPrefix + name, host(facts))
+  }
+
+  /** The host's lease ends. */
+  leave(name: string): void {
+    this.set(run.hostsPrefix + name, undefined)
+    for (const key of this.entries.keys()) if (run.reportedAt(key)?.host === name) this.set(key, undefined)
+  }
+
+  drain(name: string, isDrained = true): void {
+    this.set(run.drainedPrefix + name, isDrained ? {} : undefined)
+  }
+
+  want(changes: Partial<Wanted>, name = 'shop'): void {
+    this.set(run.wantedKey(placeOf(name)), wanted({ ...this.wanted(name), ...changes }))
+  }
+
+  remove(name = 'shop'): void {
+    this.set(run.wantedKey(placeOf(name)), undefined)
+  }
+
+  wanted = (name = 'shop'): Wanted | undefined => this.get(run.wantedKey(placeOf(name)))
+  progress = (name = 'shop'): Progress | undefined => this.get(run.progressKey(placeOf(name)))
+  host = (name: string): Host | undefined => this.get(run.hostsPrefix + name)
+  isDrained = (name: string): boolean => this.entries.has(run.drainedPrefix + name)
+
+  instances(name?: string): Instance[] {
+    return [...this.entries.keys()].flatMap((key) => {
+      const place = run.placedAt(key)
+      if (place === undefined || (name ?? place.name) !== place.name) return []
+      const placed = this.get<Placed>(key) as Placed
+      const report = this.get<Report>(run.reportKey(place))
+      return { ...place, ...placed, state: report?.release === placed.release ? report.state : undefined }
+    })
+  }
+
+  /** Such as `a1:2` for release 2 as instance 1 on host a. */
+  placed(name = 'shop'): string {
+    const all = this.instances(name).map((one) => `${one.host}${one.instance}:${one.release}`)
+    return all.toSorted().join(' ')
+  }
+
+  /** Another planner begins, and knows nothing but the keys. */
+  elect(): void {
+    this.picture = new Picture('a', this.nowMs)
+    for (const [key, entry] of this.entries) this.picture.set(key, entry, this.nowMs)
+  }
+
+  /** Plans until nothing is due. Returns the last plan, which has no steps. */
+  plan(): Plan {
+    for (let round = 0; round < 10; round++) {
+      const planned = plan(this.picture.situation('', 'a'), { monotonicMs: this.nowMs, wallMs: this.nowMs })
+      if (planned.steps.length === 0) return planned
+      this.onPlan?.(planned)
+      for (const { progress, remove, add, ...service } of planned.steps) {
+        if (progress !== undefined) this.set(run.progressKey(service), progress ?? undefined)
+        for (const place of remove) this.set(run.placedKey(place), undefined)
+        for (const place of add) this.set(run.placedKey(place), place.placed)
+      }
+    }
+    throw new Error('the planner does not come to rest')
+  }
+
+  /** Each instance on a host that is there takes its next step. Returns whether any did. */
+  report(): boolean {
+    const { revision } = this
+    for (const key of this.entries.keys()) {
+      const place = run.reportedAt(key)
+      if (place !== undefined && !this.entries.has(run.placedKey(place))) this.set(key, undefined)
+    }
+    for (const one of this.instances()) {
+      if (this.host(one.host) === undefined) continue
+      const { state = 'ready', ...fate } =
+        one.state === undefined ? { state: 'starting' } : (this.fates.get(one.release) ?? {})
+      if (state !== one.state) this.set(run.reportKey(one), { ...reportOf({ release: one.release }), ...fate, state })
+    }
+    return this.revision > revision
+  }
+
+  /** Planner and hosts take turns until neither has anything to do. Returns the placements of `shop` as they followed each other. */
+  settle(): string[] {
+    const seen: string[] = []
+    for (let turn = 0; turn < 200; turn++) {
+      this.plan()
+      if (seen.at(-1) !== this.placed()) seen.push(this.placed())
+      if (!this.report()) return seen
+    }
+    throw new Error('planner and hosts do not come to rest')
+  }
+
+  wait(ms: number): string[] {
+    this.nowMs += ms
+    return this.settle()
+  }
+}
