@@ -1,5 +1,6 @@
-/** The processes beside the nodes of a virtual cluster: clients and apps. */
+/** The processes beside the nodes of a virtual cluster: clients, apps and runners. */
 import { assert } from '../../base/index.ts'
+import type { Logger } from '../../base/index.ts'
 import { AppProcess } from './app-process.ts'
 import type { SimulatedAppOptions } from './app-process.ts'
 import { ClientProcess } from './client-process.ts'
@@ -8,6 +9,7 @@ import { Loopback } from './loopback.ts'
 import { addressOf } from './member.ts'
 import type { MemberWorld } from './member.ts'
 import type { SeededRandom } from './random.ts'
+import type { RunnerMachine } from './workload/runners/machine.ts'
 
 /** How the process of a guest behaves, beside its options. */
 export interface GuestTraits extends Partial<Omit<ClientTraits, 'endpoints'>> {
@@ -28,6 +30,7 @@ export class Guests {
   readonly apps: AppProcess[] = []
   /** Processes that change documents, with and without a disk. */
   readonly devices: ClientProcess[] = []
+  readonly machines: RunnerMachine[] = []
   private readonly world: GuestWorld
   private readonly logs: Pick<MemberWorld, 'logger'>
   private readonly machine = new Loopback()
@@ -63,6 +66,10 @@ export class Guests {
     return app
   }
 
+  logger(name: string): Logger {
+    return this.logs.logger(name)
+  }
+
   /** Resumes and starts whoever stands still or was killed. */
   wake(): void {
     for (const client of [...this.mortals, ...this.devices]) {
@@ -73,5 +80,6 @@ export class Guests {
       app.resume()
       void app.start()
     }
+    for (const machine of this.machines) machine.wake()
   }
 }

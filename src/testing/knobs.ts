@@ -5,7 +5,14 @@
 import { faultyOf } from '../../consensus/simplex/index.ts'
 import type { StreamSizes } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../replica/index.ts'
-import { appFaultKinds, clientFaultKinds, deviceFaultKinds, faultKinds, lieNames } from './reached/rows.ts'
+import {
+  appFaultKinds,
+  clientFaultKinds,
+  deviceFaultKinds,
+  faultKinds,
+  lieNames,
+  runnerFaultKinds,
+} from './reached/rows.ts'
 import type {
   AppFaultKind,
   ClientFaultKind,
@@ -13,6 +20,7 @@ import type {
   DurabilityPoint,
   FaultKind,
   LieName,
+  RunnerFaultKind,
 } from './reached/rows.ts'
 import type { DiskTiming } from './disk/disk.ts'
 import type { FoldSizes } from './folding.ts'
@@ -90,6 +98,13 @@ export interface Knobs {
   readonly deviceWeights: Readonly<Record<DeviceFaultKind, number>>
   /** When members fold documents, and how much history they keep. */
   readonly folds: FoldSizes
+  /** How many machines have runners; 0 for none. They work for the whole time of the faults. */
+  readonly runners: number
+  /** The mean pause of the person who deploys, and the time between two faults of runners. */
+  readonly deployEveryMs: number
+  readonly runnerPauseMs: readonly [min: number, max: number]
+  /** How often each kind of fault of runners is chosen. */
+  readonly runnerWeights: Readonly<Record<RunnerFaultKind, number>>
   /** How many revisions the state machine keeps by itself. */
   readonly historyRevisions: number
   /** How many leases the state machine sweeps at the start of an entry. With a low number, some expired leases still exist for a while. */
@@ -118,9 +133,9 @@ export interface Knobs {
   readonly trustPauseMs: readonly [min: number, max: number]
 }
 
-/** The same knobs without apps and devices. */
+/** The same knobs without apps, devices and runners. */
 export function withoutGuests(knobs: Knobs): Knobs {
-  return { ...knobs, instances: 0, streamApps: 0, devices: 0 }
+  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0 }
 }
 
 /** Ranges of the pause between faults, from long enough for normal work down to so short that there is hardly ever a quorum. */
@@ -196,6 +211,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
     ...drawServices(random.split('services')),
     ...drawStreams(random.split('streams')),
     ...drawDocuments(random.split('documents')),
+    ...drawRunners(random.split('runners')),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
     everyMs: random.between(500, 1_000),
@@ -223,8 +239,14 @@ export function drawKnobs(random: SeededRandom): Knobs {
     certificateTtlMs: random.split('certificates').pick([86_400_000, 20_000]),
     trustPauseMs: [500, 5_000],
   }
+  // Runners take the time that a run without other guests has to spare.
+  const runners = knobs.syncClients + knobs.instances + knobs.streamApps + knobs.devices > 0 ? 0 : knobs.runners
   // Disks stall after the faults, too. Then groups must get on, which they can't if one stall outlasts their grants.
-  return 2 * knobs.disk.stallMs > knobs.consumerTtlMs ? { ...knobs, consumerTtlMs: 3_000 } : knobs
+  return {
+    ...knobs,
+    runners,
+    consumerTtlMs: 2 * knobs.disk.stallMs > knobs.consumerTtlMs ? 3_000 : knobs.consumerTtlMs,
+  }
 }
 
 /** What is different where members may lie. Runs are shorter, since each message has signatures. Calls and documents are left to Raft. */
@@ -251,7 +273,7 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       // Simulated clients are seldom quick enough for views with a crew.
       quickBlocks: random.pick([1, 1, 2, 5]),
     },
-    ...{ devices: 0, instances: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000, callMs: 5_000 },
+    ...{ devices: 0, instances: 0, runners: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000, callMs: 5_000 },
     // Consumers whose grants end every second never get their shares: the lost ones outlive them by a second and a half.
     consumerTtlMs: 3_000,
   }
@@ -332,6 +354,19 @@ function drawDocuments(
       againMs: 500,
       keepBytes: random.pick([200, 2_000, 256 << 10]),
     },
+  }
+}
+
+/** Draws the knobs of runners, also from a source of its own. */
+function drawRunners(
+  random: SeededRandom,
+): Pick<Knobs, 'runners' | 'deployEveryMs' | 'runnerPauseMs' | 'runnerWeights'> {
+  const weights = runnerFaultKinds.map((kind) => [kind, random.chance(absentRate) ? 0 : random.between(0.2, 1)])
+  return {
+    runners: random.split('number of machines').pick([2, 3, 3, 0, 0, 0, 0, 0]),
+    deployEveryMs: random.between(2_000, 8_000),
+    runnerPauseMs: random.pick(rhythms.slice(0, 3)),
+    runnerWeights: Object.fromEntries(weights) as Record<RunnerFaultKind, number>,
   }
 }
 

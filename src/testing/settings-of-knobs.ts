@@ -20,6 +20,6 @@ export function sizesOf({ sizes, streamApps, streamSizes }: Knobs): Partial<Repl
  * Clocks that run far apart during a run would make short certificates void from the start, for good. Apps are cut off from the cluster
  * for as long as short ones last, and others refuse them then, as they should.
  */
-export function certificateTtlMs({ skew, instances, streamApps, certificateTtlMs: drawnMs }: Knobs): number {
-  return skew > apartSkew || instances + streamApps > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs
+export function certificateTtlMs({ skew, instances, streamApps, runners, certificateTtlMs: drawnMs }: Knobs): number {
+  return skew > apartSkew || instances + streamApps + runners > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs
 }

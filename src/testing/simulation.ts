@@ -14,6 +14,7 @@ import { planAppFaults } from './faults/apps.ts'
 import { Atlas } from './faults/atlas.ts'
 import { planClientFaults } from './faults/clients.ts'
 import { planDeviceFaults } from './faults/devices.ts'
+import { planRunnerFaults } from './faults/runners.ts'
 import { Faults, planFaults } from './faults/schedule.ts'
 import type { PlannedFault } from './faults/schedule.ts'
 import { planTrustFaults } from './faults/trust.ts'
@@ -29,6 +30,7 @@ import type { Trace } from './trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workload/standard.ts'
 import type { WorkloadOperation } from './workload/operation.ts'
 import { DocumentWork } from './workload/documents/work.ts'
+import { RunnerWork } from './workload/runners/work.ts'
 import { ServiceWork } from './workload/services/work.ts'
 import { StreamWork } from './workload/streams/work.ts'
 import { SyncWork } from './workload/sync/work.ts'
@@ -102,6 +104,7 @@ class Run {
   private readonly serviceWork: ServiceWork
   private readonly streamWork: StreamWork
   private readonly documentWork: DocumentWork
+  private readonly runnerWork: RunnerWork
   private readonly atlas: Atlas
   private readonly faults: Faults
   private readonly planned: readonly PlannedFault[]
@@ -142,13 +145,13 @@ class Run {
     this.serviceWork = new ServiceWork(this.world, knobs)
     this.streamWork = new StreamWork(this.world, knobs)
     this.documentWork = new DocumentWork(this.world, knobs)
+    this.runnerWork = new RunnerWork(this.world, knobs)
     this.atlas = new Atlas(this.world, knobs.damage)
     this.faults = new Faults(this.world, this.atlas)
-    const ofNodes = planFaults(this.world, knobs)
-    const most = [...ofNodes, ...planClientFaults(this.world, knobs, ofNodes.length)]
-    const more = [...most, ...planTrustFaults(this.world, knobs, most.length)]
-    const yetMore = [...more, ...planAppFaults(this.world, knobs, more.length)]
-    const all = [...yetMore, ...planDeviceFaults(this.world, knobs, yetMore.length)]
+    const all = planFaults(this.world, knobs)
+    for (const plan of [planClientFaults, planTrustFaults, planAppFaults, planDeviceFaults, planRunnerFaults]) {
+      all.push(...plan(this.world, knobs, all.length))
+    }
     this.planned = only === undefined ? all : all.filter(({ number }) => only.has(number))
     this.operator = new Operator(this.world, this.atlas, knobs)
     this.random = this.world.random.split('simulation')
@@ -227,6 +230,7 @@ class Run {
     this.serviceWork.begin(later)
     this.streamWork.begin(later)
     this.documentWork.start(later)
+    this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     void this.operator.begin()
     this.faults.begin(this.planned)
     await world.run(knobs.faultsMs)
@@ -255,6 +259,7 @@ class Run {
     await this.serviceWork.settle(healedMs)
     await this.streamWork.settle()
     await this.documentWork.settle()
+    await this.runnerWork.settle()
     await this.convergence('')
     await this.stateSettles()
     const finals = workload.busy === 0 ? await this.finals('late') : undefined

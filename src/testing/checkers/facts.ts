@@ -1,5 +1,6 @@
 /** Facts that clients of the state engine receive, beyond operations on one key. Checkers of history, leases and watches use them. */
 import type { DocumentFact } from './documents/facts.ts'
+import type { RunnerFact } from './runners/facts.ts'
 import type { ServiceFact } from './services/facts.ts'
 import type { StreamFact } from './streams/facts.ts'
 import type { SyncFact } from './sync/facts.ts'
@@ -122,3 +123,4 @@ export type Fact =
   | ServiceFact
   | StreamFact
   | DocumentFact
+  | RunnerFact

@@ -29,6 +29,7 @@ import { PromisesBeforeAnswers } from './promises-before-answers.ts'
 import { ReadsAgree } from './reads-agree.ts'
 import { RepliesAfterDurability } from './replies-after-durability.ts'
 import { RevisionsRise } from './revisions-rise.ts'
+import { addRunnerCheckers } from './runners/standard.ts'
 import { SignedOnce } from './signed-once.ts'
 import { StableLeader } from './stable-leader.ts'
 import { StateSurvivesCrashes } from './state-survives-crashes.ts'
@@ -104,6 +105,7 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
   const services = addServiceCheckers(checkers, history)
   const streams = addStreamCheckers(checkers, history)
   const documents = addDocumentCheckers(checkers)
+  addRunnerCheckers(checkers, history, sync.log)
   return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents }
 }
 

@@ -8,12 +8,20 @@ import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
-import type { AppFaultKind, ClientFaultKind, DeviceFaultKind, FaultKind, TrustFaultKind } from '../reached/rows.ts'
+import type {
+  AppFaultKind,
+  ClientFaultKind,
+  DeviceFaultKind,
+  FaultKind,
+  RunnerFaultKind,
+  TrustFaultKind,
+} from '../reached/rows.ts'
 import { faultKinds } from '../reached/rows.ts'
 import { appFaults } from './apps.ts'
 import type { Atlas } from './atlas.ts'
 import { clientFaults } from './clients.ts'
 import { deviceFaults } from './devices.ts'
+import { runnerFaults } from './runners.ts'
 import { standardFaults } from './standard.ts'
 import { trustFaults } from './trust.ts'
 import { Thief } from '../trust/thief.ts'
@@ -22,7 +30,7 @@ export interface PlannedFault {
   readonly number: number
   /** When the fault happens, counted from the beginning of the time of faults. */
   readonly atMs: number
-  readonly kind: FaultKind | ClientFaultKind | TrustFaultKind | AppFaultKind | DeviceFaultKind
+  readonly kind: FaultKind | ClientFaultKind | TrustFaultKind | AppFaultKind | DeviceFaultKind | RunnerFaultKind
   /** Whether the fault hits the leader of that moment, if there is one. */
   readonly atLeader: boolean
   /** Otherwise, the position of the hit node in the list of nodes, as a fraction. */
@@ -76,7 +84,7 @@ export class Faults {
   ): void {
     const { cluster, atlas } = this
     const random = cluster.random.split(`fault ${number}`)
-    if (kind in clientFaults || kind in appFaults || kind in deviceFaults)
+    if (kind in clientFaults || kind in appFaults || kind in deviceFaults || kind in runnerFaults)
       return this.strikeGuest(number, kind, lot, random, after)
     const leader = atLeader ? cluster.leader() : undefined
     const name = leader ?? present(cluster.names[Math.floor(lot * cluster.names.length)], 'a node')
@@ -98,9 +106,18 @@ export class Faults {
     after: (delayMs: number, run: () => void) => void,
   ): void {
     const { cluster } = this
-    const { mortals, apps, devices } = cluster.guests
+    const { mortals, apps, devices, machines } = cluster.guests
     const strike = { cluster, random, after }
     const oneOf = <T>(guests: readonly T[]): T => present(guests[Math.floor(lot * guests.length)], 'a client or an app')
+    const told = ({ name }: { readonly name: string }, struck: boolean | void): void => {
+      if (struck === false) return
+      cluster.note(name, `fault ${number}: ${kind}`)
+      cluster.coverage.hit(`fault: ${kind}`)
+    }
+    if (kind in runnerFaults) {
+      const machine = oneOf(machines)
+      return told(machine, runnerFaults[kind as RunnerFaultKind]({ ...strike, machine }))
+    }
     const guest = kind in appFaults ? oneOf(apps) : oneOf(kind in deviceFaults ? devices : mortals)
     const struck =
       guest instanceof AppProcess
@@ -109,8 +126,6 @@ export class Faults {
             ...strike,
             client: guest,
           })
-    if (struck === false) return
-    cluster.note(guest.name, `fault ${number}: ${kind}`)
-    cluster.coverage.hit(`fault: ${kind}`)
+    told(guest, struck)
   }
 }

@@ -1,5 +1,5 @@
 /** Which rows of the coverage table the runs of a protocol can reach. */
-import { coverageRows, deviceFaultKinds, trustFaultKinds } from './rows.ts'
+import { coverageRows, deviceFaultKinds, runnerFaultKinds, trustFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
 /** What only runs of Raft reach: what its core does, and what BFT does without. */
@@ -22,11 +22,11 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   // What too few runs of BFT would reach.
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
-  ...[...trustFaultKinds, ...deviceFaultKinds].map((kind) => `fault: ${kind}` as const),
+  ...[...trustFaultKinds, ...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
 ])
 
-/** The rows that runs of a protocol can reach. Calls and documents are the same on any, so only runs of Raft have them. */
+/** The rows that runs of a protocol can reach. Calls, documents and runners are the same on any, so only runs of Raft have them. */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document): /.test(row))
+  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner): /.test(row))
 }

@@ -103,6 +103,21 @@ export const deviceFaultKinds = ['device asleep', 'device restart', 'device paus
 
 export type DeviceFaultKind = (typeof deviceFaultKinds)[number]
 
+/** The kinds of faults of runners and their machines. `faults/runners.ts` has one function for each. */
+export const runnerFaultKinds = [
+  'runner kill',
+  'runner kill amid a start',
+  'runner pause',
+  'planner pause amid a write',
+  'runner cut off',
+  'machine cut off',
+  'machine reboot',
+  'service kill',
+  'lock process kill',
+] as const
+
+export type RunnerFaultKind = (typeof runnerFaultKinds)[number]
+
 /** The ways in which members of a BFT cluster lie. `liars/lies.ts` has one function for each. */
 export const lieNames = [
   'silent',
@@ -132,6 +147,17 @@ const documentRows = [
   'document: past missing',
   'document: folded',
   'document: floor raised',
+] as const
+
+/** The rows about runners. */
+const runnerRows = [
+  'runner: update done',
+  'runner: update failed',
+  'runner: instance taken from a host that is gone',
+  'runner: process adopted',
+  'runner: pid of a record given out again',
+  'runner: stray killed',
+  'runner: single service lost its lock',
 ] as const
 
 /** The rows about services. */
@@ -275,11 +301,13 @@ export const coverageRows = [
   ...serviceRows,
   ...streamRows,
   ...documentRows,
+  ...runnerRows,
   ...faultKinds.map((kind) => `fault: ${kind}` as const),
   ...clientFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...trustFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...appFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...deviceFaultKinds.map((kind) => `fault: ${kind}` as const),
+  ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
   ...lieNames.map((name) => `liar: ${name}` as const),
 ] as const

@@ -1,7 +1,7 @@
 /** Turns reports about locks and elections into rows of the coverage table. */
 import type { Picture } from '../checkers/checker.ts'
 import type { Fact } from '../checkers/facts.ts'
-import { isOfConsumer } from '../checkers/sync/log.ts'
+import { isUntold } from '../checkers/sync/log.ts'
 import type { Acquisition, Held, SyncListener, SyncLog } from '../checkers/sync/log.ts'
 import type { Coverage } from './coverage.ts'
 
@@ -19,7 +19,7 @@ export class SyncPicture implements Picture, SyncListener {
 
   granted(one: Acquisition, _revision: number, { holders }: Held): void {
     const { coverage } = this
-    if (isOfConsumer(one)) return
+    if (isUntold(one)) return
     if (one.resource.startsWith('leader ')) coverage.hit('election: won')
     coverage.hit(one.token === one.sequence ? 'sync: granted at once' : 'sync: handed over')
     if (holders.length > 1) coverage.hit('sync: shared by several')
@@ -27,7 +27,7 @@ export class SyncPicture implements Picture, SyncListener {
 
   over(one: Acquisition): void {
     const { token, label, maxHoldMs } = one
-    if (this.unwanted.has(label) || isOfConsumer(one)) return
+    if (this.unwanted.has(label) || isUntold(one)) return
     if (token === 0) this.coverage.hit('sync: ended while it waited')
     else this.coverage.hit(maxHoldMs > 0 ? 'sync: held too long, or expired' : 'sync: expired while held')
   }
@@ -38,7 +38,7 @@ export class SyncPicture implements Picture, SyncListener {
 
   leads(): void {
     for (const { waiting } of this.log.resources.values()) {
-      if (!waiting.every(isOfConsumer)) return this.coverage.hit('sync: leader replaced while some waited')
+      if (!waiting.every(isUntold)) return this.coverage.hit('sync: leader replaced while some waited')
     }
   }
 

@@ -12,6 +12,7 @@ import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { replication } from './replication.ts'
 import { revisions } from './revisions.ts'
+import { runners } from './runners.ts'
 import { services } from './services.ts'
 import { states } from './states.ts'
 import { streams } from './streams.ts'
@@ -35,6 +36,7 @@ export const mutants: readonly Mutant[] = [
   ...services,
   ...streams,
   ...documents,
+  ...runners,
   ...liars,
   ...states,
 ]

@@ -4,6 +4,7 @@
  */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { guestClimates } from './guest-climates.ts'
+import { runnerClimates } from './runner-climates.ts'
 import { dense, only, steady } from './weather.ts'
 
 const readers: Partial<Knobs> = {
@@ -317,6 +318,7 @@ export const climates = {
     weights: only({}),
   },
   ...guestClimates,
+  ...runnerClimates,
   /** Answers to clients are late or lost, and hardly any session is. */
   callers,
   /** The machine keeps the answers of few clients. */

@@ -13,6 +13,7 @@ export const dense: Partial<Knobs> = {
   instances: 0,
   streamApps: 0,
   devices: 0,
+  runners: 0,
   nodes: 3,
   faultsMs: 12_000,
   everyMs: 250,

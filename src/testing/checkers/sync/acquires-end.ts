@@ -4,7 +4,7 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
-import { describeAcquisition, isOfConsumer } from './log.ts'
+import { describeAcquisition, isUntold } from './log.ts'
 import type { Acquisition, SyncLog } from './log.ts'
 
 /** The errors with which a request without an answer may end. */
@@ -54,7 +54,7 @@ export class EveryAcquireEnds implements Checker {
 
   /** The acquisitions that are in the cluster although nobody wants them. */
   leftBehind(): string[] {
-    const unwanted = (one: Acquisition): boolean => !this.wanted.has(one.label) && !isOfConsumer(one)
+    const unwanted = (one: Acquisition): boolean => !this.wanted.has(one.label) && !isUntold(one)
     return [...this.log.present()].filter(unwanted).map(describeAcquisition)
   }
 }

@@ -189,9 +189,9 @@ export function resourceText(kind: number, name: Uint8Array): string {
   return `${kindNames.get(kind) ?? kind} ${text(name)}`
 }
 
-/** Whether an acquisition is that of a consumer of a stream, which tells nobody what it wants. */
-export function isOfConsumer({ resource }: Acquisition): boolean {
-  return resource.startsWith('assign streams/')
+/** Whether an acquisition is that of a consumer of a stream, a planner or a single service, which tell nobody what they want. */
+export function isUntold({ resource }: Acquisition): boolean {
+  return resource.startsWith('assign streams/') || resource.includes('\0n') || resource.includes('/single/')
 }
 
 export function describeAcquisition({ resource, label, sequence, token }: Acquisition): string {

@@ -1,0 +1,70 @@
+/** Once all is healed, exactly what is wanted runs. The keys are those of the log, and the processes those of the machines. */
+import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../runner/codec.ts'
+import type { Progress, Release, ServicePlace, Wanted } from '../../../runner/codec.ts'
+import type { OneHistory } from '../one-history.ts'
+
+/** The variable that names the code of a release. No two have the same, and that of a release that works begins with `sound`. */
+export const codeVariable = 'CODE'
+
+export interface SeenMachine {
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  /** A start is one or more processes, with the same tag. */
+  readonly starts: readonly { readonly service: string; readonly code: string; readonly isReady: boolean }[]
+}
+
+type Keys = Pick<OneHistory, 'get' | 'revision'>
+
+/** How what runs of a service differs from what is wanted; undefined if it does not. */
+export function unwanted(keys: Keys, service: ServicePlace, machines: readonly SeenMachine[]): string | undefined {
+  const id = `${service.namespace}/${service.name}`
+  const starts = machines.flatMap(({ name, starts: all }) =>
+    all.filter((one) => one.service === id).map((one) => ({ ...one, machine: name })),
+  )
+  const seen = starts.map(({ code, machine, isReady }) => `${code} on ${machine}${isReady ? '' : ' (not ready)'}`)
+  const wrong = (what: string): string => `${id} ${what}; there is ${seen.join(', ') || 'no process'}`
+  const wanted = valueOf<Wanted>(keys, wantedKey(service))
+  if (wanted?.running !== true) return starts.length === 0 ? undefined : wrong('is not to run')
+  const progress = valueOf<Progress>(keys, progressKey(service))
+  if (progress === undefined || progress.revision !== keys.get(wantedKey(service), keys.revision)?.modRevision) {
+    return wrong('has no answer of the planner')
+  }
+  const works = isSound(codeOf(keys, service, wanted.release))
+  if (progress.state !== (works ? 'done' : 'failed')) {
+    return wrong(`is ${progress.state} with ${codeOf(keys, service, wanted.release)} (${progress.failure?.message})`)
+  }
+  // Nothing of it was ever ready, so its runners go on trying.
+  if (!works && progress.good === 0) return undefined
+  const code = codeOf(keys, service, works ? wanted.release : progress.good)
+  const suited = machines
+    .filter(({ name }) => keys.get(drainedPrefix + name, keys.revision) === undefined)
+    .filter(({ labels }) => Object.entries(wanted.on).every(([label, value]) => labels[label] === value))
+    .map(({ name }) => name)
+  const isOnEach = wanted.instances === 'each host'
+  const count = wanted.single ? 1 : isOnEach ? suited.length : wanted.instances
+  const isRight =
+    starts.length === count &&
+    starts.every((one) => one.code === code && one.isReady && suited.includes(one.machine)) &&
+    (!isOnEach || new Set(starts.map(({ machine }) => machine)).size === count)
+  return isRight ? undefined : wrong(`is to have ${wanted.instances} of ${code}, on ${suited.join(' or ')}`)
+}
+
+/** Whether the planner has given up a release that works, as it may when faults keep it from starting. */
+export function isGivenUp(keys: Keys, service: ServicePlace): boolean {
+  const wanted = valueOf<Wanted>(keys, wantedKey(service))
+  const progress = valueOf<Progress>(keys, progressKey(service))
+  if (wanted === undefined || progress?.failure === undefined || progress.failure.code === 'NoRoom') return false
+  const isAnswer = progress.revision === keys.get(wantedKey(service), keys.revision)?.modRevision
+  return isAnswer && isSound(codeOf(keys, service, wanted.release))
+}
+
+export const isSound = (code: string): boolean => code.startsWith('sound')
+
+function codeOf(keys: Keys, service: ServicePlace, release: number): string {
+  return valueOf<Release>(keys, releaseKey(service, release))?.env[codeVariable] ?? `no release ${release}`
+}
+
+function valueOf<T>(keys: Keys, key: string): T | undefined {
+  const record = keys.get(key, keys.revision)
+  return record && (JSON.parse(record.value) as T)
+}

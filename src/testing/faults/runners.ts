@@ -1,0 +1,87 @@
+/** Faults of runners and their machines. Many last for longer than a host's lease, and some until its instances start elsewhere. */
+import type { Cluster } from '../cluster.ts'
+import type { Knobs } from '../knobs.ts'
+import type { SeededRandom } from '../random.ts'
+import { runnerFaultKinds } from '../reached/rows.ts'
+import type { RunnerFaultKind } from '../reached/rows.ts'
+import type { RunnerMachine } from '../workload/runners/machine.ts'
+import { planGuestFaults } from './guests.ts'
+import type { PlannedFault } from './schedule.ts'
+
+/** The context of a machine's fault. */
+export interface RunnerStrike {
+  readonly cluster: Cluster
+  readonly random: SeededRandom
+  readonly machine: RunnerMachine
+  /** Calls `run` later, unless the time of faults is over by then. */
+  readonly after: (delayMs: number, run: () => void) => void
+}
+
+type RunnerFault = (strike: RunnerStrike) => boolean | void
+
+function lengthMs(random: SeededRandom): number {
+  return random.chance(0.25) ? random.between(28_000, 45_000) : random.between(20, random.pick([1_000, 5_000, 20_000]))
+}
+
+const kill: RunnerFault = ({ machine, random, after }) => {
+  if (!machine.runner.running) return false
+  machine.killRunner()
+  after(lengthMs(random), () => machine.runner.start())
+  return true
+}
+
+/** The process is there, and its record is not. */
+const killAmidStart: RunnerFault = (strike) => {
+  strike.machine.atNext.start = () => strike.after(0, () => kill(strike))
+}
+
+const pause: RunnerFault = ({ machine: { runner }, random }) => {
+  if (!runner.running || runner.paused) return false
+  runner.pauseFor(lengthMs(random))
+  return true
+}
+
+/** It has made its plan, and sends it when another one leads. */
+const pauseAmidWrite: RunnerFault = ({ cluster, random }) => {
+  const planner = cluster.guests.machines.find(({ isPlanner }) => isPlanner)
+  if (planner !== undefined) planner.atNext.write = () => planner.runner.pauseFor(random.between(9_000, 16_000))
+  return planner !== undefined
+}
+
+function cutOff({ cluster, random, after }: RunnerStrike, names: readonly string[], forMs: number): void {
+  cluster.partition(names, cluster.names, random.chance(0.5) ? 'cut' : 'blackhole')
+  after(forMs, () => cluster.heal(names, cluster.names))
+}
+
+/** Hits the machine of the single service, if that runs: the others lose nothing but their runner. */
+const machineCutOff: RunnerFault = (strike) => {
+  const { cluster, machine, random } = strike
+  const { names } = cluster.guests.machines.find(({ system }) => system.holdsLock) ?? machine
+  cutOff(strike, names, random.between(5_000, random.pick([15_000, 45_000])))
+}
+
+const reboot: RunnerFault = ({ machine, random, after }) => {
+  machine.powerOff()
+  after(lengthMs(random), () => machine.runner.start())
+}
+
+export const runnerFaults: Readonly<Record<RunnerFaultKind, RunnerFault>> = {
+  'runner kill': kill,
+  'runner kill amid a start': killAmidStart,
+  'runner pause': pause,
+  'planner pause amid a write': pauseAmidWrite,
+  'runner cut off': (strike) => cutOff(strike, [strike.machine.name], lengthMs(strike.random)),
+  'machine cut off': machineCutOff,
+  'machine reboot': reboot,
+  'service kill': ({ machine, random }) => machine.system.killOne(random, 'program'),
+  'lock process kill': ({ cluster, random }) =>
+    cluster.guests.machines.some(({ system }) => system.killOne(random, 'lock')),
+}
+
+/** Draws the faults of runners in a run. Their numbers continue after `before`. */
+export function planRunnerFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
+  const { runners, runnerWeights: weights, runnerPauseMs: pauseMs, faultsMs: workMs } = knobs
+  if (runners === 0) return []
+  const faults = { kinds: runnerFaultKinds, weights, workMs, firstMs: 2 * pauseMs[0], pauseMs }
+  return planGuestFaults(cluster.random.split('faults of runners'), knobs, faults, before)
+}

@@ -1,0 +1,86 @@
+/** Runners in a run: a few machines, and a person who deploys three services. After the faults exactly what is wanted must run. */
+import { hostsPrefix, placedAt, progressKey } from '../../../runner/codec.ts'
+import type { Progress } from '../../../runner/codec.ts'
+import { isGivenUp, unwanted } from '../../checkers/runners/wanted-runs.ts'
+import type { Cluster } from '../../cluster.ts'
+import type { Knobs } from '../../knobs.ts'
+import { Supervisor, appTraits } from '../apps.ts'
+import { RunnerMachine } from './machine.ts'
+import { Person, deployed } from './person.ts'
+
+const personMs = 30_000
+/** Enough for the longest pause between two starts, the lease of a host, and an update of every instance. */
+const settleMs = 150_000
+const lookEveryMs = 500
+/** For how many looks in a row all must be right. */
+const steadyLooks = 4
+
+export class RunnerWork {
+  private readonly cluster: Cluster
+  private readonly knobs: Knobs
+  private deploying: { readonly person: Person; readonly done: Promise<void> } | undefined
+
+  constructor(cluster: Cluster, knobs: Knobs) {
+    this.cluster = cluster
+    this.knobs = knobs
+  }
+
+  /** Starts the machines and the person. They also know nodes that may be added later. */
+  begin(laterNames: readonly string[], isOver: () => boolean): void {
+    const { cluster, knobs } = this
+    if (knobs.runners === 0) return
+    const random = cluster.random.split('runners')
+    for (let number = 1; number <= knobs.runners; number++) {
+      new RunnerMachine(number, cluster, appTraits(random, knobs, laterNames)).wake()
+    }
+    const person = new Person(cluster, cluster.guests.client('person', { extra: laterNames }))
+    this.deploying = { person, done: person.work(knobs.deployEveryMs, isOver) }
+  }
+
+  /** After the faults, waits until what is wanted runs, and turns the machines off. */
+  async settle(): Promise<void> {
+    const { cluster, deploying } = this
+    if (deploying === undefined) return
+    const { history } = cluster.watched
+    const supervisor = new Supervisor('runners', cluster)
+    await supervisor.within(deploying.done, personMs, 'the person who deploys gets no answer')
+    const untilMs = Math.max(cluster.time.nowMs, cluster.certifiedMs) + settleMs
+    const askedAgain = new Set<object>()
+    let wrong: string[] = []
+    for (let looks = 0; looks < steadyLooks && history.whole && cluster.time.nowMs < untilMs;) {
+      await cluster.run(lookEveryMs)
+      for (const service of deployed.filter((one) => !askedAgain.has(one) && isGivenUp(history, one))) {
+        askedAgain.add(service)
+        await supervisor.within(deploying.person.again(service), personMs, 'the person who deploys gets no answer')
+      }
+      const machines = cluster.guests.machines.map(({ name, labels, system }) => ({
+        name,
+        labels,
+        starts: system.starts(),
+      }))
+      wrong = deployed.flatMap((service) => unwanted(history, service, machines) ?? [])
+      looks = wrong.length === 0 ? looks + 1 : 0
+    }
+    for (const what of wrong) cluster.violations.add('what is wanted runs', what)
+    this.count()
+    for (const machine of cluster.guests.machines) machine.powerOff()
+  }
+
+  /** Counts what the planners have decided. */
+  private count(): void {
+    const { coverage, watched } = this.cluster
+    const progressKeys = new Set(deployed.map(progressKey))
+    for (const [revision, { events }] of watched.history.all()) {
+      for (const { type, key, value } of events) {
+        const from = type === 'delete' ? placedAt(key)?.host : undefined
+        if (from !== undefined && watched.history.get(hostsPrefix + from, revision) === undefined) {
+          coverage.hit('runner: instance taken from a host that is gone')
+        }
+        if (type !== 'put' || !progressKeys.has(key)) continue
+        const { state, good } = JSON.parse(value) as Progress
+        if (state === 'done' && good > 1) coverage.hit('runner: update done')
+        if (state === 'failed' && good > 0) coverage.hit('runner: update failed')
+      }
+    }
+  }
+}

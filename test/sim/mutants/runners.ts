@@ -1,0 +1,35 @@
+/** Mutants of planner and host. */
+import type { Mutant } from './mutant.ts'
+
+/** Broken runners. */
+export const runners: readonly Mutant[] = [
+  {
+    name: 'plans-without-guard',
+    why: 'a planner that stood still writes its old plan after another one was elected',
+    climate: 'runners',
+    patches: [{ file: 'src/runner/plan/writing.ts', find: '.if(leader.guard())', replace: '.if()' }],
+    breaks: ['only the leader plans'],
+  },
+  {
+    name: 'adopts-by-pid-alone',
+    why: 'a runner takes whatever process has the pid of a record for its service, although pids are given out again',
+    climate: 'runners',
+    patches: [
+      { file: 'src/runner/host/group.ts', find: ' && now.start === mark.start && now.boot === mark.boot', replace: '' },
+    ],
+    breaks: ['strangers are left alone'],
+  },
+  {
+    name: 'starts-single-without-the-lock',
+    why: 'a single service starts as soon as it is placed, although a host that was given up may still run it',
+    climate: 'runners',
+    patches: [
+      {
+        file: 'src/runner/host/launch.ts',
+        find: 'placed.single ? singleLock(place) : undefined',
+        replace: 'undefined',
+      },
+    ],
+    breaks: ['single services run once'],
+  },
+]
