@@ -1,6 +1,6 @@
 /** What the cluster says that a host is to run. */
 import { messageOf, text } from '../../../base/index.ts'
-import { placedAt, placedPrefix, runsInKey } from '../state/keys.ts'
+import { mayRunIn, placedAt, placedPrefix, runsInKey } from '../state/keys.ts'
 import type { InstancePlace, Placed } from '../state/model.ts'
 import { readPlaced } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
@@ -69,7 +69,7 @@ export class Placements {
     const { client, logger } = this.ports
     return followKeys(this.ports, onlyKey(runsInKey), signal, async (changes) => {
       const [, value] = changes.at(-1) ?? []
-      this.mayStart = value === undefined || text(value) === (await client.admin.status({ signal })).clusterId
+      this.mayStart = mayRunIn((await client.admin.status({ signal })).clusterId, value && text(value))
       if (!this.mayStart) {
         logger.warn(
           {},

@@ -1,4 +1,4 @@
-/** Finds the entries that starting apps write. The id of an entry begins with the name of the start, which the app has from its environment. */
+/** Finds the entries of starting apps. The id of an entry begins with the name of the start, which the app has from its environment. */
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import type { HostPorts } from './ports.ts'
 import { followKeys } from './waiting.ts'

@@ -1,0 +1,81 @@
+/**
+ * What lies where in a runner's directory.
+ *
+ *     runners/PID.START              there while that runner lives
+ *     id                             the id that the directory had at the last start
+ *     instances/NS.NAME.I.json       the record of a process
+ *     instances/NS.NAME.I.out, .err  what it writes; the copied part is a hole
+ *     logs/NS/NAME/I.jsonl           the copy; older lines are in I.1.jsonl, I.2.jsonl ...
+ *     home/                          HOME of services, so that none finds the login of the runner's user
+ */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ServicePlace } from '../state/model.ts'
+
+/** An instance of this host. */
+export interface Local extends ServicePlace {
+  readonly instance: number
+}
+
+export const stemOf = ({ namespace, name, instance }: Local): string => `${namespace}.${name}.${instance}`
+
+export class Layout {
+  readonly runners: string
+  readonly id: string
+  readonly instances: string
+  readonly logs: string
+  readonly home: string
+
+  constructor(directory: string) {
+    this.runners = join(directory, 'runners')
+    this.id = join(directory, 'id')
+    this.instances = join(directory, 'instances')
+    this.logs = join(directory, 'logs')
+    this.home = join(directory, 'home')
+  }
+
+  record(place: Local): string {
+    return join(this.instances, `${stemOf(place)}.json`)
+  }
+
+  raw(place: Local, stream: 'out' | 'err'): string {
+    return join(this.instances, `${stemOf(place)}.${stream}`)
+  }
+
+  /** The instances that have a file with this ending. */
+  having(ending: 'json' | 'out'): readonly Local[] {
+    return namesIn(this.instances).flatMap((file) => {
+      const [, namespace = '', name = '', instance, last] = /^([^.]+)\.([^.]+)\.(\d+)\.(\w+)$/.exec(file) ?? []
+      return last === ending ? { namespace, name, instance: Number(instance) } : []
+    })
+  }
+
+  logsOf({ namespace, name }: ServicePlace): string {
+    return join(this.logs, namespace, name)
+  }
+
+  /** The file that is written has the age 0. */
+  log(place: Local, age: number): string {
+    return join(this.logsOf(place), `${place.instance}${age === 0 ? '' : `.${age}`}.jsonl`)
+  }
+
+  /** The numbers of the instances of a service that have a log. */
+  logged(service: ServicePlace): readonly number[] {
+    const numbers = namesIn(this.logsOf(service)).flatMap((file) => /^(\d+)(?:\.\d+)?\.jsonl$/.exec(file)?.[1] ?? [])
+    return [...new Set(numbers)].map(Number)
+  }
+}
+
+/** Undefined if the file that `use` wants is not there. */
+export function ifThere<T>(use: () => T): T | undefined {
+  try {
+    return use()
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
+    throw error
+  }
+}
+
+export function namesIn(directory: string): readonly string[] {
+  return ifThere(() => readdirSync(directory)) ?? []
+}

@@ -1,0 +1,78 @@
+/** Writes the files of one instance's log, and drops the oldest when they are full. */
+import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, renameSync, writeSync } from 'node:fs'
+import { ifThere } from './layout.ts'
+import type { Layout, Local } from './layout.ts'
+import { linesBackwards, storedLine } from './log-format.ts'
+import type { LogLimits, StoredLine } from './log-format.ts'
+
+export class LogFile {
+  private readonly layout: Layout
+  private readonly place: Local
+  private readonly limits: LogLimits
+  /** Undefined between two files. */
+  private file: number | undefined
+  /** Of the whole lines. What a crash or a full disk has left behind them is cut off before the next write. */
+  private size = 0
+
+  constructor(layout: Layout, place: Local, limits: LogLimits) {
+    this.layout = layout
+    this.place = place
+    this.limits = limits
+  }
+
+  /** The lines of all files, the newest first. */
+  *newest(): Generator<StoredLine, void> {
+    for (let age = 0; age < this.limits.filesMax; age++) {
+      const file = ifThere(() => openSync(this.layout.log(this.place, age), 'r'))
+      if (file === undefined) continue
+      try {
+        for (const { bytes } of linesBackwards(file, fstatSync(file).size, this.limits.blockBytes)) {
+          const line = storedLine(bytes)
+          if (line !== undefined) yield line
+        }
+      } finally {
+        closeSync(file)
+      }
+    }
+  }
+
+  /** If it throws, some of the first lines may be there: {@link newest} tells. */
+  append(lines: readonly StoredLine[]): void {
+    const bytes = Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
+    try {
+      let file = this.file ?? this.open()
+      if (this.size > 0 && this.size + bytes.length > this.limits.fileBytesMax) file = this.rotate()
+      for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at)
+      this.size += bytes.length
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
+  private open(): number {
+    const { layout, place, limits } = this
+    mkdirSync(layout.logsOf(place), { recursive: true, mode: 0o700 })
+    const file = (this.file = openSync(layout.log(place, 0), 'a+', 0o600))
+    const [last] = linesBackwards(file, fstatSync(file).size, limits.blockBytes)
+    this.size = last?.end ?? 0
+    ftruncateSync(file, this.size)
+    return file
+  }
+
+  /** The oldest file first, so that the files are in order after every step. */
+  private rotate(): number {
+    const { layout, place, limits } = this
+    this.close()
+    for (let age = limits.filesMax - 1; age > 0; age--) {
+      ifThere(() => renameSync(layout.log(place, age - 1), layout.log(place, age)))
+    }
+    return this.open()
+  }
+
+  close(): void {
+    const { file } = this
+    this.file = undefined
+    if (file !== undefined) closeSync(file)
+  }
+}
