@@ -1,7 +1,7 @@
 /** What a runner is asked, as the service `runner` of the namespace `nitro`, at the address in its host's key. */
 import type { ServicePlace } from './model.ts'
 
-/** The input of `logs`, which has many answers: lists of {@link LogLine}, oldest first. */
+/** The input of `logs`, which has many answers: lists of {@link LogLine}, oldest first. An empty list follows those that were there. */
 export interface LogsQuestion extends ServicePlace {
   readonly instance?: number | undefined
   /** Begins with this many of the newest lines of each instance. */
@@ -27,3 +27,6 @@ export interface InstanceStats {
   /** Processor time since the process started. */
   readonly cpuMs: number
 }
+
+/** The name of that service. Each of its instances has the name of its host as `host` in its metadata. */
+export const runnerService = 'runner'
