@@ -65,6 +65,7 @@ const besides = new Set([
   ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
   ...['execution/format/stream-query-codec.ts', 'src/service/tools.ts', 'src/service/gateway.ts'],
   ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
+  'src/server/process.ts',
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',

@@ -1,7 +1,8 @@
 /** Parsers of argument text for commander. Text that they refuse is a usage error. */
 import { type Argument, InvalidArgumentError, type Option } from 'commander'
-import { timerMsMax } from '../../base/index.ts'
+import { NitroError, timerMsMax } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
+import type { CliContext } from './context.ts'
 
 const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const
 
@@ -91,4 +92,19 @@ export function endpoint(value: string): string {
     )
   }
   return value
+}
+
+/** The addresses of a local cluster with three nodes. */
+export const defaultEndpoints: readonly string[] = ['127.0.0.1:7401', '127.0.0.1:7402', '127.0.0.1:7403']
+
+/** Those of NITROSTATE_ENDPOINTS. Throws `InvalidArgument`. */
+export function environmentEndpoints(context: CliContext): readonly string[] | undefined {
+  const value = context.environment['NITROSTATE_ENDPOINTS']
+  if (value === undefined || value.trim() === '') return undefined
+  try {
+    return endpointList(value)
+  } catch (error) {
+    if (!(error instanceof InvalidArgumentError)) throw error
+    throw new NitroError('InvalidArgument', `NITROSTATE_ENDPOINTS: ${error.message}`, { cause: error })
+  }
 }

@@ -15,6 +15,15 @@ export const serverFlags: readonly string[] = [
 ]
 
 /**
+ * For a runner, which mostly waits: a young generation of a MiB, and no optimizing compilers, whose code alone takes 7 MB. Without them it
+ * takes a third more memory.
+ */
+export const leanFlags: readonly string[] = [
+  '--max-semi-space-size=1',
+  ...(tried.test(process.versions.node) ? ['--no-opt', '--no-maglev'] : []),
+]
+
+/**
  * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that
  * memory. So blocks from a MiB on get memory of their own, and free memory at the heap's end is returned only in large parts (ADR 0021).
  */
@@ -43,15 +52,15 @@ export interface BeginningProcess {
 }
 
 /** Restarts the process with the flags. Returns if it has them or the user's own values for them, or if it can't be restarted. */
-export function beginWithFlags(self: BeginningProcess): void {
+export function beginWithFlags(self: BeginningProcess, flags: readonly string[] = serverFlags): void {
   const given = new Set([...self.execArgv, ...(self.env['NODE_OPTIONS'] ?? '').split(/\s+/)].map(nameOf))
-  const missing = serverFlags.filter((flag) => !given.has(nameOf(flag)))
+  const missing = flags.filter((flag) => !given.has(nameOf(flag)))
   if (missing.length === 0 || self.execve === undefined || self.send !== undefined) return
   try {
     self.execve(
       self.execPath,
       [self.execPath, ...self.execArgv, ...missing, ...self.argv.slice(1)],
-      serverEnvironment(self.env),
+      flags === serverFlags ? serverEnvironment(self.env) : self.env,
     )
   } catch {
     // The system does not allow it. Running more slowly is better than not running.

@@ -25,6 +25,7 @@ import { leaseCommand } from './commands/lease.ts'
 import { electCommand, lockCommand } from './commands/lock.ts'
 import { locksCommand } from './commands/locks.ts'
 import { loginCommand } from './commands/login.ts'
+import { logsCommand } from './commands/logs.ts'
 import { memberCommand } from './commands/member.ts'
 import { newCommand } from './commands/new.ts'
 import { observeCommand } from './commands/observe.ts'
@@ -101,6 +102,7 @@ function buildProgram(context: CliContext, childWords: number): Command {
         runCommand(context, childWords),
         servicesCommand(context),
         callCommand(context),
+        logsCommand(context),
         serviceCommand(context),
         gatewayCommand(context),
       ],

@@ -1,5 +1,5 @@
 /** The options that all commands for a cluster share, and the connections that are made from them. */
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, Option } from 'commander'
 import { NitroError } from '../../base/index.ts'
 import type { Consistency } from '../api/index.ts'
 import { encryptionByName } from '../client/index.ts'
@@ -8,15 +8,12 @@ import { nodeCertificates } from '../identity/index.ts'
 import { ownerOf } from '../node/index.ts'
 import type { DirectoryOwner } from '../node/index.ts'
 import { homePath } from '../server/index.ts'
-import { duration, endpointList, oneOf } from './arguments.ts'
+import { defaultEndpoints, duration, endpointList, environmentEndpoints, oneOf } from './arguments.ts'
 import type { CliContext } from './context.ts'
 import type { Environment } from './environments.ts'
 import { commonOptions } from './help.ts'
 import { identityFileFor, identityOf, keptToken } from './identity.ts'
 import { outputFormats, type OutputFormat } from './output.ts'
-
-/** The addresses of a local cluster with three nodes. */
-export const defaultEndpoints: readonly string[] = ['127.0.0.1:7401', '127.0.0.1:7402', '127.0.0.1:7403']
 
 const defaultTimeoutMs = 10_000
 const connectTimeoutMs = 3000
@@ -238,15 +235,4 @@ function loginOf(context: CliContext, user: string | undefined): SharedOptions['
     'InvalidArgument',
     name === user ? message : `${message}, and give only the name: --user ${name}`,
   )
-}
-
-function environmentEndpoints(context: CliContext): readonly string[] | undefined {
-  const value = context.environment['NITROSTATE_ENDPOINTS']
-  if (value === undefined || value.trim() === '') return undefined
-  try {
-    return endpointList(value)
-  } catch (error) {
-    if (!(error instanceof InvalidArgumentError)) throw error
-    throw new NitroError('InvalidArgument', `NITROSTATE_ENDPOINTS: ${error.message}`, { cause: error })
-  }
 }

@@ -6,6 +6,7 @@ import { hostCommand } from './host.ts'
 import { namespaceCommand } from './namespace.ts'
 import { streamCommand } from './stream.ts'
 import { removeCommand, startCommand, stopCommand, updateCommand } from './update.ts'
+import { runnerCommand } from './runner.ts'
 
 /** The commands that look after services, their settings and streams, and the processes that run and serve them. */
 export function serviceCommand(context: CliContext): Command {
@@ -14,6 +15,7 @@ export function serviceCommand(context: CliContext): Command {
     ...[updateCommand, startCommand, stopCommand, removeCommand],
     ...[configCommand, streamCommand],
     ...[hostCommand, namespaceCommand],
+    runnerCommand,
   ]
   const group = new Command('service').description('manage services, their settings, streams, hosts and namespaces')
   for (const command of commands) group.addCommand(command(context))

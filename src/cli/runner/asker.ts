@@ -1,0 +1,30 @@
+/** The command line as a caller of the runners. */
+import { silentLogger } from '../../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import { ownNamespace } from '../../runner/codec.ts'
+import type { Asker } from '../../runner/index.ts'
+import type { CliContext } from '../context.ts'
+
+/** Runs `run` with what `askStats` and `askLogs` need. The client stays open. */
+export async function withRunners<T>(
+  { clock, scheduler, random }: CliContext,
+  client: Client,
+  timeoutMs: number,
+  run: (asker: Asker) => Promise<T>,
+): Promise<T> {
+  const { createApp } = await import('../../service/index.ts')
+  // Variables of apps in this shell are meant for other programs.
+  const host = { environment: {}, logger: silentLogger, readFile: async () => undefined, onEnd: () => () => {} }
+  const app = createApp({
+    cluster: client,
+    namespace: ownNamespace,
+    timeoutMs,
+    ports: { clock, scheduler, random, host },
+  })
+  const headers = client.token === undefined ? {} : { authorization: `Bearer ${client.token}` }
+  try {
+    return await run({ app, store: client.store, timeoutMs, headers })
+  } finally {
+    await app.close()
+  }
+}

@@ -1,0 +1,109 @@
+/** How a runner gets to its cluster: by which identity, and from which address. The login of whoever starts it does not count. */
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
+import { formatAddress, isLoopback, parseAddress } from '../../../net/index.ts'
+import { enter } from '../../client/index.ts'
+import type { Client } from '../../client/index.ts'
+import { connect } from '../../entry/index.ts'
+import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
+import { homePath } from '../../server/process.ts'
+import { defaultEndpoints, environmentEndpoints } from '../arguments.ts'
+import type { CliContext } from '../context.ts'
+
+export interface ReachFlags {
+  readonly endpoints?: readonly string[]
+  readonly identity?: string
+  readonly invite?: string
+}
+
+interface Reaching {
+  readonly directory: string
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+export interface Reached {
+  readonly client: Client
+  readonly endpoints: readonly string[]
+}
+
+const runnerUser = 'nitro/runner'
+const remedy = `give --invite what "nitrostate invite --service ${runnerUser}" prints on a member`
+const retryMs = 250
+const connectTimeoutMs = 2_000
+
+/** Waits while the cluster is away: after a reboot nobody has to start the runner last. Throws if the cluster refuses. */
+export async function reach(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
+  const { logger, signal } = reaching
+  for (let isTold = false; ; isTold = true) {
+    try {
+      return await reachOnce(context, flags, reaching)
+    } catch (error) {
+      if (isNitroError(error, 'EncryptionRequired')) {
+        throw new NitroError('InvalidArgument', `the cluster is encrypted: ${remedy}`, { cause: error })
+      }
+      if (!isNitroError(error) || !error.retryable) throw error
+      if (!isTold) logger.warn({ reason: error.message }, 'the runner waits for its cluster')
+      await delay(retryMs, undefined, { signal })
+    }
+  }
+}
+
+async function reachOnce(
+  context: CliContext,
+  flags: ReachFlags,
+  { directory, logger, signal }: Reaching,
+): Promise<Reached> {
+  const named = flags.identity ?? (context.environment['NITROSTATE_IDENTITY'] || undefined)
+  const invite = flags.invite ?? (context.environment['NITROSTATE_INVITE'] || undefined)
+  const path = named === undefined ? join(directory, 'identity.json') : homePath(named)
+  let content = await readIdentityFile(path)
+  if (content === undefined && invite !== undefined) {
+    content = await enter(decodeInvite(await textOf(invite)), nodeCertificates)
+    await writeIdentityFile(path, content)
+  }
+  if (content === undefined && named !== undefined) {
+    throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${remedy}`)
+  }
+  const endpoints = flags.endpoints ?? environmentEndpoints(context) ?? content?.endpoints ?? defaultEndpoints
+  const client = await connect({ endpoints, identity: content && path, logger, signal, connectTimeoutMs })
+  const { user = runnerUser } = client.identity ?? {}
+  if (user === runnerUser) return { client, endpoints }
+  await client.close()
+  throw new NitroError(
+    'InvalidArgument',
+    `${path} is the identity of ${user}, and a runner is ${runnerUser}: ${remedy}`,
+  )
+}
+
+async function textOf(invite: string): Promise<string> {
+  if (!invite.startsWith('@')) return invite
+  const path = homePath(invite.slice(1))
+  try {
+    return (await readFile(path, 'utf8')).trim()
+  } catch (error) {
+    throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}`, { cause: error })
+  }
+}
+
+/** A free port of the address with which the way to a node begins. To ask the system for that way sends nothing. */
+export async function addressTowards(endpoint: string): Promise<string> {
+  const { host, port } = parseAddress(endpoint)
+  if (isLoopback(host)) return '127.0.0.1:0'
+  const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4')
+  try {
+    socket.connect(port, host)
+    await once(socket, 'connect')
+    return formatAddress(socket.address().address, 0)
+  } catch (error) {
+    const message = `cannot tell which address reaches ${endpoint} (${messageOf(error)}): give --listen`
+    throw new NitroError('InvalidArgument', message, { cause: error })
+  } finally {
+    socket.close()
+  }
+}

@@ -1,0 +1,75 @@
+/** The process of a runner, from its flags to its end. */
+import { hostname } from 'node:os'
+import { NitroError } from '../../../base/index.ts'
+import { openMachine, startRunner } from '../../runner/index.ts'
+import { homePath, processHost } from '../../server/process.ts'
+import type { CliContext } from '../context.ts'
+import { leanFlags } from '../node-flags.ts'
+import { addressTowards, reach } from './reaching.ts'
+import type { ReachFlags } from './reaching.ts'
+import { lineLogger, servedMetrics } from './telling.ts'
+import type { LogFlags } from './telling.ts'
+
+export interface RunnerFlags extends ReachFlags, LogFlags {
+  readonly dataDir: string
+  readonly name?: string
+  readonly label?: Readonly<Record<string, string>>
+  /** In MiB. */
+  readonly memory?: number
+  readonly listen?: string
+  readonly advertise?: string
+  readonly metricsListen?: string
+  readonly exitWithParent?: true
+  readonly endServices?: true
+}
+
+/** Resolves when the runner was asked to stop, and has. Throws what keeps it from starting. */
+export async function serveRunner(context: CliContext, flags: RunnerFlags): Promise<void> {
+  const { clock, scheduler, mainPath } = context
+  const { name = machineName(), label: labels = {}, memory: memoryMb, advertise } = flags
+  if (flags.dataDir === '') throw new NitroError('InvalidArgument', '--data-dir is empty')
+  if (advertise === undefined && /^(?:0\.0\.0\.0|\[::\]):/.test(flags.listen ?? '')) {
+    throw new NitroError(
+      'InvalidArgument',
+      `others can't reach ${flags.listen}: say with --advertise by which host they can`,
+    )
+  }
+  const host = processHost(context.colors)
+  const logger = lineLogger(host, flags)
+  const stop = new AbortController()
+  const { signal } = stop
+  const stopped = new Promise<string>((resolve) => host.stops(flags.exitWithParent === true).listen(resolve))
+  void stopped.then(() => stop.abort())
+  const nitrostate = [process.execPath, ...leanFlags, mainPath]
+  const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
+  const undo: (() => unknown)[] = [() => machine.close()]
+  try {
+    const metrics = flags.metricsListen === undefined ? undefined : await servedMetrics(flags.metricsListen)
+    undo.push(() => metrics?.close())
+    const { client, endpoints } = await reach(context, flags, { directory: machine.directory, logger, signal })
+    undo.push(() => client.close())
+    const listen = flags.listen ?? (await addressTowards(client.endpoint || (endpoints[0] ?? '')))
+    const runner = await startRunner({
+      ...{ client, machine, endpoints, name, labels, memoryMb },
+      ...{ listen, advertise, logger, metrics, signal },
+    })
+    undo.push(() => runner.close({ endsServices: flags.endServices }))
+    logger.info({ host: name, address: runner.address }, 'the runner is ready')
+    logger.info({ reason: await stopped }, `the runner stops; its services ${flags.endServices ? 'end' : 'go on'}`)
+  } catch (error) {
+    if (!signal.aborted) throw error
+  } finally {
+    for (const step of undo.reverse()) await step()
+  }
+}
+
+/** The first part of the machine's name, with the characters that a host's name may have. */
+function machineName(): string {
+  const [first = ''] = hostname().split('.', 1)
+  return (
+    first
+      .replaceAll(/[^\w-]/g, '-')
+      .replace(/^[_-]+/, '')
+      .slice(0, 63) || 'host'
+  )
+}

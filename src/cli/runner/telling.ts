@@ -1,0 +1,62 @@
+/** The log and the metrics of a runner, in the forms of a server's. They do without the server's libraries, which cost megabytes. */
+import { once } from 'node:events'
+import { NitroError, messageOf, metricTable } from '../../../base/index.ts'
+import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
+import { parseAddress } from '../../../net/index.ts'
+import { prettyLine } from '../../server/process.ts'
+import type { ServerHost } from '../../server/index.ts'
+
+const levels = ['debug', 'info', 'warn', 'error', 'silent'] as const
+
+export interface LogFlags {
+  readonly logLevel: (typeof levels)[number]
+  readonly logFormat: 'json' | 'pretty' | 'auto'
+}
+
+export function lineLogger(host: ServerHost, flags: LogFlags, known: LogFields = {}): Logger {
+  const isPretty = flags.logFormat === 'auto' ? host.errorIsTerminal : flags.logFormat === 'pretty'
+  const at =
+    (level: LogFlags['logLevel']) =>
+    (fields: LogFields, msg: string): void => {
+      if (levels.indexOf(level) < levels.indexOf(flags.logLevel)) return
+      const record = { level, time: new Date().toISOString(), ...known, ...fields, msg }
+      const line = `${JSON.stringify(record, (_name, value: unknown) => plain(value))}\n`
+      host.writeError(isPretty ? prettyLine(line, host.colors) : line)
+    }
+  return {
+    ...{ debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') },
+    child: (fields) => lineLogger(host, flags, { ...known, ...fields }),
+  }
+}
+
+function plain(value: unknown): unknown {
+  return value instanceof Error ? value.message : typeof value === 'bigint' ? String(value) : value
+}
+
+/** Serves the runner's counters and gauges at `/metrics`. Throws `AddressInUse`. */
+export async function servedMetrics(address: string): Promise<Metrics & { close(): void }> {
+  const values = new Map<string, number>()
+  const rows = Object.entries(metricTable).filter(([name]) => name.startsWith('nitrostate_runner_'))
+  const render = (): string =>
+    [...rows, ['process_resident_memory_bytes', ['gauge', 'Resident memory size in bytes.']] as const]
+      .map(
+        ([name, [kind, help]]) => `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n${name} ${values.get(name) ?? 0}\n`,
+      )
+      .join('')
+  const server = process.getBuiltinModule('node:http').createServer((request, response) => {
+    if (request.url?.split('?', 1)[0] !== '/metrics') return void response.writeHead(404).end()
+    values.set('process_resident_memory_bytes', process.memoryUsage.rss())
+    response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(render())
+  })
+  try {
+    await once(server.listen(parseAddress(address)), 'listening')
+  } catch (error) {
+    throw new NitroError('AddressInUse', `cannot serve metrics on ${address}: ${messageOf(error)}`, { cause: error })
+  }
+  return {
+    add: (name, amount = 1) => void values.set(name, (values.get(name) ?? 0) + amount),
+    set: (name, value) => void values.set(name, value),
+    observe() {},
+    close: () => server.close().closeAllConnections(),
+  }
+}

@@ -1,0 +1,4 @@
+/** What other processes that run until they are stopped share with the server. Unlike `index.ts` it loads nothing of the engine. */
+export { homePath } from './config-file.ts'
+export { processHost } from './host.ts'
+export { prettyLine } from './pretty-log.ts'
