@@ -31,6 +31,7 @@ const scripts: Readonly<Record<string, string>> = {
   liar: 'one of four members of a BFT cluster lies, while the others are killed',
   service: 'apps call each other while they restart, die, and have no servers; clients of gRPC and Connect',
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
+  run: 'services under runners and behind the gateway, while any of them is killed',
 }
 
 /** About how many minutes a script took on two busy cores. */

@@ -1,0 +1,105 @@
+/** A runner is killed while its services answer calls and write logs. */
+import { createApp } from '../../../src/service/index.ts'
+import { expect, sleep, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { expectCounted, expectOnlyReported, runProgram } from './programs.ts'
+import { onStage } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+const callsPerSecond = 500
+const memoryMbMax = 80
+
+/** Runs the part. */
+export function adoption(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  report.section('kill -9 of a runner')
+  return onStage(cluster, directory, 'adoption', (stage) => check(report, stage, isShort))
+}
+
+async function check(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
+  let runner = await stage.runner('m1')
+  await Promise.all([
+    runProgram(stage, 'greeter', 'app', { args: ['--instances', '2'] }),
+    runProgram(stage, 'site', 'port'),
+    runProgram(stage, 'job', 'worker'),
+  ])
+  const before = await stage.reports()
+  const follower = stage.start('follower', 'logs greeter --follow --tail all -o value')
+  await follower.wrote(/ 1\n/)
+  const memories = [runner.memoryMb()]
+
+  await report.check(`no call of ${callsPerSecond} a second fails`, async () => {
+    const stopCalling = await call(stage)
+    await sleep(1_000)
+    await runner.kill()
+    // In the long form the lease of the host ends, but its instances are not given up yet.
+    await sleep(isShort ? 1_000 : 18_000)
+    runner = await stage.runner('m1')
+    await sleep(1_000)
+    const { answered, failures, seconds } = await stopCalling()
+    expect(failures.length === 0, `${failures.length} calls have failed; the first: ${String(failures[0])}`)
+    expect(answered >= 0.9 * callsPerSecond * seconds, `only ${answered} calls were made in ${seconds} s`)
+    return `${answered} calls`
+  })
+  await report.check('the next runner adopts all services', async () => {
+    const after = await until('all are adopted', async () => {
+      const reports = await stage.reports()
+      return (
+        reports.length === before.length &&
+        reports.every(({ adopted, state }) => adopted && state === 'ready') &&
+        reports
+      )
+    })
+    const facts = (reports: typeof before): string =>
+      String(reports.map(({ pid, address, restarts }) => [pid, address, restarts]))
+    expect(facts(after) === facts(before), `before: ${facts(before)}; after: ${facts(after)}`)
+    await expectOnlyReported(stage)
+    return `${after.length} instances`
+  })
+  await report.check('their logs have no gap and no double', async () => {
+    const logs = await Promise.all(
+      ['greeter', 'site', 'job'].map((name) => stage.ok(`logs ${name} --tail all -o value`)),
+    )
+    return `${logs.reduce((sum, log) => sum + expectCounted(log.split('\n')), 0)} lines`
+  })
+  await report.check('nor have those of a reader that follows them all the time', async () => {
+    await follower.wrote(/m1 does not answer/)
+    const [newest = ''] = (await stage.ok('logs greeter --tail 1 -o value')).split('\n')
+    await follower.wrote(new RegExp(`^${newest}$`, 'm'))
+    await follower.stop()
+    return `${expectCounted(follower.out.trimEnd().split('\n'))} lines`
+  })
+  await report.check(`a runner takes less than ${memoryMbMax} MB`, () => {
+    const most = Math.max(...[...memories, runner.memoryMb()].map((one) => one.most))
+    expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
+    return `${most.toFixed(0)} MB at most`
+  })
+}
+
+interface Called {
+  readonly answered: number
+  readonly failures: readonly unknown[]
+  readonly seconds: number
+}
+
+/** Calls at a steady rate, whether answers come or not, until the function that it returns is called. */
+async function call(stage: RunStage): Promise<() => Promise<Called>> {
+  const app = createApp({ cluster: stage.client })
+  await app.call('greeter', 'hello', 'first')
+  const calls: Promise<void>[] = []
+  const failures: unknown[] = []
+  const sinceMs = performance.now()
+  const one = async (name: string): Promise<void> => {
+    const answer = await app.call('greeter', 'hello', name).catch((error: unknown) => error)
+    if (answer !== `Hello ${name}`) failures.push(answer)
+  }
+  const timer = setInterval(() => {
+    while (calls.length < ((performance.now() - sinceMs) * callsPerSecond) / 1000) calls.push(one(String(calls.length)))
+  }, 10)
+  return async () => {
+    clearInterval(timer)
+    const seconds = (performance.now() - sinceMs) / 1000
+    await Promise.all(calls)
+    await app.close()
+    return { answered: calls.length - failures.length, failures, seconds }
+  }
+}

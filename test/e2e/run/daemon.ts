@@ -1,0 +1,86 @@
+/** A command of the product that runs until it is stopped: a runner, a gateway, `logs --follow`. It is never left behind. */
+import { spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+import { appendFileSync, readFileSync } from 'node:fs'
+import { Failed, atExit, mainPath, until } from '../harness/index.ts'
+import type { Exit } from '../harness/index.ts'
+
+export interface DaemonStart {
+  readonly args: readonly string[]
+  /** All of it. */
+  readonly environment: Readonly<Record<string, string | undefined>>
+  readonly cwd: string
+  /** Its standard error is appended here. */
+  readonly logPath: string
+}
+
+export class Daemon {
+  out = ''
+  err = ''
+  /** Undefined while it runs. */
+  exited: Exit | undefined
+  readonly ended: Promise<Exit>
+  private readonly child: ChildProcess
+
+  constructor({ args, environment, cwd, logPath }: DaemonStart) {
+    this.child = spawn(process.execPath, [mainPath, ...args], { cwd, env: environment })
+    const forget = atExit(() => void this.child.kill('SIGKILL'))
+    this.child.stdin?.on('error', () => {})
+    this.child.stdout?.setEncoding('utf8').on('data', (text: string) => (this.out += text))
+    this.child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      this.err += text
+      appendFileSync(logPath, text)
+    })
+    this.ended = new Promise((resolve) => {
+      this.child.once('close', (code, signal) => {
+        forget()
+        resolve((this.exited = { code, signal }))
+      })
+    })
+  }
+
+  get pid(): number {
+    return this.child.pid ?? 0
+  }
+
+  /** Resident memory in millions of bytes: at this moment, and the most that it ever had. */
+  memoryMb(): { readonly now: number; readonly most: number } {
+    const status = readFileSync(`/proc/${this.pid}/status`, 'utf8')
+    const of = (name: string): number => (Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(status)?.[1]) * 1024) / 1e6
+    return { now: of('VmRSS'), most: of('VmHWM') }
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.child.kill(signal)
+  }
+
+  /** Ends it in order, also if it was paused. */
+  stop(): Promise<Exit> {
+    this.signal('SIGTERM')
+    this.signal('SIGCONT')
+    return this.ended
+  }
+
+  kill(): Promise<Exit> {
+    this.signal('SIGKILL')
+    return this.ended
+  }
+
+  /** As the end of its parent would. */
+  closeInput(): void {
+    this.child.stdin?.end()
+  }
+
+  /** Waits until it has written something that matches, to either stream. Fails at once when it ends without that. */
+  async wrote(pattern: RegExp, timeoutMs = 60_000): Promise<RegExpExecArray> {
+    const look = (): RegExpExecArray | null | undefined =>
+      pattern.exec(this.err) ?? pattern.exec(this.out) ?? (this.exited === undefined ? undefined : null)
+    const found = await until(`it writes ${pattern}`, look, { timeoutMs, everyMs: 10, why: () => this.tail() })
+    if (found === null) throw new Failed(`it ended without writing ${pattern}:\n${this.tail()}`)
+    return found
+  }
+
+  tail(lines = 12): string {
+    return this.err.trimEnd().split('\n').slice(-lines).join('\n')
+  }
+}

@@ -1,0 +1,65 @@
+/** Small programs that runners are tried with, and checks of what runs. */
+import { expect } from '../harness/index.ts'
+import type { RunStage } from './stage.ts'
+
+const manifest = { 'package.json': '{ "type": "module" }' }
+
+/** Writes `PID 1`, `PID 2` ... without end, each fifth line to standard error. */
+const counting = `let count = 0
+setInterval(() => (++count % 5 === 0 ? console.error : console.log)(process.pid + ' ' + count), 10)`
+
+const codes = {
+  app: `import { createApp } from 'nitrostate/service'
+${counting}
+await createApp().handle({ hello: (name) => 'Hello ' + name }).run()
+process.exit()`,
+  port: `import { createServer } from 'node:http'
+${counting}
+createServer((_request, response) => response.end(JSON.stringify(process.env))).listen(process.env.PORT, process.env.HOST)`,
+  // With a child, as scripts and task runners have.
+  worker: `import { spawn } from 'node:child_process'
+${counting}
+spawn('sleep', ['3600'], { stdio: 'ignore' })`,
+}
+
+/** Runs the program of a kind, or other code, as a service. Resolves when the command has. */
+export function runProgram(
+  stage: RunStage,
+  name: string,
+  kind: keyof typeof codes,
+  { code = codes[kind], args = [] }: { readonly code?: string; readonly args?: readonly string[] } = {},
+): Promise<string> {
+  const folder = stage.folder(`code/${name}`, { ...manifest, 'service.js': code })
+  return stage.ok(['run', folder, '--name', name, '--kind', kind, ...args])
+}
+
+/** Fails unless lines of those programs count from 1 on for each process, without gap or double. Returns how many there are. */
+export function expectCounted(lines: readonly string[]): number {
+  const counts = new Map<string, number[]>()
+  for (const line of lines) {
+    const [, pid, count] = /^(\d+) (\d+)$/.exec(line) ?? []
+    expect(pid !== undefined, `a line is damaged: ${line}`)
+    if (!counts.has(pid)) counts.set(pid, [])
+    counts.get(pid)?.push(Number(count))
+  }
+  for (const [pid, all] of counts) {
+    // The two streams are copied one after the other, so each may end at another count.
+    const streams = [all.filter((count) => count % 5 !== 0), all.filter((count) => count % 5 === 0)] as const
+    const wrong = [
+      streams[0].find((count, at) => count !== at + 1 + Math.floor(at / 4)),
+      streams[1].find((count, at) => count !== 5 * (at + 1)),
+    ].find((count) => count !== undefined)
+    expect(wrong === undefined, `process ${pid} has a gap or a double before its line ${wrong}`)
+  }
+  expect(lines.length > 0, 'there are no lines')
+  return lines.length
+}
+
+/** Fails unless the processes that run are those of the reports, and what these have started. */
+export async function expectOnlyReported(stage: RunStage): Promise<void> {
+  const reported = (await stage.reports()).map(({ pid }) => pid).sort((a, b) => a - b)
+  const running = stage.processes()
+  const groups = [...new Set(running.map(({ group }) => group))].sort((a, b) => a - b)
+  const list = running.map(({ pid, group, name, command }) => `${pid} in ${group}: ${name}, ${command}`).join('\n')
+  expect(String(groups) === String(reported), `reported are ${String(reported)}, but these run:\n${list}`)
+}
