@@ -1,8 +1,9 @@
 /**
  * How a single service is started: `nitrostate lock` → a shell that guards → the command, all in one process group.
  *
- * When the lock is lost, `lock` sends its child SIGTERM, and another host may have the lock a fifth of a second later. When `lock` is killed,
- * the system sends the same. The shell answers by killing the whole group, so what the command has started ends too, without a runner.
+ * When the lock is lost, `lock` sends its child SIGTERM, and another host may have the lock a fifth of a second later. When `lock` is
+ * killed, the system sends the same. The shell answers by killing the whole group, so all that the command has started ends, without a
+ * runner.
  */
 import { spawnSync } from 'node:child_process'
 import type { Start } from '../host/ports.ts'

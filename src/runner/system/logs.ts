@@ -52,8 +52,8 @@ export class Logs {
     this.opened.set(key, open)
     this.looking ??= this.options.scheduler.after(lookMs, () => this.look())
     return {
-      say: (line) => void this.use(open, (copy) => caughtUp(copy).say(line)),
-      flush: () => void this.use(open, (copy) => copy.endLines()),
+      say: (line) => this.use(open, (copy) => caughtUp(copy).say(line)),
+      flush: () => this.use(open, (copy) => copy.endLines()),
       lastLines: () => this.use(open, (copy) => caughtUp(copy).lastLines()) ?? [],
       close: (isForGood) => void (open.isEnded = isForGood),
     }
