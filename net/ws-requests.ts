@@ -1,8 +1,8 @@
 /** The HTTP/1 side of a port: how long connections may take, and the answer to a request that can't be read. */
-import { createServer, STATUS_CODES } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler } from '../base/index.ts'
+import { nodeHttp } from './node-http.ts'
 
 /** Answers a plain HTTP/1 request, which is not for a link. It must limit its wait for the body itself: a body may be endless. */
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => void
@@ -28,7 +28,7 @@ const unreadable: ReadonlyMap<string | undefined, readonly [status: number, why:
 
 /** Makes a server that does not listen itself: its connections are handed to it. */
 export function requestServer({ scheduler, http, timeoutMs }: RequestServerOptions): Server {
-  const server = createServer({
+  const server = nodeHttp.createServer({
     headersTimeout: timeoutMs,
     requestTimeout: 0,
     keepAliveTimeout: idleMs,
@@ -76,7 +76,7 @@ export function refuse(socket: Duplex, status: number, body = ''): void {
     socket.destroy()
     return
   }
-  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: ${body.length}\r\n\r\n`
+  const head = `HTTP/1.1 ${status} ${nodeHttp.STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: ${body.length}\r\n\r\n`
   socket.end(head + body, () => {
     socket.destroy()
   })

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { NitroError, messageOf, metricTable } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
-import { parseAddress } from '../../../net/index.ts'
+import { nodeHttp, parseAddress } from '../../../net/node.ts'
 import { prettyLine } from '../../server/process.ts'
 import type { ServerHost } from '../../server/index.ts'
 
@@ -43,7 +43,7 @@ export async function servedMetrics(address: string): Promise<Metrics & { close(
         ([name, [kind, help]]) => `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n${name} ${values.get(name) ?? 0}\n`,
       )
       .join('')
-  const server = process.getBuiltinModule('node:http').createServer((request, response) => {
+  const server = nodeHttp.createServer((request, response) => {
     if (request.url?.split('?', 1)[0] !== '/metrics') return void response.writeHead(404).end()
     values.set('process_resident_memory_bytes', process.memoryUsage.rss())
     response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(render())

@@ -2,11 +2,8 @@
 import { randomInt } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { NitroError } from '../../../base/index.ts'
-import { formatAddress } from '../../../net/index.ts'
+import { formatAddress, nodeHttp } from '../../../net/node.ts'
 import type { Probes } from '../host/ports.ts'
-
-/** An `import` would also load the WebSocket of Node, which takes megabytes. */
-const { get } = process.getBuiltinModule('node:http')
 
 /** Below the ports that systems give to outgoing connections, one of which could take a port before its program listens. */
 const ports = { first: 20_000, end: 32_768 }
@@ -59,10 +56,13 @@ function accepts(host: string, port: number): Promise<boolean> {
 function isHealthy(host: string, port: number, health: string): Promise<boolean> {
   return new Promise((resolve) => {
     const path = health.replaceAll(/[^!-~]+/g, encodeURIComponent)
-    const request = get({ host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) }, (response) => {
-      resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
-      response.destroy()
-    })
+    const request = nodeHttp.get(
+      { host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) },
+      (response) => {
+        resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
+        response.destroy()
+      },
+    )
     request.on('error', () => resolve(false))
     request.once('close', () => resolve(false))
   })
