@@ -1,11 +1,10 @@
 /** `nitrostate gateway ...` */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseAddress } from '../../../net/index.ts'
-import { duration, endpointList, oneOf } from '../arguments.ts'
+import { defaultEndpoints, duration, endpointList, oneOf } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import type { GatewayFlags } from '../gateway/run.ts'
 import { namespaceName } from '../namespace.ts'
-import { defaultEndpoints } from '../shared.ts'
 
 const examples = `
 Examples:

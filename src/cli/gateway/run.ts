@@ -6,10 +6,9 @@ import { connect } from '../../entry/index.ts'
 import { startGateway } from '../../gateway/http/index.ts'
 import type { GatewayOptions } from '../../gateway/http/index.ts'
 import { homePath, loadLogger, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
-import { endpointList } from '../arguments.ts'
+import { defaultEndpoints, endpointList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import { inviteText } from '../identity.ts'
-import { defaultEndpoints } from '../shared.ts'
 import { keepCertificate } from './certificate.ts'
 
 export interface GatewayFlags extends Pick<
