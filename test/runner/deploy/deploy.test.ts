@@ -1,4 +1,5 @@
 /** Deploying, on a real node in memory. The test writes what planner and runners would. */
+import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
 import type { NodeStatus, Store } from '../../../src/api/index.ts'
@@ -10,6 +11,7 @@ import * as deploying from '../../../src/runner/deploy/index.ts'
 import type { Change, DeployPorts, Deployed } from '../../../src/runner/deploy/index.ts'
 import { dropUnnamed, piecesOf, upload } from '../../../src/runner/deploy/upload.ts'
 import type { Packed } from '../../../src/runner/deploy/upload.ts'
+import { root } from '../../sources.ts'
 
 let node: Node
 let ports: DeployPorts
@@ -207,4 +209,17 @@ test('a namespace must be there for its services, and stays while it has some', 
   await deploying.remove(ports, shop)
   await deploying.removeNamespace(ports, 'sales')
   expect([await deploying.readNamespaces(ports), await node.auth.roleList()].flat().join()).not.toContain('sales')
+})
+
+test('a web page can hold all of this', async () => {
+  const entryPoints = ['src/runner/deploy/index.ts']
+  const built = build({
+    absWorkingDir: root,
+    entryPoints,
+    bundle: true,
+    write: false,
+    platform: 'browser',
+    logLevel: 'silent',
+  })
+  await expect(built).resolves.toMatchObject({ errors: [] })
 })

@@ -9,7 +9,7 @@ import { packageOf } from '../../../src/runner/sources/npm.ts'
 import { folderWith, writeInto } from '../folders.ts'
 
 test('a tag, the first digits of a commit and the default branch are pinned to their commits', async () => {
-  const repository = folderWith({ 'api/service.js': 'one', '.gitattributes': '*.js export-ignore' })
+  const repository = folderWith({ 'api/service.js': 'one', 'api/.gitattributes': '*.js export-ignore' })
   const git = (...args: string[]): string =>
     execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args], {
       cwd: repository,
