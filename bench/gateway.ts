@@ -1,0 +1,80 @@
+/**
+ * What a call through the gateway costs, beside one at the app's own HTTP:
+ *
+ *   npm run bench -- gateway [--rounds <n>] [--seconds <n>]
+ *
+ * A node, an app and a gateway are processes of their own on 127.0.0.1. A name of 100 letters goes out as JSON and comes back. Both ways are
+ * loaded in turn; the order is reversed every other round. Figures are medians of the rounds, ratios those of the ratios within each round.
+ * Processor time is that of the app and the gateway, with all their threads, and not that of the callers.
+ */
+import { readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { coreCount, cpuTime, loadPerCore } from './cluster/proc.ts'
+import { ServerProcess, eventually, freePorts } from './cluster/process.ts'
+import { load } from './gateway/load.ts'
+import { withDirectory } from './harness/directory.ts'
+import { markdownTable, significant } from './harness/markdown.ts'
+import { median, spread } from './harness/spread.ts'
+import { scriptArgs } from './harness/usage.ts'
+
+const mainPath = resolve('dist/src/cli/main.js')
+const appPath = fileURLToPath(new URL('gateway/app.js', import.meta.url))
+const warmupMs = 4_000
+
+const { values } = scriptArgs('bench/gateway.ts', {
+  options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '2' } },
+})
+const [rounds, ms] = [Number(values.rounds), Number(values.seconds) * 1000]
+if (!(rounds >= 1) || !(ms > 0)) {
+  process.stderr.write('--rounds and --seconds are numbers above 0\n')
+  process.exit(2)
+}
+
+const processes: ServerProcess[] = []
+process.once('exit', () => processes.forEach((one) => void one.stop()))
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
+
+function start(name: string, ...args: string[]): ServerProcess {
+  const started = new ServerProcess(name, process.execPath, args)
+  processes.push(started)
+  return started
+}
+
+/** Processor time of each process for one call, in microseconds. */
+async function costs(of: readonly ServerProcess[], port: number, callers: number): Promise<number[]> {
+  const before = of.map(({ pid }) => cpuTime(pid).total)
+  const calls = await load(port, callers, ms)
+  return of.map(({ pid }, at) => ((cpuTime(pid).total - (before[at] ?? 0)) * 1e6) / calls)
+}
+
+await withDirectory(async (directory) => {
+  const crowd = significant(loadPerCore())
+  const [nodePort, appPort = 0, gatewayPort = 0] = await freePorts(3)
+  const node = `127.0.0.1:${nodePort}`
+  start('node', mainPath, 'server', '--data-dir', join(directory, 'n1'), '--listen', node)
+  const app = start('app', appPath, node, String(appPort))
+  const gateway = start('gateway', mainPath, 'gateway', 'http', '--endpoints', node, '--listen', `127.0.0.1:${gatewayPort}`)
+  await eventually(60_000, () => load(gatewayPort, 1, 0))
+  for (const port of [appPort, gatewayPort]) await load(port, 100, warmupMs)
+  const rows: string[][] = []
+  for (const callers of [100, 10, 1]) {
+    const measured: { own: number; ofGateway: number; ofApp: number }[] = []
+    for (let round = 0; round < rounds; round++) {
+      const first = round % 2 === 0 ? await costs([app], appPort, callers) : undefined
+      const [ofGateway = 0, ofApp = 0] = await costs([gateway, app], gatewayPort, callers)
+      const [own = 0] = first ?? (await costs([app], appPort, callers))
+      measured.push({ own, ofGateway, ofApp })
+    }
+    const times = (['own', 'ofGateway', 'ofApp'] as const).map((part) => median(measured.map((one) => one[part])))
+    const ratios = measured.map(({ own, ofGateway, ofApp }) => (ofGateway + ofApp) / own)
+    rows.push([String(callers), ...times.map((us) => `${significant(us)} µs`), spread(ratios)])
+  }
+  const mostKb = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${gateway.pid}/status`, 'latin1'))?.[1])
+  const head = ['callers', "at the app's own HTTP", 'the gateway', 'the app behind it', 'ratio']
+  process.stdout.write(
+    `Node ${process.version}, ${coreCount()} cores; ${crowd} runnable processes per core before; medians of ${rounds} rounds\n\n` +
+      `${markdownTable(head, rows)}\n\nThe gateway took ${significant((mostKb * 1024) / 1e6)} MB at most.\n`,
+  )
+  await Promise.all(processes.map((one) => one.stop()))
+})

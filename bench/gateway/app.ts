@@ -1,0 +1,7 @@
+/** The app that is called: `app.js NODE PORT`. */
+import { createApp } from '../../src/service/index.ts'
+
+const [node = '', port] = process.argv.slice(2)
+await createApp({ name: 'greeter', cluster: [node], listen: Number(port) })
+  .handle({ hello: ({ name }: { readonly name: string }) => ({ message: name }) })
+  .run()
