@@ -4,13 +4,14 @@ import { silentLogger, silentMetrics, systemClock, systemRandom, systemScheduler
 import type { Logger, Metrics } from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../../net/index.ts'
 import type { Client } from '../client/index.ts'
-import { createApp } from '../service/index.ts'
+import { createApp, service } from '../service/index.ts'
 import type { App } from '../service/index.ts'
 import { answersOf } from './answering.ts'
 import { startHost } from './host/host.ts'
 import type { RunningHost } from './host/host.ts'
 import { runPlanner } from './plan/planner.ts'
 import { createPreparer } from './prepare/preparer.ts'
+import { relayEndpoint, relayTo } from './relay/relay.ts'
 import { runnerService } from './state/asking.ts'
 import { ownNamespace } from './state/keys.ts'
 import type { SystemMachine } from './system/machine.ts'
@@ -46,6 +47,8 @@ export interface Runner {
 
 /** Calls under way are readers of logs and relayed requests, and the next runner waits for the directory. */
 const drainMs = 1_000
+/** Each connection that is relayed is a call. */
+const callsMax = 10_000
 
 /**
  * Resolves when the host is known to the cluster. Throws `DuplicateName` if another runner has its name, `AddressInUse`, `InsecureAddress`,
@@ -94,10 +97,13 @@ function appOf(options: RunnerOptions, advertise: string, host: () => RunningHos
     ...{ auth: client.auth, machine, monotonicMs: () => systemClock.monotonicMs() },
     host: { stats: (service) => host()?.stats(service) ?? [] },
   })
+  const relay = relayTo({ reports: (place) => host()?.reports(place) ?? [] })
   return createApp({
     ...{ cluster: client, namespace: ownNamespace, name: runnerService, metadata: { host: name } },
-    ...{ listen, advertise, drainMs, logger, metrics, ports: { host: alone } },
-  }).handle({ logs, stats })
+    ...{ listen, advertise, drainMs, logger, metrics, limits: { callsMax }, ports: { host: alone } },
+  })
+    .handle({ logs, stats })
+    .handle(service(runnerService, { relay: relayEndpoint }), { relay })
 }
 
 function unlessAborted(work: Promise<void>, signal: AbortSignal | undefined): Promise<void> {

@@ -1,15 +1,20 @@
 /** Connections to programs on other hosts, through their runners. The protocol is in `src/runner/state/relaying.ts`. */
 import { Duplex, PassThrough } from 'node:stream'
 import { NitroError } from '../../../../base/index.ts'
-import { hostsPrefix, ownNamespace, readHost, relayedHeader, relayedName } from '../../../runner/codec.ts'
+import {
+  hostsPrefix,
+  ownNamespace,
+  readHost,
+  relayedHeader,
+  relayedName,
+  runnerService as service,
+} from '../../../runner/codec.ts'
 import type { InstancePlace } from '../../../runner/codec.ts'
 import { createApp } from '../../../service/gateway.ts'
 import type { App, Instance } from '../../../service/gateway.ts'
 import { Listing } from '../known/listing.ts'
 import { Mirror } from '../known/mirror.ts'
 import type { GatewayPorts } from '../known/ports.ts'
-
-const service = 'runner'
 
 export class Relays {
   private readonly ports: GatewayPorts

@@ -1,12 +1,11 @@
 /** The connections to one instance of a website: made directly on the gateway's own host, else through the instance's runner. */
-import { Agent } from 'node:http'
 import type { ClientRequest, ClientRequestArgs } from 'node:http'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
-import { isLoopback, parseAddress } from '../../../../net/index.ts'
+import { isLoopback, nodeHttp, parseAddress } from '../../../../net/node.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 import type { Reported } from '../known/service.ts'
 import type { Relays } from './relays.ts'
@@ -14,8 +13,8 @@ import type { Relays } from './relays.ts'
 const connectMs = 3_000
 /** Shorter than programs keep idle connections, so that none ends one while a request is on its way. */
 const idleMs = 1_000
-/** A runner that stops waits for the connections through it, so none is used for long. */
-const relayedMs = 2_000
+/** A runner that stops gives the connections through it a second, so none takes a request after half of that. */
+const relayedMs = 500
 
 export interface WayOptions extends GatewayPorts {
   readonly relays: Relays
@@ -23,7 +22,7 @@ export interface WayOptions extends GatewayPorts {
   readonly host: string | undefined
 }
 
-export class Way extends Agent {
+export class Way extends nodeHttp.Agent {
   /** Requests that were given to this instance and have no answer yet. */
   underWay = 0
   /** Until this monotonic time others are preferred, since this one could not be reached. */
@@ -55,11 +54,11 @@ export class Way extends Agent {
 
   override keepSocketAlive(socket: Duplex): boolean {
     const { clock, scheduler } = this.ports
-    if (clock.monotonicMs() > (this.lastUseMs.get(socket) ?? Infinity)) return false
-    if ((super.keepSocketAlive(socket) as unknown) === false) return false
+    const leftMs = Math.min(idleMs, (this.lastUseMs.get(socket) ?? Infinity) - clock.monotonicMs())
+    if (leftMs <= 0 || (super.keepSocketAlive(socket) as unknown) === false) return false
     this.idle.set(
       socket,
-      scheduler.after(idleMs, () => socket.destroy()),
+      scheduler.after(leftMs, () => socket.destroy()),
     )
     return true
   }
