@@ -63,7 +63,12 @@ const publicFiles = new Set(['index.ts', 'codec.ts'])
 const besides = new Set([
   ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
   ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
-  ...['execution/format/stream-query-codec.ts', 'src/service/tools.ts', 'src/service/gateway.ts'],
+  ...[
+    'execution/format/stream-query-codec.ts',
+    'src/service/tools.ts',
+    'src/service/gateway.ts',
+    'src/node/trust/operator.ts',
+  ],
   ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   'src/server/process.ts',
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],

@@ -1,12 +1,14 @@
 #!/usr/bin/env node
 /** The executable. It runs one command line and ends with its exit code. */
 import { fileURLToPath } from 'node:url'
-import { beginWithFlags, leanFlags } from './node-flags.ts'
+import { beginWithFlags, gatewayFlags, leanFlags } from './node-flags.ts'
 
 const args = process.argv.slice(2)
 const isRunner = args[0] === 'service' && args[1] === 'runner'
+const isGateway = args[0] === 'gateway' && args[1] === 'http'
 if (args[0] === 'server') beginWithFlags(process)
 if (isRunner) beginWithFlags(process, leanFlags)
+if (isGateway) beginWithFlags(process, gatewayFlags)
 // Loaded after `beginWithFlags`, which may start the process anew, so that these modules are not loaded twice.
 const { systemContext } = await import('./system-context.ts')
 
@@ -15,7 +17,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.
 process.stderr.on('error', () => {})
 
 const context = systemContext(fileURLToPath(import.meta.url))
-const ofRunner = isRunner ? await (await import('./runner/alone.ts')).runRunner(args.slice(2), context) : undefined
-const code = ofRunner ?? (await (await import('./program.ts')).runCli(args, context))
+const alone = isRunner || isGateway ? await (await import('./runner/alone.ts')).runAlone(args, context) : undefined
+const code = alone ?? (await (await import('./program.ts')).runCli(args, context))
 await new Promise<void>((resolve) => process.stdout.write('', () => resolve()))
 process.exit(code)

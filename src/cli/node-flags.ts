@@ -23,6 +23,9 @@ export const leanFlags: readonly string[] = [
   ...(tried.test(process.versions.node) ? ['--no-opt', '--no-maglev'] : []),
 ]
 
+/** For a gateway. By itself Node lets the young generation of a busy process grow to more than all the rest. */
+export const gatewayFlags: readonly string[] = ['--max-semi-space-size=2']
+
 /**
  * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that
  * memory. So blocks from a MiB on get memory of their own, and free memory at the heap's end is returned only in large parts (ADR 0021).

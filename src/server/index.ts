@@ -10,13 +10,7 @@ export { resolveServerOptions, type ServerOptions, type ServerOptionSources } fr
 export { prettyLine } from './pretty-log.ts'
 export { readPeers } from './setting-values.ts'
 export { settingNames, settings } from './settings.ts'
-export { nextStop, stopWithin } from './shutdown.ts'
 export { version } from './version.ts'
-
-/** Loads the logger alone, for processes that are no nodes. */
-export function loadLogger(): Promise<typeof import('./logger.ts')> {
-  return import('./logger.ts')
-}
 
 /** Loads `runServer` and everything that it needs. */
 export function loadDaemon(): Promise<typeof import('./daemon.ts')> {

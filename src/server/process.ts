@@ -2,3 +2,5 @@
 export { homePath } from './config-file.ts'
 export { processHost } from './host.ts'
 export { prettyLine } from './pretty-log.ts'
+export { nextStop, stopWithin } from './shutdown.ts'
+export { version } from './version.ts'

@@ -1,10 +1,9 @@
-/** `nitrostate gateway ...` */
+/** `nitrostate gateway ...`. `main.ts` loads this file without the other commands, so it imports little. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseAddress } from '../../../net/index.ts'
 import { defaultEndpoints, duration, endpointList, oneOf } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import type { GatewayFlags } from '../gateway/run.ts'
-import { namespaceName } from '../namespace.ts'
 
 const examples = `
 Examples:
@@ -13,14 +12,16 @@ Examples:
   curl -d name=Jane localhost:8080/helloworld/call
 
   # for everybody, with an invite that "nitrostate invite --service nitro/gateway" has made
-  nitrostate gateway http --invite @invite.txt --listen 0.0.0.0:443 --cert-file both.pem`
+  nitrostate gateway http --identity gateway.json --invite nsi1.AbC... \\
+    --listen 0.0.0.0:443 --cert-file cert.pem --key-file key.pem`
 
 /** The processes by which other protocols reach a cluster. */
 export function gatewayCommand(context: CliContext): Command {
   return new Command('gateway').description('run a gateway to a cluster').addCommand(httpCommand(context))
 }
 
-function httpCommand(context: CliContext): Command {
+/** Runs the gateway for services until a signal ends it. */
+export function httpCommand(context: CliContext): Command {
   const option = (flags: string, help: string): Option => new Option(flags, help)
   const options = [
     option('--listen <host:port>', 'address to listen on').argParser(address).default('127.0.0.1:8080'),
@@ -31,13 +32,12 @@ function httpCommand(context: CliContext): Command {
       '--endpoints <host:port,...>',
       `addresses of nodes (env: NITROSTATE_ENDPOINTS, default: those of the identity, else ${defaultEndpoints.join(',')})`,
     ).argParser(endpointList),
-    option('--identity <file>', 'identity file of the user nitro/gateway (env: NITROSTATE_IDENTITY)').conflicts(
-      'invite',
+    option('--identity <file>', 'identity file of the user nitro/gateway (env: NITROSTATE_IDENTITY)'),
+    option(
+      '--invite <invite>',
+      'invite for nitro/gateway, or @file; it makes the file of --identity (env: NITROSTATE_INVITE)',
     ),
-    option('--invite <invite>', 'invite for nitro/gateway, or @file (env: NITROSTATE_INVITE)'),
-    option('--namespace <name>', 'namespace of requests without Nitro-Namespace (default: default)').argParser(
-      namespaceName,
-    ),
+    option('--namespace <name>', 'namespace of requests without Nitro-Namespace (default: default)'),
     option('--host <name>', 'the host whose runner runs on this machine: its websites are reached directly'),
     option('--server-name <name,...>', 'host names by which callers know this gateway').argParser(hostNames),
     option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(list),
@@ -49,6 +49,11 @@ function httpCommand(context: CliContext): Command {
     oneOf(option('--log-level <level>', 'what is logged'), ['debug', 'info', 'warn', 'error', 'silent']).default(
       'info',
     ),
+    oneOf(option('--log-format <format>', 'auto is pretty on a terminal, else json'), [
+      'json',
+      'pretty',
+      'auto',
+    ]).default('auto'),
     option('--exit-with-parent', 'stop when standard input closes'),
   ]
   const command = new Command('http').description('pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C')

@@ -1,10 +1,10 @@
 /** The certificate that a gateway shows to browsers. */
+import { readFile } from 'node:fs/promises'
 import { NitroError, silentLogger } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Certificate } from '../../gateway/http/index.ts'
-import { OperatorCertificates } from '../../node/index.ts'
-import { homePath } from '../../server/index.ts'
-import { nodeFiles } from '../../storage/index.ts'
+import { OperatorCertificates } from '../../node/trust/operator.ts'
+import { homePath } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
 
 /**
@@ -25,7 +25,7 @@ export async function keepCertificate(
   const first: Logger = { ...silentLogger, warn: ({ reason }) => void (why = String(reason)) }
   const options = {
     ...{ certFile: homePath(certFile), keyFile: keyFile === undefined ? undefined : homePath(keyFile) },
-    ...{ files: nodeFiles, scheduler, wallMs: () => clock.wallMs(), logger: first },
+    ...{ files: { readFile }, scheduler, wallMs: () => clock.wallMs(), logger: first },
   }
   const certificates = new OperatorCertificates(options)
   await certificates.read()

@@ -1,4 +1,4 @@
-/** How a runner gets to its cluster: by which identity, and from which address. The login of whoever starts it does not count. */
+/** How a runner or gateway gets to its cluster: by which identity, and from which address. The login of whoever starts it does not count. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../../net/index.ts'
-import { enter } from '../../client/index.ts'
+import { Identity, enter } from '../../client/index.ts'
 import type { Client } from '../../client/index.ts'
 import { connect } from '../../entry/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
@@ -22,7 +22,9 @@ export interface ReachFlags {
 }
 
 interface Reaching {
-  readonly directory: string
+  readonly who: 'runner' | 'gateway'
+  /** Where the identity is kept if no file is named. Without either, it lasts as long as the process. */
+  readonly directory?: string
   readonly logger: Logger
   readonly signal: AbortSignal
 }
@@ -32,23 +34,23 @@ export interface Reached {
   readonly endpoints: readonly string[]
 }
 
-const runnerUser = 'nitro/runner'
-const remedy = `give --invite what "nitrostate invite --service ${runnerUser}" prints on a member`
+const remedy = (who: string): string =>
+  `give --invite what "nitrostate invite --service nitro/${who}" prints on a member`
 const retryMs = 250
 const connectTimeoutMs = 2_000
 
 /** Waits while the cluster is away: after a reboot nobody has to start the runner last. Throws if the cluster refuses. */
 export async function reach(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
-  const { logger, signal } = reaching
+  const { who, logger, signal } = reaching
   for (let isTold = false; ; isTold = true) {
     try {
       return await reachOnce(context, flags, reaching)
     } catch (error) {
       if (isNitroError(error, 'EncryptionRequired')) {
-        throw new NitroError('InvalidArgument', `the cluster is encrypted: ${remedy}`, { cause: error })
+        throw new NitroError('InvalidArgument', `the cluster is encrypted: ${remedy(who)}`, { cause: error })
       }
       if (!isNitroError(error) || !error.retryable) throw error
-      if (!isTold) logger.warn({ reason: error.message }, 'the runner waits for its cluster')
+      if (!isTold) logger.warn({ reason: error.message }, `the ${who} waits for its cluster`)
       await delay(retryMs, undefined, { signal })
     }
   }
@@ -57,27 +59,29 @@ export async function reach(context: CliContext, flags: ReachFlags, reaching: Re
 async function reachOnce(
   context: CliContext,
   flags: ReachFlags,
-  { directory, logger, signal }: Reaching,
+  { who, directory, logger, signal }: Reaching,
 ): Promise<Reached> {
   const named = flags.identity ?? (context.environment['NITROSTATE_IDENTITY'] || undefined)
   const invite = flags.invite ?? (context.environment['NITROSTATE_INVITE'] || undefined)
-  const path = named === undefined ? join(directory, 'identity.json') : homePath(named)
-  let content = await readIdentityFile(path)
+  const path = named === undefined ? directory && join(directory, 'identity.json') : homePath(named)
+  let content = path === undefined ? undefined : await readIdentityFile(path)
   if (content === undefined && invite !== undefined) {
     content = await enter(decodeInvite(await textOf(invite)), nodeCertificates)
-    await writeIdentityFile(path, content)
+    if (path !== undefined) await writeIdentityFile(path, content)
   }
   if (content === undefined && named !== undefined) {
-    throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${remedy}`)
+    throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${remedy(who)}`)
   }
   const endpoints = flags.endpoints ?? environmentEndpoints(context) ?? content?.endpoints ?? defaultEndpoints
-  const client = await connect({ endpoints, identity: content && path, logger, signal, connectTimeoutMs })
-  const { user = runnerUser } = client.identity ?? {}
-  if (user === runnerUser) return { client, endpoints }
+  const identity =
+    content && (path ?? new Identity(content, { certificates: nodeCertificates, wallMs: () => context.clock.wallMs() }))
+  const client = await connect({ endpoints, identity, logger, signal, connectTimeoutMs })
+  const user = client.identity?.user
+  if (user === undefined || user === `nitro/${who}`) return { client, endpoints }
   await client.close()
   throw new NitroError(
     'InvalidArgument',
-    `${path} is the identity of ${user}, and a runner is ${runnerUser}: ${remedy}`,
+    `${path ?? 'that'} is the identity of ${user}, and a ${who} is nitro/${who}: ${remedy(who)}`,
   )
 }
 

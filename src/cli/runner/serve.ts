@@ -46,7 +46,12 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   try {
     const metrics = flags.metricsListen === undefined ? undefined : await servedMetrics(flags.metricsListen)
     undo.push(() => metrics?.close())
-    const { client, endpoints } = await reach(context, flags, { directory: machine.directory, logger, signal })
+    const { client, endpoints } = await reach(context, flags, {
+      who: 'runner',
+      directory: machine.directory,
+      logger,
+      signal,
+    })
     undo.push(() => client.close())
     const listen = flags.listen ?? (await addressTowards(client.endpoint || (endpoints[0] ?? '')))
     const runner = await startRunner({

@@ -1,11 +1,11 @@
 /** Sends each request of HTTP/1 on its way: to a website, or to the door, which makes a call of it. */
-import { ServerResponse } from 'node:http'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { hostNameOf, judgePage } from '../../../net/index.ts'
 import type { PageRules } from '../../../net/index.ts'
+import { nodeHttp } from '../../../net/node.ts'
 import type { UpgradeHandler } from '../../../net/node.ts'
 import { headerOf, isEncrypted, pathAndQuery, whenThere, wordsOf } from '../../service/gateway.ts'
 import type { HttpDoor, OwnPath, Soon } from '../../service/gateway.ts'
@@ -119,7 +119,7 @@ function ignore(): void {}
 
 /** An answer on a connection that Node's server has given away, and which ends with it. */
 function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
-  const response = new ServerResponse(request)
+  const response = new nodeHttp.ServerResponse(request)
   response.shouldKeepAlive = false
   response.assignSocket(socket)
   response.on('finish', () => socket.destroySoon())

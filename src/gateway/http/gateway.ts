@@ -8,7 +8,7 @@ import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.
 import type { HttpDoor } from '../../service/gateway.ts'
 import { Calls } from './calls.ts'
 import { Front } from './front.ts'
-import { Namespaces } from './known/namespaces.ts'
+import { Namespaces, namespaceName } from './known/namespaces.ts'
 import { within } from './known/ports.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { encryptionOf, listenOn, mustBeGuarded } from './listening.ts'
@@ -74,14 +74,15 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     const remedy = `on a member, "nitrostate invite --service ${gatewayUser}" prints an invite for --invite`
     throw new NitroError('PermissionDenied', `the gateway must be the user ${gatewayUser}, not ${user}: ${remedy}`)
   }
-  if (options.namespace === ownNamespace) {
+  const namespace = namespaceName(options.namespace ?? defaultNamespace, '--namespace')
+  if (namespace === ownNamespace) {
     throw new NitroError('InvalidArgument', `the namespace ${ownNamespace} is the product's own, and is not served`)
   }
   mustBeGuarded(listen, { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined })
   const allowOrigin = new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, '--allow-origin')))
   // Who asks for no metrics does not load their library.
   const measuring = metricsListen === undefined ? undefined : await import('./metrics.ts')
-  const gateway = new RunningGateway(options, allowOrigin, measuring?.GatewayMetrics)
+  const gateway = new RunningGateway({ ...options, namespace }, allowOrigin, measuring?.GatewayMetrics)
   try {
     await gateway.open()
   } catch (error) {

@@ -78,7 +78,7 @@ export class Namespaces {
   }
 
   private other(typed: string): Soon<Namespace> {
-    const name = namespaceName(typed)
+    const name = namespaceName(typed, 'Nitro-Namespace')
     const known = this.followed.get(name) ?? this.probes.get(name)
     if (known !== undefined) return known
     // The endpoints of runners are not for the web.
@@ -154,13 +154,14 @@ export class Namespaces {
   }
 }
 
-function namespaceName(typed: string): string {
+/** The canonical form. Throws `InvalidArgument`, which says where the name was given. */
+export function namespaceName(typed: string, where: string): string {
   try {
     return serviceName(typed)
   } catch {
     throw new NitroError(
       'InvalidArgument',
-      'Nitro-Namespace has up to 63 letters, digits and dashes, and begins with a letter',
+      `${where} has up to 63 letters, digits and dashes, and begins with a letter`,
     )
   }
 }
