@@ -74,7 +74,8 @@ function decide(service: KnownService, wanted: KnownWanted, round: Round): Decis
   }
   const asked = targetOf(value, value)
   if (round.isHeld && asked.count !== 0) {
-    return answer === undefined ? { state: 'failed', good, failure: noRoom(held) } : { ...answer, good }
+    const remove = service.instances.filter(({ placed, host }) => placed && round.hosts.get(host)?.drained)
+    return { ...(answer ?? { state: 'failed', failure: noRoom(held) }), good, remove }
   }
   const facts = { ...round, wanted, good }
   const isOnTrial = !isSameForm(asked, good)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { reportKey } from '../../../src/runner/codec.ts'
+import { reportKey, runsInKey } from '../../../src/runner/codec.ts'
 import type { Host, Wanted } from '../../../src/runner/codec.ts'
 import { reportOf } from './values.ts'
 import { World } from './world.ts'
@@ -94,6 +94,14 @@ describe('hosts that go', () => {
     expect(world.wait(3_600_000)).toEqual(['b1:1'])
     world.enter('b', { memoryMb: 2_000 })
     expect([world.settle(), world.progress()?.state]).toEqual([['b1:1'], 'done'])
+  })
+
+  test('in a restored backup no host is given up, unless it is drained', () => {
+    const world = running({ instances: 3 })
+    world.set(runsInKey, { cluster: 'another' })
+    for (const name of ['b', 'c']) world.leave(name)
+    world.drain('c')
+    expect(world.wait(3_600_000)).toEqual(['a1:1 b2:1'])
   })
 
   test('a drained host keeps an instance until another one is ready, unless there is no room for that', () => {

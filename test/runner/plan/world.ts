@@ -1,5 +1,5 @@
 /** Keys in memory, a planner that writes them, and hosts that report on them when they are told to. */
-import { text, utf8 } from '../../../base/index.ts'
+import { utf8 } from '../../../base/index.ts'
 import type { Entry } from '../../../src/api/index.ts'
 import * as run from '../../../src/runner/codec.ts'
 import type { Host, InstancePlace, Placed, Progress, Report, Wanted } from '../../../src/runner/codec.ts'
@@ -31,7 +31,8 @@ export class World {
   set(key: string, value: object | undefined): void {
     const modRevision = ++this.revision
     const createRevision = this.entries.get(key)?.createRevision ?? modRevision
-    const entry = value && ({ value: utf8(JSON.stringify(value)), modRevision, createRevision } as Entry)
+    const json = JSON.stringify(value)
+    const entry = value && ({ value: utf8(json), text: () => json, modRevision, createRevision } as Entry)
     if (entry === undefined) this.entries.delete(key)
     else this.entries.set(key, entry)
     this.picture.set(key, entry, this.nowMs)
@@ -39,7 +40,7 @@ export class World {
 
   get<T>(key: string): T | undefined {
     const entry = this.entries.get(key)
-    return entry && (JSON.parse(text(entry.value)) as T)
+    return entry && (JSON.parse(entry.text()) as T)
   }
 
   enter(name: string, facts: Partial<Host> = {}): void {
