@@ -6,8 +6,10 @@
  */
 import { runParts } from './harness/index.ts'
 import { adoption } from './run/adoption.ts'
+import { lostHost } from './run/lost-host.ts'
 
 await runParts('run', {
   // One part on each line.
   adoption,
+  'lost-host': lostHost,
 })

@@ -1,0 +1,122 @@
+/** Of three hosts one is stopped, and a single service loses its runner and the process of its lock. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { plannerElection } from '../../../src/runner/codec.ts'
+import { expect, freePorts, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import type { Daemon } from './daemon.ts'
+import { expectOnlyReported, runProgram } from './programs.ts'
+import { onStage, signal } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+const movedMs = 40_000
+
+/** Each copy listens on the same port, so the system itself tells if there are two, however briefly. */
+const ledgerCode = (port: number, file: string): string => `import { appendFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+const note = (what) => appendFileSync(${JSON.stringify(file)}, what + ' ' + process.env.NITROSTATE_TOKEN + '\\n')
+createServer().on('error', () => note('twice')).listen(${port}, '127.0.0.1', () => note('alone'))`
+
+interface Scene {
+  readonly report: Report
+  readonly stage: RunStage
+  readonly runners: Map<string, Daemon>
+}
+
+/** Runs the part. */
+export function lostHost(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  report.section('a host is lost')
+  return onStage(cluster, directory, 'lost-host', (stage) => check({ report, stage, runners: new Map() }, isShort))
+}
+
+async function check(scene: Scene, isShort: boolean): Promise<void> {
+  const { report, stage, runners } = scene
+  const start = async (host: string): Promise<void> => void runners.set(host, await stage.runner(host))
+  // The first one plans, and gets the single service.
+  await start('m1')
+  await Promise.all(['m2', 'm3'].map(start))
+  const [port = 0] = await freePorts(1)
+  const file = join(stage.directory, 'ledger.txt')
+  await Promise.all([
+    runProgram(stage, 'site', 'port', { args: ['--instances', '3'] }),
+    runProgram(stage, 'ledger', 'worker', { code: ledgerCode(port, file), args: ['--single'] }),
+  ])
+  await stopHost(scene, 'm1')
+  if (!isShort) {
+    await report.check('when the host is back, nothing runs a second time', async () => {
+      await start('m1')
+      await Promise.all([stage.ready('site', 3), stage.ready('ledger')])
+      await expectOnlyReported(stage)
+    })
+    await loseRunner(scene, start)
+  }
+  await report.check('the single service has never run twice, and its tokens have risen', () => {
+    const lines = readFileSync(file, 'utf8').trimEnd().split('\n')
+    const tokens = lines.map((line) => Number(/^alone (\d+)$/.exec(line)?.[1]))
+    const isRight = tokens.length === (isShort ? 2 : 4) && tokens.every((token, at) => token > (tokens[at - 1] ?? 0))
+    expect(isRight, `its starts were: ${lines.join(', ')}`)
+    return `${tokens.length} starts`
+  })
+}
+
+/** Kills the runner, then the process of the lock, then all else. */
+async function stopHost({ report, stage, runners }: Scene, host: string): Promise<void> {
+  const [ledger] = await stage.ready('ledger')
+  const { holders } = await stage.client.sync.inspect(plannerElection, { kind: 'leader' })
+  const hosts = (await stage.ready('site', 3)).map((one) => one.host).toSorted()
+  expect(ledger?.host === host && holders[0]?.label === host, `${host} does not both plan and run the single service`)
+  expect(String(hosts) === 'm1,m2,m3', `the instances are on ${String(hosts)}`)
+  const sinceMs = performance.now()
+  await runners.get(host)?.kill()
+  await report.check('kill -9 of the process of its lock ends a single service, also without a runner', async () => {
+    expect(stage.processes('ledger').length > 1, 'it has not outlived its runner')
+    signal(ledger.pid, 'SIGKILL')
+    await until('it has ended', () => stage.processes('ledger').length === 0, { timeoutMs: 3_000, everyMs: 10 })
+  })
+  for (const one of stage.processes()) if (one.host === host) signal(one.pid, 'SIGKILL')
+  await report.check(
+    `the instances of the stopped host, which planned, run elsewhere within ${movedMs / 1_000} s`,
+    async () => {
+      const areMoved = async (): Promise<boolean> => {
+        const reports = await stage.reports()
+        return reports.length === 4 && reports.every((one) => one.state === 'ready' && one.host !== host)
+      }
+      await until('all are ready elsewhere', areMoved, { timeoutMs: 2 * movedMs })
+      const tookMs = performance.now() - sinceMs
+      expect(tookMs <= movedMs, `it has taken ${Math.round(tookMs)} ms`)
+      await expectOnlyReported(stage)
+      return `${(tookMs / 1_000).toFixed(1)} s`
+    },
+  )
+}
+
+/** The runner alone is gone, for so long that its host is given up. */
+async function loseRunner({ report, stage, runners }: Scene, start: (host: string) => Promise<void>): Promise<void> {
+  const [before] = await stage.ready('ledger')
+  const { host = '', pid = 0 } = before ?? {}
+  const groups = (): number[] => stage.processes('ledger').map(({ group }) => group)
+  await report.check(
+    'after kill -9 of its runner a single service goes on, and the instance in its place waits',
+    async () => {
+      await runners.get(host)?.kill()
+      const isWaiting = async (): Promise<boolean> =>
+        (await stage.reports('ledger')).some((one) => one.host !== host && one.state === 'waiting')
+      await until('another host waits for the lock', isWaiting, { timeoutMs: 2 * movedMs })
+      expect(groups().filter((group) => group === pid).length > 1, 'the old one has ended')
+    },
+  )
+  await report.check('the next runner of that host ends it, and the other one begins', async () => {
+    await start(host)
+    await until('the old one has ended', () => !groups().includes(pid))
+    const [after] = await stage.ready('ledger')
+    await stage.ready('site', 3)
+    await expectOnlyReported(stage)
+    return `from ${host} to ${after?.host}`
+  })
+  await report.check('after kill -9 of the process of its lock it is started again', async () => {
+    const [{ pid: lock = 0 } = {}] = await stage.ready('ledger')
+    signal(lock, 'SIGKILL')
+    await until('it is ready again', async () => (await stage.ready('ledger'))[0]?.pid !== lock)
+    await expectOnlyReported(stage)
+  })
+}
