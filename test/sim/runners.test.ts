@@ -1,7 +1,15 @@
 /** The planner and the hosts of the product together, on simulated machines. */
 import { expect, test } from 'vitest'
-import { bytesOf, placedKey, placedPrefix, releaseKey, runsInKey, wantedKey } from '../../src/runner/index.ts'
-import type { Wanted } from '../../src/runner/index.ts'
+import {
+  bytesOf,
+  placedKey,
+  placedPrefix,
+  releaseKey,
+  reportedAt,
+  runsInKey,
+  wantedKey,
+} from '../../src/runner/index.ts'
+import type { Release, Report, Wanted } from '../../src/runner/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { RunnerMachine } from '../../src/testing/workload/runners/machine.ts'
 import { wanted } from '../runner/plan/values.ts'
@@ -18,10 +26,15 @@ async function stage(seed: number) {
       for (const machine of machines) machine.wake()
       await world.run(1_000)
     },
-    async deploy(name: string, changes: Partial<Wanted>): Promise<void> {
+    async deploy(
+      name: string,
+      changes: Partial<Wanted>,
+      kind: Release['kind'] = 'port',
+      code = 'sound',
+    ): Promise<void> {
       const service = { namespace: 'default', name }
       const source = { npm: 'code', integrity: '' }
-      const release = bytesOf({ kind: 'port', source, env: { CODE: 'sound' }, by: 'ada', at: 0 })
+      const release = bytesOf({ kind, source, env: { CODE: code }, by: 'ada', at: 0 })
       await world.answer(store.put(releaseKey(service, 1), release))
       await world.answer(store.put(wantedKey(service), bytesOf(wanted(changes))))
       await world.run(2_000)
@@ -75,4 +88,17 @@ test('the placements of a restored backup start only when it is resumed', async 
   await world.answer(store.delete(runsInKey))
   await world.run(2_000)
   expect(ready()).toEqual([0, 1, 0])
+})
+
+test('a worker that has ended while its runner stood still is not taken for ready', async () => {
+  const { world, machines, start, deploy } = await stage(4)
+  await start()
+  for (const { atNext, runner } of machines)
+    atNext.start = () => runner.life.enter('signal', 5, () => runner.pauseFor(4_000))
+  await deploy('job', { instances: 'each host' }, 'worker', 'exits')
+  await world.run(4_000)
+  const events = [...world.watched.history.all()].flatMap(([, revision]) => revision.events)
+  const reports = events.filter(({ type, key }) => type === 'put' && reportedAt(key) !== undefined)
+  const states = new Set(reports.map(({ value }) => (JSON.parse(value) as Report).state))
+  expect([states.has('crashing'), states.has('ready')]).toEqual([true, false])
 })

@@ -1,4 +1,5 @@
 /** When a process is ready: an app has registered, a port accepts or its health path answers 2xx, a worker has lived for 3 s. */
+import { lives } from './group.ts'
 import type { Group } from './group.ts'
 import type { HostPorts, InstanceRecord } from './ports.ts'
 import type { Registry } from './registry.ts'
@@ -41,7 +42,8 @@ export class Readiness {
     const { release, port } = this.record
     if (release.kind === 'port') return this.ports.machine.probes.answering(port, release.health)
     if (release.kind === 'app') return this.registered
-    return livedMs >= workerMs ? '' : undefined
+    // A runner that stood still comes here before it is told of the end.
+    return livedMs >= workerMs && lives(this.ports.machine.processes, this.record.mark) ? '' : undefined
   }
 
   close(): void {
