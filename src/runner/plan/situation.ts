@@ -12,8 +12,8 @@ export const patience = {
   lostMs: 15_000,
   /** From the first start of an instance until it must be ready. */
   readyMs: 60_000,
-  /** From the placement until the first start: for installing, and for the lock. */
-  startMs: 600_000,
+  /** From the placement until the first start: for the lock, or for git, npm and a build, which may take 10 minutes each. */
+  startMs: 1_800_000,
   /** For an instance to end, before the next step is taken all the same. */
   endMs: 60_000,
   /** A new instance that crashes after so many restarts has failed. */

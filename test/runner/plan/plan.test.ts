@@ -158,13 +158,13 @@ describe('updates', () => {
     expect(world.wait(3_600_000)).toEqual(['a1:1'])
   })
 
-  test('a release that is never installed fails after 10 minutes', () => {
+  test('a release that is never installed fails after 30 minutes', () => {
     const world = running({}, { a: {} })
     world.want({ release: 2 })
     world.plan()
-    world.nowMs += 600_000
+    world.nowMs += 1_800_000
     world.plan()
-    expect(world.progress()?.failure?.message).toBe('release 2 was not started within 10 minutes on a')
+    expect(world.progress()?.failure?.message).toBe('release 2 was not started within 30 minutes on a')
   })
 
   test('a release that cannot be built fails at once, with no more than the end of its lines', () => {
