@@ -114,7 +114,7 @@ async function loseRunner({ report, stage, runners }: Scene, start: (host: strin
     return `from ${host} to ${after?.host}`
   })
   await report.check('after kill -9 of the process of its lock it is started again', async () => {
-    const [{ pid: lock = 0 } = {}] = await stage.ready('ledger')
+    const lock = (await stage.ready('ledger'))[0]?.pid ?? 0
     signal(lock, 'SIGKILL')
     await until('it is ready again', async () => (await stage.ready('ledger'))[0]?.pid !== lock)
     await expectOnlyReported(stage)
