@@ -6,10 +6,20 @@
  */
 import { runParts } from './harness/index.ts'
 import { adoption } from './run/adoption.ts'
+import { ancestors } from './run/ancestors.ts'
 import { lostHost } from './run/lost-host.ts'
+import { releases } from './run/releases.ts'
+import { sources } from './run/sources.ts'
+import { teams } from './run/teams.ts'
+import { upload } from './run/upload.ts'
 
 await runParts('run', {
   // One part on each line.
+  ancestors,
+  releases,
+  sources,
+  upload,
+  teams,
   adoption,
   'lost-host': lostHost,
 })

@@ -1,0 +1,146 @@
+/** Micro's README, step by step, in an empty folder; and the first programs of the other ancestors under `run`. */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { transformSync } from 'esbuild'
+import { createApp } from '../../../src/service/index.ts'
+import { expect, freePorts, root, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { curl } from '../service/curl.ts'
+import { onStage } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+const secondsMax = 30
+const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
+
+/** Runs the part. */
+export function ancestors(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  report.section("Micro's hello world, and those of the other ancestors")
+  return onStage(cluster, directory, 'ancestors', async (stage) => {
+    const [port = 0] = await freePorts(1)
+    const door = stage.start('gateway', `gateway http --listen 127.0.0.1:${port}`)
+    await Promise.all([stage.runner('m1'), door.wrote(/listening/)])
+    const [gateway, endpoints] = [`localhost:${port}`, cluster.endpoints()]
+    if ((await micro(report, stage, gateway, endpoints)) && !isShort) await others(report, stage, gateway, endpoints)
+  })
+}
+
+async function expectCurl(line: string, expected: string): Promise<void> {
+  const { out } = await curl(line)
+  expect(out.trim() === expected, `curl ${line} prints ${out}`)
+}
+
+async function micro(report: Report, stage: RunStage, gateway: string, cluster: readonly string[]): Promise<boolean> {
+  const cwd = join(stage.directory, 'empty')
+  mkdirSync(cwd)
+  const prints = async (line: string, pattern: RegExp, where = cwd): Promise<string> => {
+    const out = await stage.ok(line, { cwd: where })
+    expect(pattern.test(out), `nitrostate ${line} prints\n${out}`)
+    return out
+  }
+  const folder = join(cwd, 'helloworld')
+  const isRunning = await report.check(`from new to the answered call within ${secondsMax} s`, async () => {
+    const startMs = performance.now()
+    await stage.ok('new helloworld', { cwd })
+    const told = await prints('run .', /^release 1: \d+ files, [\d.]+ kB; .*1 of 1 ready$/, folder)
+    await prints('services', /^helloworld +running +1 of 1 /m)
+    await prints('services helloworld', /^ +1 +\S+ +ready +1 +\d+ +0 /m)
+    await prints('logs helloworld', /npm install/)
+    await prints('helloworld call --name=Jane', /"msg": "Hello Jane"/)
+    const seconds = (performance.now() - startMs) / 1000
+    expect(seconds <= secondsMax, `it took ${seconds.toFixed(1)} s`)
+    return `${seconds.toFixed(1)} s; ${told}`
+  })
+  if (!isRunning) return false
+  await report.check('curl and a client get the same', async () => {
+    await expectCurl(`"${gateway}/helloworld/Call?name=John"`, '{"msg":"Hello John"}')
+    await using app = createApp({ cluster })
+    const { msg } = await app.call<{ msg: string }>('helloworld', 'Call', { name: 'Alice' })
+    expect(msg === 'Hello Alice', `the client gets ${msg}`)
+  })
+  return report.check('run again updates it without installing, and service remove ends it', async () => {
+    const path = join(folder, `src/service.${ending}`)
+    writeFileSync(path, readFileSync(path, 'utf8').replace('`Hello ', '`Welcome '))
+    const told = await prints('run .', /^release 2: .*1 of 1 ready, release 1 ended, \d+ s$/, folder)
+    await prints('helloworld call --name=Jane', /Welcome Jane/)
+    await prints('logs helloworld', /packages that are installed already/)
+    await stage.ok('service remove helloworld')
+    expect(stage.processes().length === 0, 'a process is left')
+    await expectCurl(`-o /dev/null -w '%{http_code}' ${gateway}/helloworld/call`, '404')
+    return told
+  })
+}
+
+/** The programs as they stand in the part of services that run by themselves, with other addresses. */
+function programOf(name: string, texts: Readonly<Record<string, string>>): string {
+  const written = readFileSync(join(root, `test/e2e/service/apps/${name}.ts`), 'utf8')
+  const text = Object.entries(texts).reduce((all, [from, to]) => all.replaceAll(from, to), written)
+  return ending === 'ts' ? text : transformSync(text.replaceAll(".ts'", ".js'"), { loader: 'ts' }).code
+}
+
+async function others(report: Report, stage: RunStage, gateway: string, cluster: readonly string[]): Promise<void> {
+  const [port = 0] = await freePorts(1)
+  const texts = { '8080': String(port), '127.0.0.1:7401': cluster[0] ?? '', 'unix:run/': `unix:${stage.directory}/` }
+  const running = (
+    what: string,
+    program: string,
+    name: string,
+    more: Record<string, string>,
+    check: () => Promise<void>,
+  ) =>
+    report.check(what, async () => {
+      const files = {
+        'package.json': '{ "type": "module" }',
+        [`service.${ending}`]: programOf(program, texts),
+        ...more,
+      }
+      await stage.ok(['run', stage.folder(program, files), '--name', name])
+      try {
+        await check()
+      } finally {
+        await stage.ok(['service', 'remove', name])
+      }
+    })
+  await running('Micro 4', 'micro-service', 'helloworld', {}, () =>
+    expectCurl(`-d name=Alice ${gateway}/helloworld/Call`, '{"msg":"Hello Alice"}'),
+  )
+  await running('Go Micro 5: it answers curl at its own port', 'go-micro', 'helloworld', {}, () =>
+    expectCurl(
+      `-H 'Micro-Endpoint: Helloworld.Greeting' --json '{"name":"alice"}' localhost:${port}`,
+      '{"message":"Hello alice"}',
+    ),
+  )
+  await running('Nitro: service and call in one process', 'nitro', 'helloworld', {}, async () => {
+    await until('its call is in the log', async () => (await stage.ok('logs helloworld')).includes('Hello Alice'))
+  })
+  await running('Nitro: a service on a socket', 'nitro-socket', 'helloworld', {}, async () => {
+    const out = await stage.ok(['call', '--json', '{"name":"Alice"}', 'helloworld', 'Handler.Call'])
+    expect(out.includes('Hello Alice'), `the call prints ${out}`)
+  })
+  const manifest = readFileSync(join(stage.directory, 'empty/helloworld/package.json'), 'utf8')
+  const { dependencies } = JSON.parse(manifest)
+  const contract = {
+    [`greeter.${ending}`]: programOf('greeter', {}),
+    'package.json': JSON.stringify({ type: 'module', dependencies }),
+  }
+  await running('Go Micro 1: a contract', 'greeter-service', 'greeter', contract, () =>
+    expectCurl(`"${gateway}/greeter/hello?name=John"`, '{"greeting":"Hello John"}'),
+  )
+  await running(
+    'Go Micro 1: a Function ends after one call, and is there again for the next',
+    'function',
+    'once',
+    {},
+    async () => {
+      await using app = createApp({ cluster })
+      for (const name of ['John', 'Jane']) {
+        const { greeting } = await app.call<{ greeting: string }>(
+          'once',
+          'hello',
+          { name },
+          { wait: true, timeoutMs: 30_000 },
+        )
+        expect(greeting === `Hello ${name}`, `the call gets ${greeting}`)
+      }
+    },
+  )
+}

@@ -1,0 +1,74 @@
+/** A registry for npm on this machine, with the packages that a part gives it. */
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { createServer } from 'node:http'
+import type { Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { dirname } from 'node:path'
+import type { RunStage } from './stage.ts'
+
+interface Manifest extends Readonly<Record<string, unknown>> {
+  readonly name: string
+  readonly version: string
+}
+
+export class Registry {
+  /** The paths that were asked for. */
+  readonly asked: string[] = []
+  private readonly stage: RunStage
+  private readonly answers = new Map<string, string | Buffer>()
+  private readonly server: Server = createServer(({ url = '' }, response) => {
+    const answer = this.answers.get(decodeURIComponent(url))
+    this.asked.push(url)
+    response.writeHead(answer === undefined ? 404 : 200, { 'cache-control': 'no-store' }).end(answer ?? '{}')
+  })
+
+  /** All commands of the stage use it from now on, with settings and a cache of their own. */
+  static async on(stage: RunStage): Promise<Registry> {
+    const registry = new Registry(stage)
+    await new Promise<void>((resolve) => registry.server.listen(0, '127.0.0.1', resolve))
+    for (const name of Object.keys(stage.environment)) if (/^npm_config_/i.test(name)) delete stage.environment[name]
+    const home = stage.folder('npm', {
+      npmrc: `registry=${registry.url}\ncache=${stage.directory}/npm/cache\nnoproxy=127.0.0.1\n`,
+    })
+    stage.environment['npm_config_userconfig'] = `${home}/npmrc`
+    return registry
+  }
+
+  private constructor(stage: RunStage) {
+    this.stage = stage
+  }
+
+  private get url(): string {
+    return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}`
+  }
+
+  /** Takes the place of whatever has this name. Gives what a lockfile says of it. */
+  publish(
+    manifest: Manifest,
+    files: Readonly<Record<string, string>>,
+  ): { version: string; resolved: string; integrity: string } {
+    const { name, version } = manifest
+    const folder = this.stage.folder(`published/${name}/package`, {
+      ...files,
+      'package.json': JSON.stringify(manifest),
+    })
+    const archive = execFileSync('tar', ['-cz', 'package'], { cwd: dirname(folder) })
+    const path = `/${name}/-/${version}.tgz`
+    const dist = {
+      tarball: this.url + path,
+      integrity: `sha512-${createHash('sha512').update(archive).digest('base64')}`,
+    }
+    this.answers.set(path, archive)
+    this.answers.set(
+      `/${name}`,
+      JSON.stringify({ name, 'dist-tags': { latest: version }, versions: { [version]: { ...manifest, dist } } }),
+    )
+    return { version, resolved: dist.tarball, integrity: dist.integrity }
+  }
+
+  close(): void {
+    this.server.closeAllConnections()
+    this.server.close()
+  }
+}
