@@ -55,9 +55,11 @@ export function recipeAfter(before: Recipe | undefined, change: Change): Recipe 
   const variables = Object.entries({ ...before?.env, ...change.env }).sort(([a], [b]) => (a < b ? -1 : 1))
   for (const [name, value] of Object.entries(change.env ?? {})) if (value !== null) checkVariable(name, value)
   const env = Object.fromEntries(variables.filter((one): one is [string, string] => one[1] !== null))
-  const health = (change.health ?? (kind === 'worker' ? '' : before?.health)) || undefined
+  const health = (change.health ?? (kind === 'port' ? before?.health : '')) || undefined
   if (health !== undefined && !/^\/[!-~]*$/.test(health)) refuse(`health is a path such as /healthz, not "${health}"`)
   if (health !== undefined && kind === 'worker') refuse('a worker has no port, so its health can not be asked for')
+  if (health !== undefined && kind === 'app')
+    refuse('an app is ready when it has registered; a health path needs --kind port')
   if (command?.[0] === '') refuse('the command begins with an empty word')
   const recipe = { kind, source, command: command?.length === 0 ? undefined : command, env, health }
   const bytes = bytesOf({ ...recipe, by: '', at: 0 })
