@@ -75,6 +75,20 @@ describe('options', () => {
     expect(() => appOf({}, host)).toThrow('listen is "nowhere"')
   })
 
+  test('of a runner name the entry in the registry, and advertise the port that was free', async () => {
+    const node = await openNode()
+    opens(node)
+    const host = new TestHost()
+    Object.assign(host.environment, {
+      NITROSTATE_APP_INSTANCE: 'a1/default/app/1/0abc',
+      NITROSTATE_APP_ADVERTISE: 'localhost:0',
+    })
+    const app = appOf({ cluster: node }, host).handle({ hello })
+    await app.start()
+    const address = app.address?.replace('127.0.0.1', 'localhost')
+    expect((await app.instances('app')).instances).toMatchObject([{ id: expect.stringMatching(/^0abc-/), address }])
+  })
+
   test('a variable that was likely mistyped is named, others are not', () => {
     const host = new TestHost()
     Object.assign(host.environment, {

@@ -22,9 +22,9 @@ const pauseMsMin = 500
 const pauseMsMax = 60_000
 /** After a life of this length the pauses begin anew. */
 const goodMs = 60_000
-/** Between two looks at a process that starts or ends, and at one that only a look can tell to be gone. */
+/** Between two looks at a process that starts or ends, and at one that is adopted or waits for its lock. */
 const lookMs = 100
-const adoptedLookMs = 500
+const rareLookMs = 500
 /** A start that takes longer has its last lines reported. */
 const slowMs = 30_000
 const startIdBytes = 6
@@ -222,7 +222,7 @@ export class Instance {
       this.lines = undefined
       this.tell('ready', ready.address, ready.at)
     }
-    while (isOn()) await this.alarm.sleep(group.isAdopted ? adoptedLookMs : undefined)
+    while (isOn()) await this.alarm.sleep(group.isAdopted ? rareLookMs : undefined)
     await this.finish(group, ready?.address ?? '')
     const end = group.end()
     if (this.isLeft || end === undefined) return
@@ -257,7 +257,7 @@ export class Instance {
         const isSlow = stand.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
         if (isSlow) [this.lines, slowAtMs] = [this.log.lastLines(), Infinity]
         if (isSlow || this.report?.state !== stand.state) this.tell(stand.state)
-        await this.alarm.sleep(lookMs)
+        await this.alarm.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)
       }
       return undefined
     } finally {

@@ -4,13 +4,16 @@ import { closeSync, fstatSync, ftruncateSync, openSync, rmSync, writeSync } from
 import { newline, readAt } from './log-format.ts'
 import type { LogLimits } from './log-format.ts'
 
-/** Frees the first bytes of a file, which keeps its length. Resolves with whether the system can do that. */
-export type Punch = (path: string, length: number) => Promise<boolean>
+/** Frees the first bytes of a file, which keeps its length. After `failed` it is worth another try. */
+export type Punch = (path: string, length: number) => Promise<'done' | 'failed' | 'impossible'>
 
 export const punchHole: Punch = (path, length) =>
   new Promise((resolve) => {
     const args = ['--punch-hole', '--offset', '0', '--length', String(length), path]
-    execFile('fallocate', args, (error) => resolve(error === null))
+    execFile('fallocate', args, (error) => {
+      const isRefused = typeof error?.code === 'number' || error?.code === 'ENOENT'
+      resolve(error === null ? 'done' : isRefused ? 'impossible' : 'failed')
+    })
   })
 
 export interface RawLine {
@@ -52,6 +55,8 @@ export class RawOutput {
 
   /** The next lines; none if there is no whole one. Bytes that are no UTF-8 become U+FFFD. */
   read(size: number): readonly RawLine[] {
+    // A script that writes to /dev/stdout with ">" has emptied the file.
+    if (size < this.copied) this.copied = this.freed = 0
     const { copied, limits } = this
     if (size <= copied || size === this.idleAt) return []
     const block = readAt(this.file, copied, Math.min(size - copied, limits.blockBytes))
@@ -85,9 +90,9 @@ export class RawOutput {
     const { copied, limits } = this
     if (copied - this.freed < limits.punchBytes || this.punching !== undefined) return false
     if (this.canPunch) {
-      this.punching = this.punch(this.path, copied).then((isDone) => {
-        this.canPunch = isDone
-        if (isDone) this.freed = copied
+      this.punching = this.punch(this.path, copied).then((outcome) => {
+        this.canPunch = outcome !== 'impossible'
+        if (outcome === 'done') this.freed = copied
         this.punching = undefined
       })
       return false
