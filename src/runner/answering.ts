@@ -1,7 +1,8 @@
 /** The endpoints `logs` and `stats` of the app `nitro/runner`. Both tell of a service only to those who may read its {@link logsKey}. */
 import { NitroError } from '../../base/index.ts'
 import type { Auth } from '../api/index.ts'
-import type { Context } from '../service/index.ts'
+import { many, type } from '../service/index.ts'
+import type { Context, Many, Schema } from '../service/index.ts'
 import type { RunningHost } from './host/host.ts'
 import { isName } from './host/placements.ts'
 import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
@@ -13,6 +14,15 @@ import type { SystemMachine } from './system/machine.ts'
 const readersMax = 32
 /** How long a reader may go on without the cluster being asked again. */
 const allowedMs = 5_000
+
+/** Only a call that is known to have many answers may last as long as its caller wants. */
+export const askedEndpoints: {
+  readonly logs: { readonly output: Many<Schema<readonly LogLine[]>> }
+  readonly stats: object
+} = {
+  logs: { output: many(type<readonly LogLine[]>()) },
+  stats: {},
+}
 
 export interface AnsweringOptions {
   readonly auth: Pick<Auth, 'allows'>

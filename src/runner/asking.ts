@@ -6,13 +6,14 @@ import type { App, CallOptions } from '../service/index.ts'
 import { pause } from './host/waiting.ts'
 import { runnerService } from './state/asking.ts'
 import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
-import { reportedAt, reportsPrefix } from './state/keys.ts'
+import { hostsPrefix } from './state/keys.ts'
 import type { ServicePlace } from './state/model.ts'
+import { readHost } from './state/values.ts'
 
 export interface Asker {
   /** An app of the namespace `nitro`. */
-  readonly app: Pick<App, 'call' | 'callMany' | 'instances'>
-  readonly store: Pick<Store, 'entries'>
+  readonly app: Pick<App, 'call' | 'callMany'>
+  readonly store: Pick<Store, 'range'>
   /** For each runner: for its stats, and for each list of the lines that it has. */
   readonly timeoutMs: number
   /** Such as a login. */
@@ -30,20 +31,18 @@ export interface Silence {
 /** Between two looks for runners that are new, or back. */
 const againMs = 1_000
 
-/** Those that have registered, and those that report the service: a runner that has just died is told of as silent. */
-async function hostsOf({ app, store }: Asker, { namespace, name }: ServicePlace): Promise<readonly string[]> {
-  const { instances } = await app.instances(runnerService)
-  const hosts = new Set(instances.flatMap(({ metadata }) => metadata['host'] ?? []))
-  const reports = store.entries({ prefix: reportsPrefix(namespace, name), keysOnly: true, consistency: 'committed' })
-  for await (const entry of reports) {
-    const place = reportedAt(entry.keyText())
-    if (place !== undefined) hosts.add(place.host)
-  }
-  return [...hosts].sort()
+/** The addresses of runners by their hosts. That of a runner which has died is there until its lease ends. */
+type Addresses = Map<string, string>
+
+async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSignal): Promise<void> {
+  const { entries } = await store.range({ prefix: hostsPrefix, consistency: 'committed', signal })
+  into.clear()
+  for (const entry of entries) into.set(entry.keyText().slice(hostsPrefix.length), readHost(entry.value).address)
 }
 
-function to(host: string, { headers }: Asker): CallOptions {
-  return { headers, where: ({ metadata }) => metadata['host'] === host }
+/** By the registry, which says whose certificate to expect there. A runner that was refused its name has an entry too, but no host. */
+function to(host: string, addresses: Addresses, { headers }: Asker): CallOptions {
+  return { headers, where: ({ address }) => address === addresses.get(host) }
 }
 
 /** Throws only if the runners can't be listed. */
@@ -53,9 +52,10 @@ export async function askStats(
 ): Promise<{ readonly stats: readonly OfHost<InstanceStats>[]; readonly silent: readonly Silence[] }> {
   const stats: OfHost<InstanceStats>[] = []
   const silent: Silence[] = []
+  const addresses: Addresses = new Map()
   const ask = async (host: string): Promise<void> => {
     try {
-      const options = { ...to(host, asker), timeoutMs: asker.timeoutMs, idempotent: true }
+      const options = { ...to(host, addresses, asker), timeoutMs: asker.timeoutMs, idempotent: true }
       const answer = await asker.app.call<readonly InstanceStats[]>(
         runnerService,
         'stats',
@@ -67,7 +67,8 @@ export async function askStats(
       silent.push({ host, error })
     }
   }
-  await Promise.all((await hostsOf(asker, { namespace, name })).map(ask))
+  await readAddresses(asker, addresses)
+  await Promise.all([...addresses.keys()].map(ask))
   return { stats, silent }
 }
 
@@ -89,22 +90,25 @@ export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise
   const stop = new AbortController()
   const signal = AbortSignal.any([asker.signal, stop.signal])
   const feeds = new Map<string, Feed>()
-  const added = (hosts: readonly string[]): readonly Feed[] =>
-    hosts.flatMap((host) => {
+  const addresses: Addresses = new Map()
+  const added = (): readonly Feed[] =>
+    [...addresses.keys()].flatMap((host) => {
       if (feeds.has(host)) return []
-      const feed = new Feed(host, { ...asker, signal }, question)
+      const feed = new Feed(host, to(host, addresses, asker), { ...asker, signal }, question)
       feeds.set(host, feed)
       return feed
     })
   try {
-    const first = added(await hostsOf(asker, question))
+    await readAddresses(asker, addresses, signal)
+    const first = added()
     await merge(first, asker.take)
     const follow = (feed: Feed): void => void feed.follow().catch((error: unknown) => stop.abort(error))
     if (question.follow) first.forEach(follow)
     while (question.follow && !signal.aborted) {
       await pause(asker.scheduler, againMs, signal)
-      const { instances } = await asker.app.instances(runnerService)
-      added(instances.flatMap(({ metadata }) => metadata['host'] ?? [])).forEach(follow)
+      // Runners go on while the cluster is away, and so does their reader.
+      await readAddresses(asker, addresses, signal).catch(() => undefined)
+      added().forEach(follow)
     }
     stop.signal.throwIfAborted()
     return feeds.size
@@ -133,6 +137,7 @@ async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<v
 /** The lines of one runner, over as many calls as it takes. */
 class Feed {
   private readonly host: string
+  private readonly options: CallOptions
   private readonly asker: LogsAsker
   private readonly beganAt: number
   /** What the next call asks. */
@@ -147,8 +152,9 @@ class Feed {
   private wasCaughtUp = false
   private isSilent = false
 
-  constructor(host: string, asker: LogsAsker, question: LogsQuestion) {
+  constructor(host: string, options: CallOptions, asker: LogsAsker, question: LogsQuestion) {
     this.host = host
+    this.options = options
     this.asker = asker
     this.question = question
     this.beganAt = asker.clock.wallMs()
@@ -189,7 +195,7 @@ class Feed {
     const { app, scheduler, timeoutMs, signal } = this.asker
     if (this.call === undefined) {
       const stop = new AbortController()
-      const options = { ...to(this.host, this.asker), signal: AbortSignal.any([signal, stop.signal]) }
+      const options = { ...this.options, signal: AbortSignal.any([signal, stop.signal]) }
       const answers = app.callMany<readonly LogLine[]>(runnerService, 'logs', this.question, options)
       this.call = { answers: answers[Symbol.asyncIterator](), stop }
       this.repeated = new Map(this.given)

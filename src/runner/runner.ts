@@ -6,7 +6,7 @@ import { formatAddress, parseAddress } from '../../net/index.ts'
 import type { Client } from '../client/index.ts'
 import { createApp, service } from '../service/index.ts'
 import type { App } from '../service/index.ts'
-import { answersOf } from './answering.ts'
+import { answersOf, askedEndpoints } from './answering.ts'
 import { startHost } from './host/host.ts'
 import type { RunningHost } from './host/host.ts'
 import { runPlanner } from './plan/planner.ts'
@@ -101,9 +101,7 @@ function appOf(options: RunnerOptions, advertise: string, host: () => RunningHos
   return createApp({
     ...{ cluster: client, namespace: ownNamespace, name: runnerService, metadata: { host: name } },
     ...{ listen, advertise, drainMs, logger, metrics, limits: { callsMax }, ports: { host: alone } },
-  })
-    .handle({ logs, stats })
-    .handle(service(runnerService, { relay: relayEndpoint }), { relay })
+  }).handle(service(runnerService, { ...askedEndpoints, relay: relayEndpoint }), { logs, stats, relay })
 }
 
 function unlessAborted(work: Promise<void>, signal: AbortSignal | undefined): Promise<void> {

@@ -28,5 +28,5 @@ export interface InstanceStats {
   readonly cpuMs: number
 }
 
-/** The name of that service. Each of its instances has the name of its host as `host` in its metadata. */
+/** The name of that service. Its instances have the names of their hosts as `host` in their metadata, for people. */
 export const runnerService = 'runner'
