@@ -15,12 +15,12 @@ export const serverFlags: readonly string[] = [
 ]
 
 /**
- * For a runner, which mostly waits: a young generation of a MiB, and no optimizing compilers, whose code alone takes 7 MB. Without them it
- * takes a third more memory.
+ * For a runner, which mostly waits: a young generation of a MiB, an old one that is collected early, and no optimizing compilers, whose
+ * code alone takes 7 MB. Without them it takes up to half as much memory again.
  */
 export const leanFlags: readonly string[] = [
   '--max-semi-space-size=1',
-  ...(tried.test(process.versions.node) ? ['--no-opt', '--no-maglev'] : []),
+  ...(tried.test(process.versions.node) ? ['--optimize-for-size', '--no-opt', '--no-maglev'] : []),
 ]
 
 /** For a gateway. By itself Node lets the young generation of a busy process grow to more than all the rest. */

@@ -12,6 +12,10 @@ import { releases } from './run/releases.ts'
 import { sources } from './run/sources.ts'
 import { teams } from './run/teams.ts'
 import { upload } from './run/upload.ts'
+import { closedRunner } from './run/closed-runner.ts'
+import { crashes } from './run/crashes.ts'
+import { keeping } from './run/keeping.ts'
+import { output } from './run/output.ts'
 
 await runParts('run', {
   // One part on each line.
@@ -22,4 +26,8 @@ await runParts('run', {
   teams,
   adoption,
   'lost-host': lostHost,
+  crashes,
+  keeping,
+  output,
+  'closed-runner': closedRunner,
 })

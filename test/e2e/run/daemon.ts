@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
+import { leanFlags } from '../../../src/cli/node-flags.ts'
 import { Failed, atExit, mainPath, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
@@ -23,7 +24,9 @@ export class Daemon {
   private readonly child: ChildProcess
 
   constructor({ args, environment, cwd, logPath }: DaemonStart) {
-    this.child = spawn(process.execPath, [mainPath, ...args], { cwd, env: environment })
+    // A Node that can't start itself anew is given the runner's flags, as the manual says.
+    const flags = args[1] === 'runner' && !('execve' in process) ? leanFlags : []
+    this.child = spawn(process.execPath, [...flags, mainPath, ...args], { cwd, env: environment })
     const forget = atExit(() => void this.child.kill('SIGKILL'))
     this.child.stdin?.on('error', () => {})
     this.child.stdout?.setEncoding('utf8').on('data', (text: string) => (this.out += text))

@@ -1,0 +1,56 @@
+/** A runner of an encrypted cluster: how it gets in, and who may read the logs of its services. */
+import { join } from 'node:path'
+import { expect } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { Closed } from '../trust/closed.ts'
+import { runProgram } from './programs.ts'
+import { onStage } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+/** Runs the part, in the long form alone. It has a cluster of its own, because that of the others is open. */
+export async function closedRunner(
+  report: Report,
+  _cluster: Cluster,
+  directory: string,
+  isShort: boolean,
+): Promise<void> {
+  if (isShort) return
+  report.section('a runner of an encrypted cluster')
+  const closed = await Closed.start({ directory: join(directory, 'closed-runner') })
+  try {
+    await onStage(closed.cluster, closed.directory, 'stage', (stage) => check(report, stage, closed))
+  } finally {
+    await closed.cluster.close()
+  }
+}
+
+async function check(report: Report, stage: RunStage, closed: Closed): Promise<void> {
+  const { owner, asOwner } = closed
+  for (const namespace of ['shop', 'bank']) await owner.ok(`service namespace add ${namespace} ${asOwner}`)
+  const [ada, eve] = [await closed.laptop('ada', 'shop/developer'), await closed.laptop('eve', 'bank/developer')]
+
+  await report.check('without an identity, or with that of a person, it says what it needs', async () => {
+    for (const args of [[], ['--identity', ada.identityFile]]) {
+      const runner = stage.startRunner('m1', args)
+      const { code } = await runner.ended
+      expect(
+        code === 2 && runner.err.includes('nitrostate invite --service nitro/runner'),
+        `exit code ${code}: ${runner.err}`,
+      )
+    }
+  })
+  await report.check('it comes in by an invite, and needs none the next time', async () => {
+    const invite = await owner.invite(`invite --service nitro/runner ${asOwner}`)
+    await (await stage.runner('m1', ['--invite', invite])).kill()
+    await stage.runner('m1')
+  })
+  stage.environment['NITROSTATE_IDENTITY'] = ada.identityFile
+  await report.check('an app and a single service run as their own users', async () => {
+    await runProgram(stage, 'greeter', 'app', { args: ['--namespace', 'shop'] })
+    await runProgram(stage, 'mailer', 'worker', { args: ['--namespace', 'shop', '--single'] })
+  })
+  await report.check('a developer reads the logs of her namespace, and of no other', async () => {
+    expect(/ m1\/1 out +\d+ \d+$/m.test(await ada.ok('logs greeter --namespace shop')), 'there are no lines')
+    await eve.refused('PermissionDenied', 'logs greeter --namespace shop')
+  })
+}

@@ -1,0 +1,93 @@
+/** What a runner keeps apart and within bounds: its directory, its name, its variables, the memory of services, and single ones. */
+import { join } from 'node:path'
+import { expect, freePorts, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { runProgram } from './programs.ts'
+import { onStage, signal } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+/** Runs the part. It has no short form. */
+export async function keeping(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  if (isShort) return
+  report.section('what a runner keeps apart')
+  await onStage(cluster, directory, 'keeping', (stage) => check(report, stage))
+}
+
+const growing = `const kept = []
+setTimeout(() => setInterval(() => kept.length < 20 && kept.push(Buffer.alloc(8 << 20, 1)), 50), 4000)`
+
+/** A shell starts the program, so the lock's process is not its parent. */
+const parting = `process.on('SIGTERM', () => setTimeout(() => { console.log('parted in order'); process.exit() }, 500))
+console.log('token', process.env.NITROSTATE_TOKEN, process.env.NODE_OPTIONS)
+setInterval(() => {}, 1000)`
+
+async function check(report: Report, stage: RunStage): Promise<void> {
+  const [port = 0] = await freePorts(1)
+  stage.environment['SECRET_OF_THE_RUNNER'] = 'hidden'
+  let runner = await stage.runner('m1', ['--metrics-listen', `127.0.0.1:${port}`])
+  const twin = stage.start('twin', ['service', 'runner', '--name', 'm1', '--data-dir', join(stage.directory, 'twin')])
+
+  await report.check('a second runner in one directory is refused', async () => {
+    const { code, err } = await stage.run([
+      'service',
+      'runner',
+      '--name',
+      'm2',
+      '--data-dir',
+      join(stage.directory, 'm1'),
+    ])
+    expect(code === 1 && err.includes(`another runner, process ${runner.pid}`), err)
+  })
+  await report.check('a service gets PORT, its heap and its own variables, and no others of the runner', async () => {
+    await runProgram(stage, 'site', 'port', { args: ['--memory', '200M', '--env', 'LEVEL=debug', '--health', '/'] })
+    const [{ address } = { address: '' }] = await stage.ready('site')
+    const got = (await (await fetch(`http://${address}`)).json()) as Record<string, string>
+    const seen = [got['LEVEL'], got['NODE_OPTIONS'], `${got['HOST']}:${got['PORT']}`, got['SECRET_OF_THE_RUNNER']]
+    expect(String(seen) === `debug,--max-old-space-size=150,${address},`, String(seen))
+  })
+  await report.check('what grows beyond its memory is restarted, and counted', async () => {
+    await runProgram(stage, 'hog', 'worker', { code: growing, args: ['--memory', '64M'] })
+    await until('it is restarted', async () => ((await stage.reports('hog'))[0]?.restarts ?? 0) > 0)
+    await stage.ok('service remove hog')
+    expect(/takes \d+ MiB and may take 64/.test(await stage.ok('logs hog')), 'the log does not say why')
+    const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()
+    expect(/^nitrostate_runner_memory_restarts_total [1-9]/m.test(metrics), metrics)
+  })
+  await report.check('a single service that is stopped ends in order, under its lock', async () => {
+    const args = ['--single', '--memory', '100M', '--', 'sh', '-c', 'trap : TERM; node service.js; true']
+    await runProgram(stage, 'mailer', 'worker', { code: parting, args })
+    await stage.ok('service stop mailer')
+    const log = await stage.ok('logs mailer -o value')
+    expect(/^token \d+ --max-old-space-size=75\nparted in order$/.test(log), log)
+    expect(!(await stage.ok('locks')).includes('mailer'), 'the lock is still held')
+  })
+  await report.check('a second runner of one name says so at once, gives up, and has started nothing', async () => {
+    await twin.wrote(/"warn".*is the host m1: give this one another --name/)
+    expect((await twin.ended).code === 1, twin.tail())
+    expect(
+      stage.processes().every(({ host }) => host === 'm1'),
+      'it runs services',
+    )
+  })
+  for (const [what, lose] of [
+    ['its lock is killed', (pid: number) => signal(pid, 'SIGKILL')],
+    ['its lease is revoked', revokeLocks(stage)],
+  ] as const) {
+    await report.check(`all of a single service ends without a runner when ${what}`, async () => {
+      await stage.ok('service start mailer')
+      await until('it runs', () => stage.processes('mailer').some(({ command }) => command === 'node service.js'))
+      const [{ group } = { group: 0 }] = stage.processes('mailer')
+      await runner.kill()
+      await lose(group)
+      await until('nothing of it runs', () => stage.processes('mailer').length === 0, { timeoutMs: 8_000 })
+      runner = await stage.runner('m1')
+    })
+  }
+}
+
+function revokeLocks({ client }: RunStage): () => Promise<void> {
+  return async () => {
+    const lock = await client.sync.inspect('default/single/mailer')
+    for (const { lease } of lock.holders) await client.leases.revoke(lease)
+  }
+}

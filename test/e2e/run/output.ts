@@ -1,0 +1,106 @@
+/** Much output, and output that is no tidy text, while the runner that copies it is killed. */
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, sleep, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { runProgram } from './programs.ts'
+import { onStage } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+const lines = 200_000
+const memoryMbMax = 80
+
+const numbering = `import { writeSync } from 'node:fs'
+let count = 0
+setInterval(() => {
+  for (let more = 0; more < 100 && count < ${lines}; more++) writeSync(1, 'line ' + ++count + ' ' + 'x'.repeat(60) + '\\n')
+}, 10)`
+
+/** 150 MB. */
+const flooding = `import { writeSync } from 'node:fs'
+const block = ('y'.repeat(999) + '\\n').repeat(500)
+let count = 0
+setInterval(() => ++count <= 300 ? writeSync(1, block) : count === 301 && console.log('the end'), 20)`
+
+const untidy = String.raw`import { writeSync } from 'node:fs'
+writeSync(1, '\x1b]0;title\x07\x1b[2Jcleared\rover\n')
+writeSync(1, Buffer.from([0x61, 0xff, 0xc3, 0x62, 0x0a]))
+writeSync(1, '€'.repeat(100000) + '\n')
+setInterval(() => {}, 1000)`
+
+/** Runs the part. It has no short form. */
+export async function output(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  if (isShort) return
+  report.section('the output of services')
+  await onStage(cluster, directory, 'output', (stage) => check(report, stage))
+}
+
+async function check(report: Report, stage: RunStage): Promise<void> {
+  let runner = await stage.runner('m1')
+  const logged = (name: string, text: string): Promise<true> =>
+    until(`${name} has logged "${text}"`, async () => (await stage.ok(`logs ${name} --tail 3`)).includes(text), {
+      timeoutMs: 90_000,
+    })
+  const onDiskMb = (folder: string): number =>
+    readdirSync(join(stage.directory, folder)).reduce(
+      (sum, file) => sum + statSync(join(stage.directory, folder, file)).blocks / 2048,
+      0,
+    )
+
+  await report.check(`none of ${lines} lines is lost or double over five kills of the runner`, async () => {
+    await runProgram(stage, 'numbers', 'worker', { code: numbering })
+    for (let kill = 0; kill < 5; kill++) {
+      await sleep(700 + 37 * kill)
+      await runner.kill()
+      runner = await stage.runner('m1')
+    }
+    await logged('numbers', `line ${lines} `)
+    const read = (await stage.ok('logs numbers --tail all -o value')).split('\n')
+    const wrong = read.findIndex((line, at) => line !== `line ${at + 1} ${'x'.repeat(60)}`)
+    expect(wrong < 0 && read.length === lines, `${read.length} lines; line ${wrong + 1} is "${read[wrong]}"`)
+  })
+  await report.check('150 MB of output leave five files of 10 MiB, and little of the raw ones', async () => {
+    await runProgram(stage, 'flood', 'worker', { code: flooding })
+    await logged('flood', 'the end')
+    const [logsMb, rawMb] = [onDiskMb('m1/logs/default/flood'), onDiskMb('m1/instances')]
+    expect(logsMb > 40 && logsMb < 51 && rawMb < 3, `logs ${logsMb} MiB, raw ${rawMb} MiB`)
+    return `${logsMb.toFixed(0)} and ${rawMb.toFixed(1)} MiB`
+  })
+  await report.check('control characters, bytes that are no text and a line of 300 kB stay harmless', async () => {
+    await runProgram(stage, 'untidy', 'worker', { code: untidy })
+    const shown = await stage.ok('logs untidy')
+    expect(!/[\0-\x09\x0b-\x1f]/.test(shown), 'a control character is printed')
+    expect(shown.includes(String.raw`\u001b[2Jcleared\rover`) && shown.includes('a\uFFFD\uFFFDb'), shown.slice(0, 500))
+    expect(shown.split('€').length - 1 === 100_000, 'the long line is not whole')
+  })
+  await report.check('the lines of two hosts are merged by time, and one that does not answer is named', async () => {
+    const other = await stage.runner('m2')
+    await runProgram(stage, 'site', 'port', { args: ['--instances', 'each'] })
+    await sleep(1_000)
+    const read = (await stage.ok('logs site --since 1h -o json'))
+      .split('\n')
+      .map((line) => JSON.parse(line) as Record<string, string>)
+    const times = read.map((line) => line['time'] ?? '')
+    const changes = read.filter((line, at) => line['host'] !== read[at - 1]?.['host']).length
+    expect(
+      changes > 4 && String(times) === String(times.toSorted()),
+      `${changes} changes of host, or a line out of order`,
+    )
+    other.signal('SIGSTOP')
+    const { code, out, err } = await stage.run('logs site --timeout 2s')
+    expect(code === 5 && out.includes(' m1/') && err.startsWith('m2 does not answer'), `exit code ${code}: ${err}`)
+  })
+  await report.check(
+    `after all this, and with 20 instances, the runner has never taken ${memoryMbMax} MB`,
+    async () => {
+      await stage.ok('service remove site --no-wait')
+      await stage.ok('service host drain m2 --no-wait')
+      await runProgram(stage, 'many', 'worker', {
+        args: ['--instances', '17', '--memory', '64M', '--', 'sleep', '3600'],
+      })
+      const { now, most } = runner.memoryMb()
+      expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
+      return `${now.toFixed(0)} MB, ${most.toFixed(0)} at most`
+    },
+  )
+}
