@@ -70,7 +70,7 @@ const besides = new Set([
     'src/node/trust/operator.ts',
   ],
   ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
-  'src/server/process.ts',
+  ...['net/node-http.ts', 'src/server/process.ts'],
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',

@@ -1,4 +1,4 @@
-/** How a runner or gateway gets to its cluster: by which identity, and from which address. The login of whoever starts it does not count. */
+/** How a runner or gateway gets to its cluster: by which identity and address. The login of whoever starts it does not count. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'

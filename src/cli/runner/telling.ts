@@ -2,7 +2,8 @@
 import { once } from 'node:events'
 import { NitroError, messageOf, metricTable } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
-import { nodeHttp, parseAddress } from '../../../net/node.ts'
+import { parseAddress } from '../../../net/index.ts'
+import { nodeHttp } from '../../../net/node-http.ts'
 import { prettyLine } from '../../server/process.ts'
 import type { ServerHost } from '../../server/index.ts'
 

@@ -2,7 +2,8 @@
 import { randomInt } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { NitroError } from '../../../base/index.ts'
-import { formatAddress, nodeHttp } from '../../../net/node.ts'
+import { formatAddress } from '../../../net/index.ts'
+import { nodeHttp } from '../../../net/node-http.ts'
 import type { Probes } from '../host/ports.ts'
 
 /** Below the ports that systems give to outgoing connections, one of which could take a port before its program listens. */
