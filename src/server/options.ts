@@ -1,5 +1,6 @@
 /** Options of the daemon. They come from flags, environment, file and defaults, in this order, and are validated once, here. */
 import { NitroError, readOrigin } from '../../base/index.ts'
+import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
 import { protocols } from '../replica/index.ts'
 import type { Consensus } from '../replica/index.ts'
 import { homePath } from './config-file.ts'
@@ -52,6 +53,9 @@ export interface ServerOptions {
   readonly programs: readonly string[]
   readonly consensus: Consensus | undefined
   readonly operator: string | undefined
+  /** A runner and a gateway run beside the node. */
+  readonly services: boolean
+  readonly servicesListen: string
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
@@ -122,6 +126,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     programs: (readList(given.programs) ?? []).map(homePath),
     consensus: readChoice(given.consensus, protocols),
     operator: readText(given.operator),
+    ...readServices(given),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
@@ -143,6 +148,26 @@ function readCompany(
   const some = given.oidcIssuer ?? given.oidcAudience ?? given.oidcUser ?? given.oidcRoles
   if (some !== undefined && !isWhole) throw invalid(some, 'company logins need both --oidc-issuer and --oidc-audience')
   return { oidcIssuer, oidcAudience, oidcUser, oidcRoles }
+}
+
+function readServices(given: GivenSettings): Pick<ServerOptions, 'services' | 'servicesListen'> {
+  const services = readBoolean(given.services) ?? false
+  const servicesListen = readAddress(given.servicesListen) ?? '127.0.0.1:8080'
+  if (given.servicesListen !== undefined && given.services === undefined) {
+    throw invalid(given.servicesListen, 'only a server with --services has a gateway')
+  }
+  if (!services) return { services, servicesListen }
+  if (readChoice(given.consensus, protocols) === 'bft') {
+    throw invalid(given.services, 'a cluster with --consensus bft runs no services: leave --services out, or use raft')
+  }
+  const isGuarded = given.certFile !== undefined || readBoolean(given.insecure) === true
+  if (!isGuarded && !isLoopback(splitAddress(servicesListen).host)) {
+    throw invalid(
+      given.servicesListen,
+      'beyond loopback the gateway needs --cert-file, or --insecure behind a proxy that encrypts',
+    )
+  }
+  return { services, servicesListen }
 }
 
 function homePathOf(path: string | undefined): string | undefined {

@@ -17,6 +17,8 @@ import { version } from './version.ts'
 
 /** Parts that {@link runServer} uses. Tests replace them. */
 export interface ServerParts {
+  /** Starts what runs beside the node once that is ready, and returns the function that ends it. */
+  readonly beside?: ((address: string, logger: Logger) => () => Promise<void>) | undefined
   readonly open?: (options: NodeOptions) => Promise<ServedNode>
   readonly scheduler?: Scheduler
 }
@@ -69,10 +71,12 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     node = opened
     logger.info({ name: options.name, address: node.address, dataDir: options.dataDir, version }, 'listening')
     announceReady(node, logger)
+    const endBeside = startBeside(node, parts, logger)
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])
     stop.cancel()
-    if (typeof end !== 'string') return ended(end.error, options, host)
-    return await shutDown(node, end, { options, scheduler, source, logger })
+    if (typeof end === 'string') return await shutDown(node, end, { options, scheduler, source, logger, endBeside })
+    void endBeside()
+    return ended(end.error, options, host)
   } catch (error) {
     return ended(error, options, host)
   } finally {
@@ -147,6 +151,22 @@ function announceReady(node: ServedNode, logger: Logger): void {
   )
 }
 
+/** Returns the function that ends it. */
+function startBeside(node: ServedNode, { beside }: ServerParts, logger: Logger): () => Promise<void> {
+  let end: (() => Promise<void>) | undefined
+  let isOver = false
+  if (beside !== undefined) {
+    node.ready().then(
+      () => (end = isOver ? undefined : beside(node.address ?? '', logger)),
+      () => undefined,
+    )
+  }
+  return async () => {
+    isOver = true
+    await end?.()
+  }
+}
+
 async function shutDown(
   node: ServedNode,
   reason: string,
@@ -155,11 +175,18 @@ async function shutDown(
     scheduler,
     source,
     logger,
-  }: { options: ServerOptions; scheduler: Scheduler; source: StopSource; logger: Logger },
+    endBeside,
+  }: {
+    options: ServerOptions
+    scheduler: Scheduler
+    source: StopSource
+    logger: Logger
+    endBeside: () => Promise<void>
+  },
 ): Promise<number> {
   logger.info({ reason }, 'stopping')
   // When the parent ends, all its nodes end, so there is nobody to take leadership over.
-  const stop = (): Promise<void> => node.close({ transfer: reason !== parentGone })
+  const stop = (): Promise<void> => endBeside().then(() => node.close({ transfer: reason !== parentGone }))
   const outcome = await stopWithin({ stop, graceMs: options.shutdownGraceMs, scheduler, source })
   if (outcome === 'stopped') {
     logger.info({}, 'stopped')

@@ -151,6 +151,18 @@ export const settings = {
     'NITROSTATE_OPERATOR',
     'with bft: who may change the members, by the public key that "nitrostate trust operator-key" prints (default: nobody)',
   ),
+  services: setting(
+    'boolean',
+    '--services',
+    'NITROSTATE_SERVICES',
+    'also run services and pass HTTP on to them: keeps a runner and a gateway running as children',
+  ),
+  servicesListen: setting(
+    'text',
+    '--services-listen <host:port>',
+    'NITROSTATE_SERVICES_LISTEN',
+    'with --services: address of the gateway (default: 127.0.0.1:8080)',
+  ),
   flagsUpTo: setting(
     'count',
     '--flags-up-to <n>',

@@ -6,13 +6,15 @@ import { NitroError } from '../../../base/index.ts'
 import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
 import { protocols } from '../../replica/index.ts'
 import { homePath } from '../../server/index.ts'
-import { defaultEndpoints, integer } from '../arguments.ts'
+import { integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
 import { encryptedSettings, rootIdentity } from '../dev/encrypted.ts'
 import { openLifeline, type Lifeline } from '../dev/lifeline.ts'
 import { openDevDirectory, type DevDirectory } from '../dev/directory.ts'
 import { arePortsFree, assertPortsFree, untilPortsFree } from '../dev/ports.ts'
+import type { DevServices } from '../dev/services.ts'
+import { nextSteps } from '../dev/steps.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { identityOf } from '../identity.ts'
 import { printRows } from '../output.ts'
@@ -27,6 +29,8 @@ interface DevOptions {
   readonly programs?: string
   readonly allowOrigin?: string
   readonly tls?: true
+  readonly services: boolean
+  readonly servicesPort: number
 }
 
 type GivenOptions = Omit<DevOptions, 'nodes'> & { readonly nodes?: number }
@@ -37,7 +41,8 @@ const readyTimeoutMs = 60_000
 const graceMs = 11_000
 
 const examples = `
-The nodes accept connections from this machine only.
+After the nodes it starts a runner and a gateway for services, which end with it. All of them accept
+connections from this machine only.
 
 Examples:
   nitrostate dev
@@ -72,12 +77,19 @@ export function devCommand(context: CliContext): Command {
     .option('--programs <file.js,...>', 'modules with programs (state code of your own) that every node loads')
     .option('--allow-origin <url,...>', 'web pages that may connect, by their origins (default: none)')
     .option('--tls', 'encrypt everything, and print the identity to use')
+    .option('--no-services', 'start no runner and no gateway, as with --consensus bft')
+    .addOption(
+      new Option('--services-port <port>', 'port of the gateway; a free one if it is in use, or 0')
+        .argParser(integer(0, 65_535))
+        .default(8080),
+    )
     .addHelpText('after', examples)
     .action(async (given: GivenOptions) => {
       if (given.consensus === 'bft' && given.tls === true) {
         throw new NitroError('InvalidArgument', 'a cluster that runs BFT has no encryption: leave --tls out')
       }
-      const options = { ...given, nodes: given.nodes ?? (given.consensus === 'bft' ? 4 : 3) }
+      const isBft = given.consensus === 'bft'
+      const options = { ...given, nodes: given.nodes ?? (isBft ? 4 : 3), services: given.services && !isBft }
       await assertPortsFree(host, clusterPorts(options.nodes, options.port))
       const directory = await openDevDirectory(options.dataDir, options)
       try {
@@ -118,6 +130,8 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     encryption,
   }
   const nodes = startCluster(context, settings)
+  const endpoints = addressesOf(nodes)
+  let services: DevServices | undefined
   try {
     await note(context, `Starting ${options.nodes} ${options.nodes === 1 ? 'node' : 'nodes'} in ${directory.path} ...`)
     const problem = await untilReady(context, nodes, { timeoutMs: readyTimeoutMs, signal: first, isEncrypted })
@@ -127,12 +141,21 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     }
     if (!first.aborted) {
       const tookMs = context.clock.monotonicMs() - started
-      const identity = isEncrypted ? await rootIdentity(context, directory.path, addressesOf(nodes)) : undefined
+      const identity = isEncrypted ? await rootIdentity(context, directory.path, endpoints) : undefined
       await introduce(context, nodes, { directory, tookMs, identity })
+      if (options.services) {
+        const { startServices } = await import('../dev/services.ts')
+        const port = options.servicesPort
+        services = startServices(context, { directory: directory.path, endpoints, port, allowOrigin, onProblem })
+      }
+      const gateway = await services?.ready(first)
+      if (!first.aborted)
+        await note(context, await nextSteps(context, { endpoints, identity, gateway, hasServices: options.services }))
       await untilOver(context, nodes, { directory: directory.path, lifelines, signal: first })
     }
   } finally {
     if (first.aborted) await note(context, '\nStopping ...')
+    await services?.stop(second)
     await Promise.all([stopCluster(context, nodes, second), ...lifelines.map((one) => one.close())])
     // Nodes that a person has started again also have their data in the directory.
     await untilPortsFree(context, host, clusterPorts(options.nodes, options.port), {
@@ -174,32 +197,11 @@ async function introduce(
   }))
   await printRows(context, 'table', rows, 'address')
   const kept = directory.temporary ? 'The data is deleted at the end' : `The data stays in ${directory.path}`
-  await note(
-    context,
-    `\nReady after ${(tookMs / 1000).toFixed(1)} s. ${kept}.\nPress Ctrl-C to stop the cluster. Try it in another terminal:\n`,
-  )
-  await note(context, nextSteps(context, endpoints, identity))
+  await note(context, `\nReady after ${(tookMs / 1000).toFixed(1)} s. ${kept}.`)
 }
 
 function addressesOf(nodes: readonly ClusterNode[]): readonly string[] {
   return nodes.map(({ address }) => address)
-}
-
-/** Commands that a new user can try next. */
-function nextSteps(context: CliContext, endpoints: readonly string[], identity: string | undefined): string {
-  const usual =
-    endpoints.length === defaultEndpoints.length && endpoints.every((one, at) => one === defaultEndpoints[at])
-  const name = context.invocation
-  const lines = [
-    ...(context.invokedFrom === undefined ? [] : [shellLine(['cd', context.invokedFrom])]),
-    ...(usual || identity !== undefined ? [] : [`export NITROSTATE_ENDPOINTS=${endpoints.join(',')}`]),
-    ...(identity === undefined ? [] : [`export NITROSTATE_IDENTITY=${shellLine([identity])}`]),
-    `${name} put greeting hello`,
-    `${name} get greeting`,
-    `${name} status`,
-    `curl ${identity === undefined ? '"http' : '-k "https'}://${endpoints[0] ?? ''}/readyz?verbose"`,
-  ]
-  return lines.map((line) => `  ${line}`).join('\n')
 }
 
 /** Waits for Ctrl-C. If a node ends by itself, prints how to start it again. Throws when no node runs any more. */

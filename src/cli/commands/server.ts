@@ -21,6 +21,9 @@ Examples:
   # a cluster of one node, on 127.0.0.1:7401
   nitrostate server --data-dir data/n1
 
+  # the same, and it runs services, which answer on 127.0.0.1:8080
+  nitrostate server --data-dir data/n1 --services
+
   # the first node of a cluster of three; start n2 and n3 with the same --peers
   PEERS=n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
   nitrostate server --name n1 --data-dir data/n1 --peers $PEERS
@@ -43,7 +46,11 @@ export function serverCommand(context: CliContext): Command {
     const file = path === undefined || path === '' ? {} : { file: await readConfigFile(homePath(path)) }
     const options = resolveServerOptions({ flags, environment, ...file, invocation: context.invocation })
     const { runServer, settledOptions } = await loadDaemon()
-    const code = await runServer(await settledOptions(options), processHost(context.colors))
+    const settled = await settledOptions(options)
+    const { besideServer } = settled.services ? await import('../beside/server.ts') : {}
+    const code = await runServer(settled, processHost(context.colors), {
+      beside: besideServer && ((address, logger) => besideServer(context, settled, address, logger)),
+    })
     throw new ExitWith(code)
   })
 }

@@ -81,7 +81,7 @@ export function startChild(options: ChildOptions): Child {
 }
 
 /** The environment without settings of servers. They are for servers that a person starts; a development cluster has its own settings. */
-function withoutSettings(
+export function withoutSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): Record<string, string | undefined> {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith('NITROSTATE_')))

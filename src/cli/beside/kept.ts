@@ -1,0 +1,120 @@
+/** A child that is started again whenever it ends, with pauses that double from half a second to half a minute. */
+import { messageOf, type Clock, type Logger, type Scheduler } from '../../../base/index.ts'
+import { endText } from '../dev/cluster.ts'
+import type { Start, Started } from './process.ts'
+
+/** A line of a child's log, without its time. */
+export interface LogRecord {
+  readonly level: 'debug' | 'info' | 'warn' | 'error'
+  readonly msg: string
+  readonly fields: Readonly<Record<string, unknown>>
+}
+
+export interface KeptOptions {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  /** Gets the child's lines, and what happens to it. */
+  readonly logger: Logger
+  readonly start: Start
+  /** Is asked before each start. If it throws, it is asked again after a pause. */
+  readonly args: () => Promise<readonly string[]>
+  /** The message with which the child says that it works. */
+  readonly readyMessage: string
+  readonly onRecord: (record: LogRecord) => void
+}
+
+const pauseMsMin = 500
+const pauseMsMax = 30_000
+/** After a life this long, the pauses begin anew. */
+const goodMs = 60_000
+
+export class Kept {
+  private readonly options: KeptOptions
+  private readonly running: Promise<void>
+  private child: Started | undefined
+  private isReady = false
+  private isStopped = false
+  private wake = (): void => {}
+  private readonly waiters: (() => void)[] = []
+
+  constructor(options: KeptOptions) {
+    this.options = options
+    this.running = this.run()
+  }
+
+  /** Resolves when a process works. A pause is cut short for it. */
+  ready(): Promise<void> {
+    if (this.isReady) return Promise.resolve()
+    this.wake()
+    return new Promise((resolve) => this.waiters.push(resolve))
+  }
+
+  /** Asks the present process to end; the next one gets new arguments. */
+  restart(): void {
+    this.child?.stop()
+  }
+
+  /** Resolves when the last process has ended. */
+  stop(): Promise<void> {
+    this.isStopped = true
+    this.child?.stop()
+    this.wake()
+    // Nothing is started any more, so nobody has to wait for arguments that are being made.
+    return this.child === undefined ? Promise.resolve() : this.running
+  }
+
+  kill(): void {
+    this.child?.kill()
+  }
+
+  private async run(): Promise<void> {
+    const { clock, scheduler, logger } = this.options
+    for (let pauseMs = pauseMsMin; !this.isStopped; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+      const beganMs = clock.monotonicMs()
+      const reason = await this.once().catch(messageOf)
+      if (this.isStopped) return
+      if (clock.monotonicMs() - beganMs >= goodMs) pauseMs = pauseMsMin
+      logger.warn({ reason, pauseMs }, 'starts again')
+      await new Promise<void>((resolve) => {
+        const timer = scheduler.after(pauseMs, resolve)
+        this.wake = () => {
+          timer.cancel()
+          resolve()
+        }
+      })
+    }
+  }
+
+  /** Resolves with how the process has ended. */
+  private async once(): Promise<string> {
+    const args = await this.options.args()
+    if (this.isStopped) return ''
+    this.child = this.options.start(args, (line) => this.take(recordOf(line)))
+    this.options.logger.info({ pid: this.child.pid }, 'started')
+    const end = await this.child.ended
+    this.child = undefined
+    this.isReady = false
+    return `ended with ${endText(end)}`
+  }
+
+  private take(record: LogRecord): void {
+    const { logger, onRecord, readyMessage } = this.options
+    logger[record.level](record.fields, record.msg)
+    onRecord(record)
+    if (record.msg !== readyMessage) return
+    this.isReady = true
+    for (const resolve of this.waiters.splice(0)) resolve()
+  }
+}
+
+/** What is no JSON, such as the last words of a process that fails, is an error. */
+function recordOf(line: string): LogRecord {
+  try {
+    const { level, msg, time: _time, ...fields } = JSON.parse(line) as Record<string, unknown>
+    const known = (['debug', 'info', 'warn', 'error'] as const).find((one) => one === level)
+    if (known !== undefined && typeof msg === 'string') return { level: known, msg, fields }
+  } catch {
+    // It is passed on as it is.
+  }
+  return { level: 'error', msg: line, fields: {} }
+}

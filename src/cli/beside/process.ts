@@ -1,0 +1,55 @@
+/**
+ * One process of the runner or the gateway. As a server of `dev`, it has a process group of its own, and stops when its standard input
+ * closes, so also when its parent is killed.
+ */
+import { spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import type { CliContext } from '../context.ts'
+import { withoutSettings, type ChildEnd } from '../dev/child.ts'
+
+export interface Started {
+  readonly pid: number
+  readonly ended: Promise<ChildEnd>
+  stop(): void
+  kill(): void
+}
+
+/** Starts this program with these arguments, and calls `onLine` with each line of its log. */
+export type Start = (args: readonly string[], onLine: (line: string) => void) => Started
+
+/** The parent may be a node, which has one thread. What a child writes beyond this waits in the child. */
+const linesPerSecondMax = 200
+
+/** `flags` are Node's own, which a process of Node 20 can't give itself. */
+export function starter({ mainPath, environment, scheduler }: CliContext, flags: readonly string[]): Start {
+  return (args, onLine) => {
+    const child = spawn(process.execPath, [...flags, mainPath, ...args, '--exit-with-parent'], {
+      stdio: ['pipe', 'ignore', 'pipe'],
+      detached: true,
+      env: withoutSettings(environment),
+    })
+    const ended = new Promise<ChildEnd>((resolve) => {
+      child.on('error', (error) => {
+        onLine(error.message)
+        resolve({ code: null, signal: null })
+      })
+      child.once('close', (code, signal) => resolve({ code, signal }))
+    })
+    // Without file descriptors to spare, a child has no streams.
+    const { stdin: input, stderr: log } = child as Partial<typeof child>
+    input?.on('error', () => {})
+    let count = 0
+    const lines = log && createInterface({ input: log, crlfDelay: Infinity })
+    lines?.on('line', (line) => {
+      if (count === 0) {
+        scheduler.after(1000, () => {
+          count = 0
+          log?.resume()
+        })
+      }
+      if (++count === linesPerSecondMax) log?.pause()
+      onLine(line)
+    })
+    return { pid: child.pid ?? 0, ended, stop: () => void input?.end(), kill: () => void child.kill('SIGKILL') }
+  }
+}

@@ -1,0 +1,42 @@
+/** What `server --services` runs beside its node. Services outlive it: the next runner adopts them. */
+import { join, resolve } from 'node:path'
+import type { Logger } from '../../../base/index.ts'
+import { parseAddress } from '../../../net/index.ts'
+import type { ServerOptions } from '../../server/index.ts'
+import type { CliContext } from '../context.ts'
+import { startBeside, within } from './services.ts'
+
+/** Starts both children, and returns the function that ends them. That takes half of the server's grace time at most. */
+export function besideServer(
+  context: CliContext,
+  options: ServerOptions,
+  address: string,
+  logger: Logger,
+): () => Promise<void> {
+  const { dataDir, advertise = address, certFile, keyFile, allowOrigin } = options
+  const graceMs = options.shutdownGraceMs / 2
+  const given = (flag: string, value: string | undefined): readonly string[] => (value ? [flag, value] : [])
+  // Their lines say when they work, so they write those whatever the server's level is.
+  const level = ['--log-level', options.logLevel === 'debug' ? 'debug' : 'info']
+  const { host } = parseAddress(advertise)
+  const { runner, gateway } = startBeside(context, {
+    member: { dataDir, address: advertise, isPlain: options.tls === 'off' },
+    endpoints: [advertise, ...Object.values(options.peers ?? {}), ...(options.join ?? [])],
+    directory: join(resolve(dataDir), 'services'),
+    host: options.name,
+    listen: options.servicesListen,
+    runner: level,
+    gateway: [
+      ...['--if-in-use', 'wait', '--grace', `${Math.ceil(graceMs / 2)}ms`, ...level],
+      ...[...given('--cert-file', certFile), ...given('--key-file', certFile && keyFile)],
+      ...[...given('--allow-origin', allowOrigin.join(',')), ...(options.insecure ? ['--insecure'] : [])],
+      ...given('--server-name', /^[\w.-]*[a-z][\w.-]*$/i.test(host) ? host : undefined),
+    ],
+    loggerOf: (process) => logger.child({ process }),
+  })
+  return async () => {
+    if (await within(context, graceMs, Promise.all([runner.stop(), gateway.stop()]))) return
+    logger.warn({ graceMs }, 'runner or gateway did not stop in time, and is killed')
+    for (const child of [runner, gateway]) child.kill()
+  }
+}

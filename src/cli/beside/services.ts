@@ -1,0 +1,104 @@
+/** The runner and the gateway beside a node: `dev` and `server --services` keep both running as their children. */
+import { join } from 'node:path'
+import type { Logger } from '../../../base/index.ts'
+import type { CliContext } from '../context.ts'
+import { leanFlags } from '../node-flags.ts'
+import { provideIdentity, type Member } from './identities.ts'
+import { Kept, type LogRecord } from './kept.ts'
+import { starter } from './process.ts'
+
+export interface BesideOptions {
+  readonly member: Member
+  readonly endpoints: readonly string[]
+  /** For the runner's directory and both identities. */
+  readonly directory: string
+  /** The name of the runner's host. */
+  readonly host: string
+  /** The gateway's address. */
+  readonly listen: string
+  /** Further arguments. */
+  readonly runner: readonly string[]
+  readonly gateway: readonly string[]
+  readonly loggerOf: (name: 'runner' | 'gateway') => Logger
+}
+
+export interface Beside {
+  readonly runner: Kept
+  readonly gateway: Kept
+  /** Where the gateway listens; undefined until it does. */
+  address(): string | undefined
+}
+
+/** A child that complains may need another identity: permissions have come into force, or the authority is new. So often that is asked. */
+const reviewMs = 10_000
+const endpointsMax = 32
+
+export function startBeside(context: CliContext, options: BesideOptions): Beside {
+  const { clock, scheduler } = context
+  const { member, directory, host, loggerOf } = options
+  let address: string | undefined
+  const keep = (name: 'runner' | 'gateway', readyMessage: string, args: () => readonly string[]): Kept => {
+    const path = join(directory, `${name}-identity.json`)
+    const provide = (): ReturnType<typeof provideIdentity> => provideIdentity(context, member, `nitro/${name}`, path)
+    let isPlain = false
+    let reviewedMs = -Infinity
+    const onRecord = ({ level, msg, fields }: LogRecord): void => {
+      if (name === 'gateway' && msg === readyMessage) address = String(fields['address'])
+      if (level === 'debug' || level === 'info' || clock.monotonicMs() - reviewedMs < reviewMs) return
+      reviewedMs = clock.monotonicMs()
+      provide().then(
+        (identity) => identity?.isNew === true && kept.restart(),
+        () => undefined,
+      )
+    }
+    const kept = new Kept({
+      ...{
+        clock,
+        scheduler,
+        readyMessage,
+        onRecord,
+        logger: loggerOf(name),
+        start: starter(context, name === 'runner' ? leanFlags : []),
+      },
+      async args() {
+        const identity = await provide().catch((error: unknown) => {
+          // What has needed no identity before starts also while the member is away.
+          if (!isPlain) throw error
+        })
+        isPlain = identity === undefined
+        const endpoints = [...new Set([...options.endpoints, ...(identity?.endpoints ?? [])])].slice(0, endpointsMax)
+        return [...args(), '--endpoints', endpoints.join(','), ...(identity === undefined ? [] : ['--identity', path])]
+      },
+    })
+    return kept
+  }
+  return {
+    runner: keep('runner', 'the runner is ready', () => [
+      ...['service', 'runner', '--data-dir', join(directory, 'runner'), '--name', host, ...options.runner],
+    ]),
+    // A free port that it has taken stays its port.
+    gateway: keep('gateway', 'listening', () => [
+      ...['gateway', 'http', '--listen', address ?? options.listen, '--host', host, ...options.gateway],
+    ]),
+    address: () => address,
+  }
+}
+
+/** Resolves when `work` has, with true; or with false after `ms` milliseconds, or when the signal aborts. */
+export function within(
+  { scheduler }: CliContext,
+  ms: number,
+  work: Promise<unknown>,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const end = (isDone: boolean): void => {
+      timer.cancel()
+      resolve(isDone)
+    }
+    const timer = scheduler.after(ms, () => end(false))
+    if (signal?.aborted === true) end(false)
+    signal?.addEventListener('abort', () => end(false), { once: true })
+    void work.then(() => end(true))
+  })
+}

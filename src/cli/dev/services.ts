@@ -1,0 +1,81 @@
+/** The runner and the gateway of a development cluster. Its services end with it. */
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { LogFields, Logger } from '../../../base/index.ts'
+import { prettyLine } from '../../server/index.ts'
+import { startBeside, within } from '../beside/services.ts'
+import type { CliContext } from '../context.ts'
+
+export interface DevServicesOptions {
+  readonly directory: string
+  readonly endpoints: readonly string[]
+  readonly port: number
+  readonly allowOrigin: string | undefined
+  /** Called with each line that a person should see. */
+  readonly onProblem: (name: string, line: string) => void
+}
+
+export interface DevServices {
+  /** The gateway's address, once both work; undefined if they don't in time, or the signal aborts. */
+  ready(signal: AbortSignal): Promise<string | undefined>
+  /** To be called while the nodes run. */
+  stop(hurry: AbortSignal): Promise<void>
+}
+
+const readyMs = 30_000
+/** Services have ten seconds to end. */
+const stopMs = 15_000
+
+export function startServices(context: CliContext, options: DevServicesOptions): DevServices {
+  const { directory, endpoints, allowOrigin } = options
+  const { runner, gateway, address } = startBeside(context, {
+    member: { dataDir: join(directory, 'n1'), address: endpoints[0] ?? '', isPlain: false },
+    ...{ endpoints, directory, host: 'm1', listen: `127.0.0.1:${options.port}` },
+    runner: ['--end-services'],
+    gateway: [
+      '--if-in-use',
+      'other',
+      '--grace',
+      '1s',
+      ...(allowOrigin === undefined ? [] : ['--allow-origin', allowOrigin]),
+    ],
+    loggerOf: (name) => loggerOf(context, options, name, {}),
+  })
+  let hasRun = false
+  void runner.ready().then(() => (hasRun = true))
+  return {
+    ready: async (signal) =>
+      (await within(context, readyMs, Promise.all([runner.ready(), gateway.ready()]), signal)) ? address() : undefined,
+    async stop(hurry) {
+      const stopped = gateway.stop()
+      // Only a runner that has adopted the services can end them.
+      if (hasRun) await within(context, stopMs, runner.ready(), hurry)
+      await within(context, stopMs, Promise.all([stopped, runner.stop()]), hurry)
+      // A runner that is late goes on ending them by itself.
+      gateway.kill()
+    },
+  }
+}
+
+/** Writes into a file beside those of the nodes. */
+function loggerOf(context: CliContext, options: DevServicesOptions, name: string, known: LogFields): Logger {
+  const at = (level: string) => (fields: LogFields, msg: string) => {
+    const line = JSON.stringify({
+      level,
+      time: new Date(context.clock.wallMs()).toISOString(),
+      ...known,
+      ...fields,
+      msg,
+    })
+    try {
+      appendFileSync(join(options.directory, `${name}.log`), `${line}\n`)
+    } catch {
+      // A full disk is no reason to stop.
+    }
+    if (level === 'warn' || level === 'error') options.onProblem(name, prettyLine(line, context.colors).trimEnd())
+  }
+  return {
+    ...{ debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') },
+    child: (fields) => loggerOf(context, options, name, { ...known, ...fields }),
+  }
+}

@@ -1,0 +1,46 @@
+/** What `dev` tells a new user to type. */
+import { defaultEndpoints } from '../arguments.ts'
+import type { CliContext } from '../context.ts'
+import { environmentInUse, localName } from '../environments.ts'
+import { shellLine } from '../shell.ts'
+
+interface Running {
+  readonly endpoints: readonly string[]
+  /** Path of the identity to use; undefined for a plain cluster. */
+  readonly identity: string | undefined
+  readonly hasServices: boolean
+  /** Its address; undefined while runner or gateway does not work. */
+  readonly gateway: string | undefined
+}
+
+export async function nextSteps(
+  context: CliContext,
+  { endpoints, identity, hasServices, gateway }: Running,
+): Promise<string> {
+  const name = context.invocation
+  const isUsual = endpoints.join() === defaultEndpoints.join()
+  const isElsewhere = (await environmentInUse(context).catch(() => undefined)) !== undefined
+  const first = [
+    ...(context.invokedFrom === undefined ? [] : [shellLine(['cd', context.invokedFrom])]),
+    ...(isElsewhere && identity === undefined ? [`export NITROSTATE_ENV=${localName}`] : []),
+    ...(isUsual || identity !== undefined ? [] : [`export NITROSTATE_ENDPOINTS=${endpoints.join(',')}`]),
+    ...(identity === undefined ? [] : [`export NITROSTATE_IDENTITY=${shellLine([identity])}`]),
+  ]
+  const services = [
+    ...[`${name} new helloworld`, `${name} run helloworld`, `${name} helloworld call --name Jane`],
+    // With permissions in force, callers without a login may call nothing.
+    ...(identity === undefined ? [`curl -d name=Jane ${gateway}/helloworld/call`] : []),
+  ]
+  const keys = [
+    ...[`${name} put greeting hello`, `${name} get greeting`, `${name} status`],
+    `curl ${identity === undefined ? '"http' : '-k "https'}://${endpoints[0] ?? ''}/readyz?verbose"`,
+  ]
+  const state =
+    gateway === undefined ? 'The runner or the gateway is not ready yet.' : `Services answer at http://${gateway}.`
+  const blocks = gateway === undefined ? [[...first, ...keys]] : [[...first, ...services], keys]
+  return [
+    ...(hasServices ? [state] : []),
+    'Press Ctrl-C to stop the cluster. Try it in another terminal:',
+    ...blocks.map((lines) => lines.map((line) => `\n  ${line}`).join('')),
+  ].join('\n')
+}
