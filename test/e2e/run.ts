@@ -7,18 +7,24 @@
 import { runParts } from './harness/index.ts'
 import { adoption } from './run/adoption.ts'
 import { ancestors } from './run/ancestors.ts'
-import { lostHost } from './run/lost-host.ts'
-import { releases } from './run/releases.ts'
-import { sources } from './run/sources.ts'
-import { teams } from './run/teams.ts'
-import { upload } from './run/upload.ts'
 import { closedRunner } from './run/closed-runner.ts'
 import { crashes } from './run/crashes.ts'
+import { hello } from './run/hello.ts'
 import { keeping } from './run/keeping.ts'
+import { lostHost } from './run/lost-host.ts'
 import { output } from './run/output.ts'
+import { releases } from './run/releases.ts'
+import { served } from './run/served.ts'
+import { sources } from './run/sources.ts'
+import { teams } from './run/teams.ts'
+import { templates } from './run/templates.ts'
+import { upload } from './run/upload.ts'
 
 await runParts('run', {
   // One part on each line.
+  hello,
+  templates,
+  served,
   ancestors,
   releases,
   sources,

@@ -69,6 +69,11 @@ export class Daemon {
     return this.ended
   }
 
+  /** Gives it its whole standard input. */
+  input(text: string): void {
+    this.child.stdin?.end(text)
+  }
+
   /** As the end of its parent would. */
   closeInput(): void {
     this.child.stdin?.end()

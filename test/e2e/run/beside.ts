@@ -1,0 +1,58 @@
+/** What the parts for `dev` and `server --services` share. */
+import { once } from 'node:events'
+import { createServer, type AddressInfo } from 'node:net'
+import { expect, freePortsInRow, until } from '../harness/index.ts'
+import type { Daemon } from './daemon.ts'
+import type { RunStage } from './stage.ts'
+
+/** A port on which somebody else listens. */
+export async function takenPort(): Promise<{ readonly port: number; release(): void }> {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  server.unref()
+  return { port: (server.address() as AddressInfo).port, release: () => void server.close() }
+}
+
+/** Starts `dev` with its data on the stage, and does what it says to do first: the stage's commands then go to this cluster. */
+export async function startDev(
+  stage: RunStage,
+  args: readonly string[],
+  port?: number,
+): Promise<{ readonly dev: Daemon; readonly port: number }> {
+  const first = port ?? (await freePortsInRow(3))[0] ?? 0
+  delete stage.environment['NITROSTATE_ENDPOINTS']
+  const dev = stage.start('dev', ['dev', '--port', String(first), '--data-dir', 'data', ...args])
+  await dev.wrote(/readyz/, 120_000)
+  for (const [, name = '', value] of dev.err.matchAll(/^ {2}export (\w+)=(.*)$/gm)) stage.environment[name] = value
+  return { dev, port: first }
+}
+
+/** The ids of the processes that a log says were started for runner or gateway, oldest first. */
+export function startedIn(log: string, process?: string): readonly number[] {
+  const records = log
+    .split('\n')
+    .flatMap((line) => (line.endsWith('}') ? (JSON.parse(line) as Record<string, unknown>) : []))
+  return records
+    .filter((one) => one['msg'] === 'started' && one['process'] === process)
+    .map((one) => Number(one['pid']))
+}
+
+/** Waits until a request is answered with 200, and expects this body. */
+export async function answers(url: string, body: string): Promise<void> {
+  const look = async (): Promise<string | false> => {
+    const response = await fetch(url, { signal: AbortSignal.timeout(5_000) })
+    const text = await response.text()
+    return response.ok && text
+  }
+  const text = await until(`${url} answers`, look, { timeoutMs: 60_000 })
+  expect(text === body, `${url} says ${text}`)
+}
+
+/** An app that needs no package but ours. */
+export const whoAmI = {
+  'package.json': '{ "type": "module", "main": "main.js" }',
+  'nitrostate.json': '{ "kind": "app" }',
+  'main.js': `import { createApp } from 'nitrostate/service'
+const app = createApp()
+await app.handle({ call: (_input, { user }) => ({ user }), setting: ({ path }) => app.settings().get(path) }).run()`,
+}

@@ -1,0 +1,143 @@
+/** From an empty folder to an answered call, by the lines that `dev` prints. */
+import { execFile } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, until, type Cluster, type Report } from '../harness/index.ts'
+import { answers, startDev, startedIn, takenPort, whoAmI } from './beside.ts'
+import { completed, shells } from './shells.ts'
+import { RunStage, onStage, signal } from './stage.ts'
+
+const answeredMsMax = 30_000
+
+export async function hello(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  report.section('hello world')
+  await onStage(cluster, directory, 'hello', (stage) => plain(report, stage, isShort))
+  if (isShort) return
+  await onStage(cluster, directory, 'hello-tls', (stage) => encrypted(report, stage))
+  await onStage(cluster, directory, 'hello-without', (stage) => without(report, stage))
+}
+
+async function plain(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
+  const taken = await takenPort()
+  const args = ['--services-port', String(taken.port)]
+  const { dev, port } = await startDev(stage, args)
+  const gateway = /Services answer at (\S+)\.\n/.exec(dev.err)?.[1] ?? ''
+  const started = (name: string): readonly number[] =>
+    startedIn(readFileSync(join(stage.directory, `data/${name}.log`), 'utf8'))
+
+  await report.check('dev takes another port for the gateway if its own is in use', () => {
+    expect(gateway !== '' && !gateway.endsWith(`:${taken.port}`), dev.err)
+    return `nodes ${/Ready after ([\d.]+ s)/.exec(dev.err)?.[1]}`
+  })
+
+  await report.check('the first three commands that dev prints lead to an answer within 30 s', async () => {
+    const lines = [...dev.err.matchAll(/^ {2}.*?(?:nitrostate|main\.js) (.*)$/gm)]
+      .slice(0, 3)
+      .map(([, line = '']) => line)
+    const beganMs = performance.now()
+    let answer = ''
+    for (const line of lines) answer = await stage.ok(line)
+    const tookMs = performance.now() - beganMs
+    expect(answer === '{ "msg": "Hello Jane" }', `${lines.join('; ')}: ${answer}`)
+    expect(tookMs < answeredMsMax, `it took ${Math.round(tookMs)} ms`)
+    return `${(tookMs / 1000).toFixed(1)} s`
+  })
+
+  await report.check('so does its line for curl, and a query', async () => {
+    const words = /^ {2}curl (-d .*)$/m.exec(dev.err)?.[1]?.split(' ') ?? []
+    const { stdout } = await promisify(execFile)('curl', ['-sS', '--noproxy', '*', ...words])
+    expect(stdout === '{"msg":"Hello Jane"}', stdout)
+    await answers(`${gateway}/helloworld/Call?name=John`, '{"msg":"Hello John"}')
+  })
+
+  await report.check('services, logs and help know the service', async () => {
+    const [list, one, help] = await Promise.all(
+      ['services', 'services helloworld', 'helloworld call --help', 'logs helloworld'].map((line) => stage.ok(line)),
+    )
+    expect(/^helloworld /m.test(list ?? '') && /m1 +ready/.test(one ?? ''), `${list}\n${one}`)
+    expect(/--name <string> +who is greeted \(required\)/.test(help ?? ''), help ?? '')
+  })
+
+  for (const shell of Object.keys(shells) as (keyof typeof shells)[]) {
+    await report.check(`${shell} completes commands, services, endpoints and their flags`, async () => {
+      const endpoints = `--endpoints 127.0.0.1:${port}`
+      const wanted = {
+        'service stream gr': 'service stream groups',
+        [`${endpoints} hellow`]: `${endpoints} helloworld`,
+        'helloworld call --na': 'helloworld call --name',
+        ...(isShort
+          ? {}
+          : {
+              '-o json helloworld c': '-o json helloworld call',
+              'logs h': 'logs helloworld',
+              'get a -o v': 'get a -o value',
+              'env use l': 'env use local',
+            }),
+      }
+      // A lookup that takes more than its second gives nothing, as on a busy machine.
+      let got: readonly string[] = []
+      const look = async (): Promise<boolean> =>
+        (got = await completed(stage, shell, Object.keys(wanted))).join() === Object.values(wanted).join()
+      await until('all lines are completed', look, { timeoutMs: 45_000, why: () => got.join('\n') })
+    })
+  }
+
+  await report.check('runner and gateway come back after kill -9, the gateway on its port', async () => {
+    const [before] = stage.processes('helloworld')
+    for (const name of ['runner', 'gateway']) signal(started(name).at(-1) ?? 0, 'SIGKILL')
+    await until('both are started again', () => started('runner').length === 2 && started('gateway').length === 2)
+    await answers(`${gateway}/helloworld/call?name=Jo`, '{"msg":"Hello Jo"}')
+    expect(
+      stage.processes('helloworld').some(({ pid }) => pid === before?.pid),
+      'the service has not lived on',
+    )
+  })
+
+  await report.check('Ctrl-C ends all of it, also just after the runner was killed', async () => {
+    signal(started('runner').at(-1) ?? 0, 'SIGKILL')
+    await until('dev has seen it', () => dev.err.match(/runner \|.*starts again/g)?.length === 2, { everyMs: 10 })
+    dev.signal('SIGINT')
+    expect((await dev.ended).code === 0, dev.tail())
+    const left = [...stage.processes().map(({ pid }) => pid), ...started('runner'), ...started('gateway')].filter(
+      (pid) => existsSync(`/proc/${pid}`),
+    )
+    expect(left.length === 0, `${left.join(', ')} still run`)
+  })
+  taken.release()
+  if (isShort) return
+
+  await report.check('with its directory, the next start runs the service again, until it is removed', async () => {
+    const { dev: next } = await startDev(stage, args, port)
+    await answers(`http://127.0.0.1:${taken.port}/helloworld/call?name=Jo`, '{"msg":"Hello Jo"}')
+    await stage.ok('service remove helloworld')
+    expect((await stage.run('helloworld call --name Jane')).code === 3, 'a removed service is not "not found"')
+    await stage.ok(['run', stage.folder('who', whoAmI)])
+    await next.kill()
+    await until('after kill -9 of dev nothing runs', () => stage.processes().length === 0)
+  })
+}
+
+async function encrypted(report: Report, stage: RunStage): Promise<void> {
+  const { dev } = await startDev(stage, ['--tls', '--services-port', '0'])
+  await report.check('with --tls a service runs, is called as root, and reads a secret', async () => {
+    await stage.ok(['run', stage.folder('who', whoAmI)])
+    expect((await stage.ok('-o value who call')) === 'root', 'the caller is not root')
+    await stage.ok('service config set who db.password 12345 --secret')
+    expect((await stage.ok('who setting --path db.password')) === '"12345"', 'the service reads another secret')
+    expect((await stage.ok('service config get who')).includes('"(secret)"'), 'the secret is shown')
+    expect(!/^(?:runner|gateway) \|/m.test(dev.err), dev.err)
+  })
+  await dev.stop()
+}
+
+async function without(report: Report, stage: RunStage): Promise<void> {
+  for (const flags of ['--no-services', '--consensus bft --nodes 1']) {
+    await report.check(`dev ${flags} starts no runner and no gateway`, async () => {
+      const own = new RunStage(stage.cluster, stage.client, join(stage.directory, flags.slice(2, 4)))
+      const { dev } = await startDev(own, flags.split(' '))
+      await dev.stop()
+      expect(!dev.err.includes('helloworld') && !existsSync(join(own.directory, 'data/runner.log')), dev.err)
+    })
+  }
+}

@@ -1,0 +1,122 @@
+/** `server --services` on an encrypted node, and a person who reaches it by an environment. */
+import { existsSync } from 'node:fs'
+import { expect, freePorts, until, type Cluster, type Report } from '../harness/index.ts'
+import { startedIn, takenPort, whoAmI } from './beside.ts'
+import { onStage, signal, type RunStage } from './stage.ts'
+
+export async function served(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  report.section('server --services')
+  await onStage(cluster, directory, 'served', (stage) => encrypted(report, stage, isShort))
+  if (!isShort) await onStage(cluster, directory, 'served-plain', (stage) => plain(report, stage))
+}
+
+async function lineOf(stage: RunStage, gatewayPort: number): Promise<string> {
+  delete stage.environment['NITROSTATE_ENDPOINTS']
+  const [port] = await freePorts(1)
+  return `server --data-dir n1 --listen 127.0.0.1:${port} --exit-with-parent --services --services-listen 127.0.0.1:${gatewayPort}`
+}
+
+async function encrypted(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
+  const taken = await takenPort()
+  const line = `${await lineOf(stage, taken.port)} --tls on`
+  let server = stage.start('server', line)
+  const status = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${taken.port}${path}`)).status
+  const children = (): readonly number[] => [...startedIn(server.err, 'runner'), ...startedIn(server.err, 'gateway')]
+  const haveEnded = (): boolean => children().every((pid) => !existsSync(`/proc/${pid}`))
+  await server.wrote(/the runner is ready/)
+
+  await report.check('login writes into the environment in use, which then holds for all commands', async () => {
+    const invite = await stage.ok('invite --user root --data-dir n1 -o value')
+    for (const one of ['env add prod', 'env use prod', `login ${invite}`]) await stage.ok(one)
+    const { code, err } = await stage.run('put greeting hello')
+    expect(code === 0 && err === 'prod/default:\n', err)
+    expect(!existsSync(`${stage.directory}/config/nitrostate/identity.json`), 'local has got the identity')
+  })
+
+  await report.check(
+    'while the port of the gateway is in use, a service runs and answers; then the gateway takes it',
+    async () => {
+      await server.wrote(/"level":"warn".*"process":"gateway"/)
+      await stage.ok(['run', stage.folder('who', whoAmI)])
+      expect((await stage.ok('-o value call who call')) === 'root', 'the caller is not root')
+      taken.release()
+      await until('the gateway is ready', async () => (await status('/readyz')) === 200)
+      expect(children().length === 2, 'a child was started again')
+    },
+  )
+
+  await report.check(
+    'after kill -9 of the server its children end, and the next start adopts the service',
+    async () => {
+      const before = stage.processes('who').map(({ pid }) => pid)
+      await server.kill()
+      await until('the children end', haveEnded)
+      server = stage.start('server', line)
+      await server.wrote(/the runner is ready/)
+      await until('the service answers', async () => (await stage.run('call who call')).code === 0, {
+        timeoutMs: 60_000,
+      })
+      const after = stage.processes('who').map(({ pid }) => pid)
+      expect(before.length === 1 && before.join() === after.join(), `${before.join()} became ${after.join()}`)
+    },
+  )
+
+  if (!isShort) await rights(report, stage)
+
+  await report.check('outside local, a service is removed only with --yes', async () => {
+    expect((await stage.run('service remove who')).code === 2, 'it has not asked')
+    if (!isShort) await stage.ok('service remove who --yes')
+  })
+
+  await report.check('children that end are started again, and stop with the server', async () => {
+    await server.wrote(/"process":"gateway".*"msg":"listening"/)
+    for (const pid of children()) signal(pid, 'SIGKILL')
+    await until('both are started again', () => children().length === 4)
+    await until('the gateway is ready', async () => (await status('/readyz')) === 200)
+    const { code } = await server.stop()
+    expect(code === 0 && haveEnded() && !server.err.includes('is killed'), server.tail())
+  })
+
+  await report.check('on BFT it is refused', async () => {
+    const { code, err } = await stage.run('server --data-dir bft --services --consensus bft')
+    expect(code === 2 && err.includes('runs no services') && !existsSync(`${stage.directory}/bft`), err)
+  })
+}
+
+async function rights(report: Report, stage: RunStage): Promise<void> {
+  await report.check('a user with a password calls as itself, and only what it may', async () => {
+    const { identity = '' } = JSON.parse(await stage.ok('env list -o json'))[1] as { identity?: string }
+    const add = stage.start('commands', 'user add ada')
+    add.input('lovelace\n')
+    await add.ended
+    for (const one of [
+      'role add caller',
+      'role grant-permission caller read default/who/call --service',
+      'user grant-role ada caller',
+    ])
+      await stage.ok(one)
+    const ada = {
+      environment: { NITROSTATE_USER: 'ada', NITROSTATE_PASSWORD: 'lovelace', NITROSTATE_IDENTITY: identity },
+    }
+    expect((await stage.ok('-o value call who call', ada)) === 'ada', 'the caller is not ada')
+    const { code, err } = await stage.run('call who setting --path a', ada)
+    expect(code === 1 && err.includes('ada may not call default/who/setting'), err)
+  })
+}
+
+async function plain(report: Report, stage: RunStage): Promise<void> {
+  const server = stage.start('server', await lineOf(stage, 0))
+  await server.wrote(/the runner is ready/)
+  await report.check('when permissions come into force, runner and gateway get identities by themselves', async () => {
+    for (const one of ['user add root --no-password', 'user grant-role root root', 'auth enable'])
+      await stage.ok(`${one} --data-dir n1`)
+    await stage.ok(`login ${await stage.ok('invite --user root --data-dir n1 -o value')}`)
+    await until(
+      'both are started again',
+      () => ['runner', 'gateway'].every((name) => startedIn(server.err, name).length > 1),
+      { timeoutMs: 60_000, why: () => server.tail() },
+    )
+    await stage.ok(['run', stage.folder('who', whoAmI)])
+    expect((await stage.ok('-o value call who call')) === 'root', 'the caller is not root')
+  })
+}

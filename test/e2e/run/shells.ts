@@ -1,0 +1,58 @@
+/** Completion as people meet it: each shell on a terminal of its own, a line, and the tab key. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { atExit, mainPath, until } from '../harness/index.ts'
+import type { RunStage } from './stage.ts'
+
+/** How a shell is started without anybody's settings, and the line of the manual. */
+export const shells = {
+  bash: ['bash --norc -i', 'source <(nitrostate completion bash)'],
+  zsh: ['zsh -f -i', 'source <(nitrostate completion zsh)'],
+  fish: ['fish --no-config -i', 'nitrostate completion fish | source'],
+} as const
+
+/** What each line has become after a tab at its end. The program notes lines that are run in a file, and does not run them. */
+export async function completed(
+  stage: RunStage,
+  shell: keyof typeof shells,
+  lines: readonly string[],
+): Promise<readonly string[]> {
+  const home = stage.folder(shell, {
+    nitrostate: `#!/bin/sh
+case "$1" in completion | __complete) exec "${process.execPath}" "${mainPath}" "$@" ;; esac
+echo "$*" > "$HOME/run.new" && mv "$HOME/run.new" "$HOME/run"
+`,
+  })
+  chmodSync(join(home, 'nitrostate'), 0o755)
+  const [start, source] = shells[shell]
+  const env = {
+    ...stage.environment,
+    HOME: home,
+    PATH: `${home}:${process.env['PATH']}`,
+    TERM: 'vt100',
+    SHELL: '/bin/sh',
+  }
+  const terminal = spawn('script', ['-qec', start, '/dev/null'], { cwd: home, env })
+  const closed = once(terminal, 'close')
+  const end = atExit(() => void terminal.kill('SIGKILL'))
+  let screen = ''
+  terminal.stdout.on('data', (bytes) => (screen += String(bytes)))
+  const type = async (keys: string): Promise<string> => {
+    const file = join(home, 'run')
+    rmSync(file, { force: true })
+    terminal.stdin.write(`${keys}\n`)
+    await until(`${shell} runs ${keys}`, () => existsSync(file), { everyMs: 20, why: () => screen.slice(-500) })
+    return readFileSync(file, 'utf8').trim()
+  }
+  try {
+    await type(`${source}; nitrostate ready`)
+    const results: string[] = []
+    for (const line of lines) results.push(await type(`nitrostate ${line}\t`))
+    return results
+  } finally {
+    end()
+    await closed
+  }
+}
