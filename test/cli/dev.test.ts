@@ -55,7 +55,18 @@ function printed(child: ChildProcess, pattern: RegExp): Promise<RegExpExecArray>
 test('a server that was started again by its printed line ends with the cluster, and nothing is left', async () => {
   const port = await freePorts()
   const origin = 'http://localhost:5173'
-  const dev = spawn(process.execPath, [main, 'dev', '--nodes', '2', '--port', String(port), '--allow-origin', origin])
+  const dev = spawn(process.execPath, [
+    main,
+    'dev',
+    '--nodes',
+    '2',
+    '--port',
+    String(port),
+    '--allow-origin',
+    origin,
+    '--services-port',
+    '0',
+  ])
   const ended = once(dev, 'close')
   const [started, pid, again] = [
     printed(dev, /Starting 2 nodes in (\S+) /),

@@ -92,6 +92,8 @@ test('every setting can be given in each of its three ways', () => {
     programs: 'a.js,b.js',
     consensus: 'bft',
     operator: '0'.repeat(64),
+    services: 'true',
+    servicesListen: '127.0.0.1:3',
     flagsUpTo: '1',
     tickMs: '20',
     electionTimeoutMs: '300',
@@ -109,7 +111,8 @@ test('every setting can be given in each of its three ways', () => {
     const value = samples[key]
     const company = { oidcIssuer: 'https://a.example', oidcAudience: 'a' }
     const isCompany = key.startsWith('oidc')
-    const all = { dataDir, ...(key === 'learner' ? { join: 'h:1' } : {}), ...(isCompany ? company : {}) }
+    const needed = key === 'learner' ? { join: 'h:1' } : key === 'servicesListen' ? { services: true } : {}
+    const all = { dataDir, ...needed, ...(isCompany ? company : {}) }
     const base = Object.fromEntries(Object.entries(all).filter(([name]) => name !== key))
     const byFlag = resolveServerOptions({ flags: { ...base, [key]: value } })
     const byEnvironment = resolveServerOptions({ flags: base, environment: { [settings[key].environment]: value } })
@@ -118,6 +121,14 @@ test('every setting can be given in each of its three ways', () => {
     expect(byEnvironment, key).toEqual(byFlag)
     expect(byFile, key).toEqual(byFlag)
   }
+})
+
+test.each([
+  [{ services: true, consensus: 'bft' }, '--services: a cluster with --consensus bft runs no services'],
+  [{ servicesListen: '127.0.0.1:1' }, '--services-listen: only a server with --services'],
+  [{ services: true, servicesListen: '0.0.0.0:1' }, 'the gateway needs --cert-file'],
+])('services that could not work are refused before anything starts: %j', (flags, message) => {
+  expect(() => resolveServerOptions({ flags: { dataDir, ...flags } })).toThrow(message)
 })
 
 test('a file may use JSON types where text stands elsewhere', () => {

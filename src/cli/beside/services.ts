@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Logger } from '../../../base/index.ts'
 import type { CliContext } from '../context.ts'
-import { leanFlags } from '../node-flags.ts'
+import { gatewayFlags, leanFlags } from '../node-flags.ts'
 import { provideIdentity, type Member } from './identities.ts'
 import { Kept, type LogRecord } from './kept.ts'
 import { starter } from './process.ts'
@@ -58,7 +58,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
         readyMessage,
         onRecord,
         logger: loggerOf(name),
-        start: starter(context, name === 'runner' ? leanFlags : []),
+        start: starter(context, name === 'runner' ? leanFlags : gatewayFlags),
       },
       async args() {
         const identity = await provide().catch((error: unknown) => {
