@@ -31,7 +31,7 @@ export async function startDev(
 export function startedIn(log: string, process?: string): readonly number[] {
   const records = log
     .split('\n')
-    .flatMap((line) => (line.endsWith('}') ? (JSON.parse(line) as Record<string, unknown>) : []))
+    .flatMap((line) => (line.endsWith('}') ? [JSON.parse(line) as Record<string, unknown>] : []))
   return records
     .filter((one) => one['msg'] === 'started' && one['process'] === process)
     .map((one) => Number(one['pid']))
