@@ -3,8 +3,8 @@
  *
  *   record   u8 format, uint created, uint revision, blob document, blob older, [uint time of that rewriting, blob each]
  *
- * `older` is the document before its history was last rewritten, empty if it never was: a list may still build on it. So may lists on those
- * that were rewritten shortly before; they follow, newest first.
+ * `older` is the document before its history was last rewritten, empty if it never was: a list may still build on it. Those that
+ * were replaced shortly before it follow, newest first.
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
@@ -70,7 +70,7 @@ export class Device {
     return { ...kept, older, rewrittenAt }
   }
 
-  /** Replaces the record, unless another process has written a newer one. `rewrittenAt`: the time, if the history is another one than before. */
+  /** Replaces the record, unless another process has written a newer one. `rewrittenAt`: the time, if it has a new history. */
   async write(name: string, { created, revision, document }: Present, rewrittenAt: number | undefined): Promise<void> {
     const there = await this.read(name)
     if (there !== undefined && there.revision > revision) return
