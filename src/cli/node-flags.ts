@@ -20,6 +20,8 @@ export const serverFlags: readonly string[] = [
  */
 export const leanFlags: readonly string[] = [
   '--max-semi-space-size=1',
+  // For the buffers of code that it unpacks.
+  '--expose-gc',
   ...(tried.test(process.versions.node) ? ['--optimize-for-size', '--no-opt', '--no-maglev'] : []),
 ]
 

@@ -9,6 +9,7 @@ import { refused } from './releases.ts'
 import { onStage } from './stage.ts'
 
 const writers = 100
+const runnerMbMax = 80
 /** For the other files, and what gzip adds to bytes that it can't compress. */
 const roomBytes = 16 << 10
 
@@ -20,7 +21,7 @@ export function upload(report: Report, cluster: Cluster, directory: string): Pro
       'server.js': "require('node:http').createServer().listen(process.env.PORT, process.env.HOST)",
     })
     writeFileSync(join(folder, 'film'), randomBytes(runLimits.folderBytesMax - roomBytes))
-    await stage.runner('m1')
+    const runner = await stage.runner('m1')
     await report.check(`is run while ${writers} clients write, and no leader changes`, async () => {
       const clients = []
       for (let at = 0; at < writers; at++) clients.push(await cluster.client())
@@ -44,6 +45,11 @@ export function upload(report: Report, cluster: Cluster, directory: string): Pro
       expect(after === before, `the terms were ${before}, and are ${after}`)
       expect(writes >= 5 * writers, `there were only ${writes} writes`)
       return `${seconds.toFixed(1)} s, ${writes} writes; ${told}`
+    })
+    await report.check(`the runner has unpacked it within ${runnerMbMax} MB`, () => {
+      const { most } = runner.memoryMb()
+      expect(most < runnerMbMax, `it has taken ${most.toFixed(0)} MB`)
+      return `${most.toFixed(0)} MB`
     })
     await report.check('with a little more it is refused, and told of git and npm', () => {
       writeFileSync(join(folder, 'trailer'), randomBytes(2 * roomBytes))
