@@ -70,7 +70,7 @@ const hints: Partial<Record<ErrorCode, string>> = {
   UnsafeMembershipChange: 'add other members or bring them back first: see "nitrostate member list"',
   InviteInvalid: 'whoever runs the cluster can make another one: "nitrostate invite", on a member with --data-dir',
   ReleaseFailed: 'the whole output is in "nitrostate logs NAME", and "nitrostate services NAME" shows what runs',
-  NoRoom: 'it starts as soon as there is room; see "nitrostate service host list"',
+  NoRoom: 'the change is kept, and comes about as soon as it can; see "nitrostate service host list"',
   EncryptionRequired:
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
   CertificateInvalid:

@@ -215,7 +215,7 @@ const rules: Readonly<Record<string, Rule>> = {
   ...{ rm: del, remove: del, delete: del },
   ...{ backup: save, 'snapshot create': save },
   restore: () => ['snapshot', 'restore', '--help'],
-  ...Object.fromEntries(['start', 'run', 'init', 'up'].map((name) => [name, () => ['dev']])),
+  ...Object.fromEntries(['start', 'init', 'up'].map((name) => [name, () => ['dev']])),
   ...Object.fromEntries(Object.entries(synonyms).map(([typed, here]) => [typed, as(...here.split(' '))])),
 }
 

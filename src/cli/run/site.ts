@@ -1,5 +1,5 @@
 /** Where a command for services works: the cluster, the namespace, and as whom. */
-import { userInfo } from 'node:os'
+import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -49,7 +49,7 @@ export async function withSite<T>(context: CliContext, command: Command, run: (s
 /** Without a login, the user of this machine. */
 function actorOf({ login }: SharedOptions): string {
   try {
-    return login?.user ?? login?.identity?.user ?? userInfo().username
+    return login?.user ?? login?.identity?.user ?? `${userInfo().username}@${hostname()}`
   } catch {
     // Users of containers often have no name.
     return ''

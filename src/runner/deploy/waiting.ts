@@ -83,5 +83,6 @@ async function hasRunner({ client }: DeployPorts): Promise<boolean> {
 }
 
 function errorOf({ code, message, lines }: Failure, release: number, good: number): NitroError {
-  return new NitroError(code, message, { details: { lines, release, good } })
+  const stays = code === 'NoRoom' || good === 0 || good === release ? '' : `; release ${good} goes on`
+  return new NitroError(code, message + stays, { details: { lines, release, good } })
 }

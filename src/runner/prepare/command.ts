@@ -1,6 +1,6 @@
 /** The command that starts a release. */
-import { statSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, statSync } from 'node:fs'
+import { delimiter, join, resolve } from 'node:path'
 import { NitroError } from '../../../base/index.ts'
 import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
 
@@ -16,10 +16,18 @@ const usual = [
   'src/main',
 ].flatMap((name) => ['ts', 'js', 'mjs'].map((end) => `${name}.${end}`))
 
-/** `node` is the one that runs this. Throws `BuildFailed`, `InvalidArgument`. */
-export async function commandIn(directory: string, given: readonly string[] | undefined): Promise<readonly string[]> {
+/** `node` is the one that runs this; other programs are looked for in `path`. Throws `BuildFailed`, `InvalidArgument`. */
+export async function commandIn(
+  directory: string,
+  given: readonly string[] | undefined,
+  path: string,
+): Promise<readonly string[]> {
   const [program = '', ...args] = given ?? (await ownCommand(directory))
-  if (program !== 'node') return [program, ...args]
+  if (program !== 'node') {
+    const places = program.includes('/') ? [''] : path.split(delimiter)
+    if (places.some((place) => existsSync(resolve(directory, place, program)))) return [program, ...args]
+    throw new NitroError('BuildFailed', `there is no command ${program}, neither in the packages nor on this host`)
+  }
   const [file = ''] = args
   if (/^[^-].*\.[cm]?ts$/.test(file) && !('typescript' in process.features && process.features.typescript)) {
     const message = `Node ${process.versions.node} of this host can't run ${file}: TypeScript needs Node 22.18, or a "build" script`
@@ -33,7 +41,9 @@ async function ownCommand(directory: string): Promise<readonly string[]> {
   const manifest = (await readObject(directory, 'package.json')) ?? {}
   const start = scriptOf(manifest, 'start')
   if (start !== undefined) {
-    return /^[\w@./-]+(?: +[\w@%+=:,./-]+)*$/.test(start) ? start.split(/ +/) : ['/bin/sh', '-c', start]
+    return /^(?!(?:exec|cd|\.) )[\w@./-]+(?: +[\w@%+=:,./-]+)*$/.test(start)
+      ? start.split(/ +/)
+      : ['/bin/sh', '-c', start]
   }
   const { bin, main } = manifest
   const programs = typeof bin === 'string' ? [bin] : Object.values(objectOf(bin))

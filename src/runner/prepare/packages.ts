@@ -37,18 +37,23 @@ export function nameFor(...parts: readonly unknown[]): string {
 export async function install(shelf: Shelf, installation: Installation): Promise<string> {
   const { directory, isPublished, say } = installation
   const found = await readObject(directory, 'package.json')
-  // Otherwise Node and npm would go by that of some directory above.
-  if (found === undefined) await replace(join(directory, 'package.json'), '{}\n')
-  const manifest = found ?? {}
-  const isBuilt = !isPublished && scriptOf(manifest, 'build') !== undefined
+  // Node would go by that one. Without any, it does not warn of modules whose type nobody has named.
+  if (found === undefined && hasManifestAbove(directory)) await replace(join(directory, 'package.json'), '{}\n')
+  const isBuilt = !isPublished && scriptOf(found ?? {}, 'build') !== undefined
   if (!isPublished) await rm(join(directory, modules), { recursive: true, force: true })
-  const name = await installPackages(shelf, installation, forNpm(manifest, isPublished), isBuilt)
+  const name =
+    found === undefined ? '' : await installPackages(shelf, installation, forNpm(found, isPublished), isBuilt)
   await linkOwnPackage(directory)
   if (isBuilt) {
     say('npm run build')
     await runTool('npm', ['run', 'build'], installation)
   }
   return name
+}
+
+function hasManifestAbove(directory: string): boolean {
+  const above = dirname(directory)
+  return above !== directory && (existsSync(join(above, 'package.json')) || hasManifestAbove(above))
 }
 
 async function installPackages(

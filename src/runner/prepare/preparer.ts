@@ -71,13 +71,10 @@ class DiskPreparer implements Preparer {
     this.underWay.add(preparation)
     try {
       const directory = await this.built(preparation)
-      const command = await commandIn(directory, preparation.release.command)
+      const path = preparation.release.env['PATH'] ?? searchPath(join(directory, 'node_modules', '.bin'))
+      const command = await commandIn(directory, preparation.release.command, path)
       const variables = await this.credentials.variablesOf(preparation)
-      return {
-        directory,
-        command,
-        environment: { PATH: searchPath(join(directory, 'node_modules', '.bin')), ...variables },
-      }
+      return { directory, command, environment: { PATH: path, ...variables } }
     } catch (error) {
       // No other try would go better.
       throw isNitroError(error, 'InvalidArgument')

@@ -149,7 +149,13 @@ test.each<[Files, readonly string[]]>([
   [{ 'package.json': '{ "main": "b" }', 'b.js': '', 'service.js': '' }, ['node', 'b.js']],
   [{ 'package.json': '{ "main": "index.js" }', 'src/server.mjs': '' }, ['node', 'src/server.mjs']],
 ])('the command follows from the files: %#', async (files, command) => {
-  expect(await commandIn(folderWith(files), undefined)).toEqual(
+  expect(await commandIn(folderWith(files), undefined, '')).toEqual(
     command.map((word) => (word === 'node' ? process.execPath : word)),
   )
+})
+
+test('a command that is not there is told before it is tried', async () => {
+  const folder = folderWith({ 'bin/next': '', 'run.sh': '' })
+  for (const word of ['next', './run.sh']) expect(await commandIn(folder, [word], join(folder, 'bin'))).toEqual([word])
+  await expect(commandIn(folder, ['run.sh'], join(folder, 'bin'))).rejects.toMatchObject({ code: 'BuildFailed' })
 })
