@@ -10,6 +10,7 @@ import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
 const secondsMax = 30
+const project = 'empty/helloworld'
 const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
 
 /** Runs the part. */
@@ -20,7 +21,8 @@ export function ancestors(report: Report, cluster: Cluster, directory: string, i
     const door = stage.start('gateway', `gateway http --listen 127.0.0.1:${port}`)
     await Promise.all([stage.runner('m1'), door.wrote(/listening/)])
     const [gateway, endpoints] = [`localhost:${port}`, cluster.endpoints()]
-    if ((await micro(report, stage, gateway, endpoints)) && !isShort) await others(report, stage, gateway, endpoints)
+    if (!(await micro(report, stage, gateway, endpoints)) || isShort) return
+    if (await microAgain(report, stage, gateway)) await others(report, stage, gateway, endpoints)
   })
 }
 
@@ -29,40 +31,44 @@ async function expectCurl(line: string, expected: string): Promise<void> {
   expect(out.trim() === expected, `curl ${line} prints ${out}`)
 }
 
+/** Runs a command in a folder of the stage, and gives what it prints, which must match. */
+async function printed(stage: RunStage, line: string, pattern: RegExp, folder = 'empty'): Promise<string> {
+  const out = await stage.ok(line, { cwd: join(stage.directory, folder) })
+  expect(pattern.test(out), `nitrostate ${line} prints\n${out}`)
+  return out
+}
+
 async function micro(report: Report, stage: RunStage, gateway: string, cluster: readonly string[]): Promise<boolean> {
   const cwd = join(stage.directory, 'empty')
   mkdirSync(cwd)
-  const prints = async (line: string, pattern: RegExp, where = cwd): Promise<string> => {
-    const out = await stage.ok(line, { cwd: where })
-    expect(pattern.test(out), `nitrostate ${line} prints\n${out}`)
-    return out
-  }
-  const folder = join(cwd, 'helloworld')
   const isRunning = await report.check(`from new to the answered call within ${secondsMax} s`, async () => {
     const startMs = performance.now()
     await stage.ok('new helloworld', { cwd })
-    const told = await prints('run .', /^release 1: \d+ files, [\d.]+ kB; .*1 of 1 ready$/, folder)
-    await prints('services', /^helloworld +running +1 of 1 /m)
-    await prints('services helloworld', /^ +1 +\S+ +ready +1 +\d+ +0 /m)
-    await prints('logs helloworld', /npm install/)
-    await prints('helloworld call --name=Jane', /"msg": "Hello Jane"/)
+    const told = await printed(stage, 'run .', /^release 1: \d+ files, [\d.]+ kB; .*1 of 1 ready$/, project)
+    await printed(stage, 'services', /^helloworld +running +1 of 1 /m)
+    await printed(stage, 'services helloworld', /^ +1 +\S+ +ready +1 +\d+ +0 /m)
+    await printed(stage, 'logs helloworld', /npm install/)
+    await printed(stage, 'helloworld call --name=Jane', /"msg": "Hello Jane"/)
     const seconds = (performance.now() - startMs) / 1000
     expect(seconds <= secondsMax, `it took ${seconds.toFixed(1)} s`)
     return `${seconds.toFixed(1)} s; ${told}`
   })
   if (!isRunning) return false
-  await report.check('curl and a client get the same', async () => {
+  return report.check('curl and a client get the same', async () => {
     await expectCurl(`"${gateway}/helloworld/Call?name=John"`, '{"msg":"Hello John"}')
     await using app = createApp({ cluster })
     const { msg } = await app.call<{ msg: string }>('helloworld', 'Call', { name: 'Alice' })
     expect(msg === 'Hello Alice', `the client gets ${msg}`)
   })
+}
+
+function microAgain(report: Report, stage: RunStage, gateway: string): Promise<boolean> {
   return report.check('run again updates it without installing, and service remove ends it', async () => {
-    const path = join(folder, `src/service.${ending}`)
+    const path = join(stage.directory, project, `src/service.${ending}`)
     writeFileSync(path, readFileSync(path, 'utf8').replace('`Hello ', '`Welcome '))
-    const told = await prints('run .', /^release 2: .*1 of 1 ready, release 1 ended, \d+ s$/, folder)
-    await prints('helloworld call --name=Jane', /Welcome Jane/)
-    await prints('logs helloworld', /packages that are installed already/)
+    const told = await printed(stage, 'run .', /^release 2: .*1 of 1 ready, release 1 ended, \d+ s$/, project)
+    await printed(stage, 'helloworld call --name=Jane', /Welcome Jane/)
+    await printed(stage, 'logs helloworld', /packages that are installed already/)
     await stage.ok('service remove helloworld')
     expect(stage.processes().length === 0, 'a process is left')
     await expectCurl(`-o /dev/null -w '%{http_code}' ${gateway}/helloworld/call`, '404')
@@ -116,7 +122,7 @@ async function others(report: Report, stage: RunStage, gateway: string, cluster:
     const out = await stage.ok(['call', '--json', '{"name":"Alice"}', 'helloworld', 'Handler.Call'])
     expect(out.includes('Hello Alice'), `the call prints ${out}`)
   })
-  const manifest = readFileSync(join(stage.directory, 'empty/helloworld/package.json'), 'utf8')
+  const manifest = readFileSync(join(stage.directory, project, 'package.json'), 'utf8')
   const { dependencies } = JSON.parse(manifest)
   const contract = {
     [`greeter.${ending}`]: programOf('greeter', {}),

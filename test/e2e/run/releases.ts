@@ -24,7 +24,7 @@ export function releases(report: Report, cluster: Cluster, directory: string, is
       await stage.runner('m1', ['--label', 'zone=a', '--memory', '1G'])
       await stage.ready('shop', 2)
     })
-    await updates(report, stage)
+    await updates(report, stage, isShort)
     await report.check('a release that fits nowhere is NoRoom, with the reason of each host', async () => {
       await refused(stage, 'run shop --name far --on zone=b', /NoRoom: .*m1.*zone/)
       const told = await refused(stage, 'service update far --anywhere --memory 2G', /NoRoom: .*m1/)
@@ -71,7 +71,7 @@ async function underCalls(
   return { count, answers: [...answers].join() }
 }
 
-async function updates(report: Report, stage: RunStage): Promise<void> {
+async function updates(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
   const pids = async (): Promise<string> =>
     (await stage.ready('shop', 2)).map(({ pid, release }) => `${pid} of ${release}`).join()
   const before = await pids()
@@ -96,6 +96,7 @@ async function updates(report: Report, stage: RunStage): Promise<void> {
     { 'package.json': unbuilt },
     /BuildFailed: .*\n(?: {2}\| .*\n)* {2}\| a bracket is/,
   )
+  if (isShort) return
   await report.check('an update that holds fails no call, nor does going back', async () => {
     stage.folder('shop', saying('two'))
     const { count, answers } = await underCalls(stage, async () => {
