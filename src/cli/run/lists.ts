@@ -1,6 +1,7 @@
 /** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
 import { isNitroError } from '../../../base/index.ts'
 import type { End, Source, Wanted } from '../../runner/codec.ts'
+import { noSuchService, readReleases, readService, readServices } from '../../runner/deploy/index.ts'
 import type { ServiceState } from '../../runner/deploy/index.ts'
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -16,11 +17,8 @@ const reading = { consistency: 'committed' } as const
 
 /** Those that are run, and apps that run by themselves. */
 export async function printServices(context: CliContext, site: Site): Promise<void> {
-  const { client, deploying, namespace, output } = site
-  const [services, registered] = await Promise.all([
-    deploying.readServices(client.store, namespace, reading),
-    appsOf(site),
-  ])
+  const { client, namespace, output } = site
+  const [services, registered] = await Promise.all([readServices(client.store, namespace, reading), appsOf(site)])
   const isTable = output === 'table'
   const rowOf = (name: string, state: string, ready: number, service?: ServiceState): Row => {
     const { wanted, progress } = service ?? {}
@@ -74,11 +72,11 @@ function problemOf({ progress, revision, instances }: ServiceState): string | un
 
 /** Throws `NotFound`. */
 export async function printInstances(context: CliContext, site: Site, name: string): Promise<void> {
-  const { client, deploying, namespace, output } = site
-  const service = await deploying.readService(client.store, { namespace, name }, reading)
+  const { client, namespace, output } = site
+  const service = await readService(client.store, { namespace, name }, reading)
   if (service.revision === 0 && service.instances.length === 0) {
     const apps = (await appsOf(site, `${name}/`)).get(name)
-    if (apps === undefined) throw deploying.noSuchService(service)
+    if (apps === undefined) throw noSuchService(service)
     return printRows(context, output, apps, 'instance')
   }
   const nowMs = context.clock.wallMs()
@@ -103,28 +101,26 @@ export async function printInstances(context: CliContext, site: Site, name: stri
 
 /** Throws `NotFound`. */
 export async function printReleases(context: CliContext, site: Site, name: string): Promise<void> {
-  const { client, deploying, namespace, output } = site
-  const service = await deploying.readService(client.store, { namespace, name }, reading)
-  if (service.revision === 0) throw deploying.noSuchService(service)
+  const { client, namespace, output } = site
+  const service = await readService(client.store, { namespace, name }, reading)
+  if (service.revision === 0) throw noSuchService(service)
   const nowMs = context.clock.wallMs()
-  const rows = [...(await deploying.readReleases(client.store, service, reading))].flatMap(
-    ([release, value]): Row[] => {
-      if (value === undefined) return []
-      const { kind, source, by, at, health, command } = value
-      const env = Object.entries(value.env).map((pair) => pair.join('='))
-      const instances = service.instances.filter((one) => one.release === release).length
-      const own = {
-        release,
-        wanted: release === service.wanted?.release,
-        instances,
-        kind,
-        source: sourceOf(source),
-        by,
-      }
-      if (output !== 'table') return [{ ...own, at, health, command, env }]
-      return [{ ...own, made: `${spanOf(nowMs - at)} ago`, command: command && shellLine(command), env: env.join(' ') }]
-    },
-  )
+  const rows = [...(await readReleases(client.store, service, reading))].flatMap(([release, value]): Row[] => {
+    if (value === undefined) return []
+    const { kind, source, by, at, health, command } = value
+    const env = Object.entries(value.env).map((pair) => pair.join('='))
+    const instances = service.instances.filter((one) => one.release === release).length
+    const own = {
+      release,
+      wanted: release === service.wanted?.release,
+      instances,
+      kind,
+      source: sourceOf(source),
+      by,
+    }
+    if (output !== 'table') return [{ ...own, at, health, command, env }]
+    return [{ ...own, made: `${spanOf(nowMs - at)} ago`, command: command && shellLine(command), env: env.join(' ') }]
+  })
   await printRows(context, output, rows, 'release')
 }
 

@@ -2,6 +2,7 @@
 import { type FSWatcher, watch } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../base/index.ts'
+import { checkPlace, deploy, readService } from '../../runner/deploy/index.ts'
 import { isFolder, listFolder, openCode, usesServices } from '../../runner/sources/index.ts'
 import type { Code } from '../../runner/sources/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -62,17 +63,17 @@ async function release(
   { waits }: RunWish,
   { packed, summary, settings, guess }: Read,
 ): Promise<void> {
-  const { deploying, namespace, by } = site
+  const { namespace, by } = site
   const service = { namespace, name: settings.name }
-  deploying.checkPlace(service)
-  const isNew = guess !== undefined && (await deploying.readService(site.client.store, service)).revision === 0
+  checkPlace(service)
+  const isNew = guess !== undefined && (await readService(site.client.store, service)).revision === 0
   if (isNew && guess === 'port')
     await note(context, `${service.name} is taken for a program that listens on PORT; --kind says otherwise.`)
   let sentKb = 0
   const sent = (bytes: number): void => void (sentKb = Math.ceil(bytes / 1000))
   const progress = showProgress(context, 'uploads kB', () => sentKb, Math.ceil((packed?.bytes.length ?? 0) / 1000))
   const change = isNew ? { ...settings, kind: guess } : settings
-  const written = deploying.deploy(site, service, change, { by, packed, sent })
+  const written = deploy(site, service, change, { by, packed, sent })
   await Promise.allSettled([written])
   await progress.stop()
   const deployed = await written

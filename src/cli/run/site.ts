@@ -17,27 +17,25 @@ export interface Site extends DeployPorts {
   readonly output: OutputFormat
   /** Who acts, as releases show it. */
   readonly by: string
-  /** Is loaded with the first such command, so that the others start no slower. */
-  readonly deploying: typeof import('../../runner/deploy/index.ts')
 }
 
 /** Connects, and runs `run`. Whoever is refused hears of the role that allows it. */
 export async function withSite<T>(context: CliContext, command: Command, run: (site: Site) => Promise<T>): Promise<T> {
-  const deploying = await import('../../runner/deploy/index.ts')
   const { clock, scheduler, invocation } = context
   const namespace = namespaceOf(context, command)
   return withClient(context, command, async (client, shared) => {
     try {
       const output = shared.output ?? 'table'
-      return await run({ client, clock, scheduler, namespace, output, deploying, by: actorOf(shared) })
+      return await run({ client, clock, scheduler, namespace, output, by: actorOf(shared) })
     } catch (error) {
       const { user, access } = isNitroError(error, 'PermissionDenied') ? error.details : {}
       const isRoots = command.parent?.name() === 'host' || command.parent?.name() === 'namespace'
       if (typeof user !== 'string' || access === undefined) throw error
       if (isRoots) throw new NitroError('PermissionDenied', 'only root may do this', { cause: error })
+      const { developerRole } = await import('../../runner/deploy/index.ts')
       const steps = [
         ['service', 'namespace', 'add', namespace],
-        ['user', 'grant-role', user, deploying.developerRole(namespace)],
+        ['user', 'grant-role', user, developerRole(namespace)],
       ]
       const remedy = steps.map((step) => `${invocation} ${shellLine(step)}`).join(' && ')
       const message = `${user} is no developer of the namespace ${namespace}; root can allow it: ${remedy}`

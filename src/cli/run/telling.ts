@@ -1,5 +1,6 @@
 /** Tells how a change comes about, in one line that grows: `release 1: 4 files, 1.4 kB; m1 installs (7 s), starts; 1 of 1 ready`. */
 import { isNitroError } from '../../../base/index.ts'
+import { settled } from '../../runner/deploy/index.ts'
 import type { Deployed, ServiceState } from '../../runner/deploy/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
@@ -28,11 +29,7 @@ export async function tell(
   try {
     if (waits) {
       const steps = summary === undefined ? undefined : new Steps(context, line, wanted.release)
-      const { instances } = await site.deploying.settled(
-        site,
-        deployed,
-        (state) => steps?.see(state) ?? Promise.resolve(),
-      )
+      const { instances } = await settled(site, deployed, (state) => steps?.see(state) ?? Promise.resolve())
       ready = instances.filter(({ state }) => state === 'ready').length
       const count = wanted.instances === 'each host' ? ready : wanted.instances
       const ended = `${earlier.length === 1 ? 'release' : 'releases'} ${earlier.join(' and ')} ended`

@@ -26,7 +26,8 @@ export class Registry {
   /** All commands of the stage use it from now on, with settings and a cache of their own. */
   static async on(stage: RunStage): Promise<Registry> {
     const registry = new Registry(stage)
-    await new Promise<void>((resolve) => registry.server.listen(0, '127.0.0.1', resolve))
+    const { server } = registry
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     for (const name of Object.keys(stage.environment)) if (/^npm_config_/i.test(name)) delete stage.environment[name]
     const home = stage.folder('npm', {
       npmrc: `registry=${registry.url}\ncache=${stage.directory}/npm/cache\nnoproxy=127.0.0.1\n`,

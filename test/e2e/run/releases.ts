@@ -42,7 +42,7 @@ export async function refused(stage: RunStage, line: string | readonly string[],
   return /^error: (.*)/m.exec(err)?.[1] ?? ''
 }
 
-/** Calls from before `change` begins until after it has ended; fails if one call does. Gives the answers in the order of their first time. */
+/** Calls from before `change` begins until after it has ended; fails if one call does. Gives each answer once, in order. */
 async function underCalls(
   stage: RunStage,
   change: () => Promise<unknown>,

@@ -9,17 +9,18 @@ import { usesCluster } from '../../shared.ts'
 /** The machines that run services. */
 export function hostCommand(context: CliContext): Command {
   const group = new Command('host').description('list the machines that run services, and empty one')
-  for (const command of [list, drain, resume]) group.addCommand(command(context))
+  for (const command of [listCommand, drainCommand, resumeCommand]) group.addCommand(command(context))
   return group
 }
 
-function list(context: CliContext): Command {
+function listCommand(context: CliContext): Command {
   return usesCluster(new Command('list'))
     .description('list the hosts')
     .action((_flags: unknown, command: Command) =>
       withSite(context, command, async (site) => {
-        const { deploying, output } = site
-        const rows = (await deploying.readHosts(site)).map(({ name, host, isDrained, placed }) => {
+        const { readHosts, standsStill } = await import('../../../runner/deploy/index.ts')
+        const { output } = site
+        const rows = (await readHosts(site)).map(({ name, host, isDrained, placed }) => {
           const drained = placed.length === 0 ? 'drained' : 'draining'
           const labels = Object.entries(host?.labels ?? {}).map((pair) => pair.join('='))
           return {
@@ -32,7 +33,7 @@ function list(context: CliContext): Command {
         const { invocation } = context
         if (rows.length === 0 && output === 'table')
           await note(context, `No runner is there; "${invocation} service runner" starts one.`)
-        if (await deploying.standsStill(site)) {
+        if (await standsStill(site)) {
           await note(
             context,
             `This cluster is a restored backup, and starts nothing until "${invocation} service host resume".`,
@@ -42,7 +43,7 @@ function list(context: CliContext): Command {
     )
 }
 
-function drain(context: CliContext): Command {
+function drainCommand(context: CliContext): Command {
   return usesCluster(new Command('drain'))
     .description('move all instances off a host, and place none there until it is resumed')
     .argument('<name>', 'name of the host')
@@ -50,26 +51,28 @@ function drain(context: CliContext): Command {
     .action(async (name: string, { wait }: { readonly wait: boolean }, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
-        const ran = await site.deploying.drain(site, name)
-        if (wait) await site.deploying.emptied(site, name, ran)
+        const { drain, emptied } = await import('../../../runner/deploy/index.ts')
+        const ran = await drain(site, name)
+        if (wait) await emptied(site, name, ran)
         const state = wait ? 'runs nothing' : 'is being drained'
         await note(context, `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`)
       })
     })
 }
 
-function resume(context: CliContext): Command {
+function resumeCommand(context: CliContext): Command {
   return usesCluster(new Command('resume'))
     .description('let a drained host run services again, and a restored backup start its services')
     .argument('[name]', 'name of the host')
     .action(async (name: string | undefined, _flags: unknown, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
+        const { endStandstill, resume } = await import('../../../runner/deploy/index.ts')
         if (name !== undefined) {
-          await site.deploying.resume(site, name)
+          await resume(site, name)
           await note(context, `${name} takes instances again.`)
         }
-        if (await site.deploying.endStandstill(site)) await note(context, 'The services of this restored backup start.')
+        if (await endStandstill(site)) await note(context, 'The services of this restored backup start.')
         else if (name === undefined)
           await note(context, 'The cluster does not stand still. To resume a drained host, name it.')
       })

@@ -22,8 +22,9 @@ function add(context: CliContext): Command {
     .action(async (name: string, _flags: unknown, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
-        await site.deploying.addNamespace(site, name)
-        const invite = `${context.invocation} invite --user NAME --role ${site.deploying.developerRole(name)}`
+        const { addNamespace, developerRole } = await import('../../../runner/deploy/index.ts')
+        await addNamespace(site, name)
+        const invite = `${context.invocation} invite --user NAME --role ${developerRole(name)}`
         await note(context, `The namespace ${name} is there. To let somebody run services in it: ${invite}`)
       })
     })
@@ -34,8 +35,9 @@ function list(context: CliContext): Command {
     .description('list the namespaces, with the number of their services where you may see it')
     .action((_flags: unknown, command: Command) =>
       withSite(context, command, async (site) => {
+        const { readNamespaces } = await import('../../../runner/deploy/index.ts')
         const rows = []
-        for (const name of await site.deploying.readNamespaces(site)) {
+        for (const name of await readNamespaces(site)) {
           const services = await site.client.store.range({ prefix: wantedPrefix(name), countOnly: true }).then(
             ({ count }) => count,
             (error: unknown) => (isNitroError(error, 'PermissionDenied') ? undefined : Promise.reject(error)),
@@ -55,7 +57,8 @@ function remove(context: CliContext): Command {
     .action(async (name: string, _flags: unknown, command: Command) => {
       await announce(context, command)
       await confirm(context, command, `Remove the namespace ${name}?`)
-      await withSite(context, command, (site) => site.deploying.removeNamespace(site, name))
+      const { removeNamespace } = await import('../../../runner/deploy/index.ts')
+      await withSite(context, command, (site) => removeNamespace(site, name))
       await note(context, `Removed the namespace ${name}.`)
     })
 }

@@ -8,7 +8,6 @@ import { announce, confirm, namespaceName, usesNamespace, yesOption } from '../.
 import { settingsOf, usesSettings } from '../../run/settings.ts'
 import type { SettingFlags } from '../../run/settings.ts'
 import { withSite } from '../../run/site.ts'
-import { tell } from '../../run/telling.ts'
 
 interface Waiting {
   readonly wait: boolean
@@ -32,7 +31,9 @@ function named(name: string, description: string): Command {
 async function change(context: CliContext, command: Command, name: string, wish: Change): Promise<void> {
   await announce(context, command)
   await withSite(context, command, async (site) => {
-    const deployed = await site.deploying.deploy(site, { namespace: site.namespace, name }, wish, { by: site.by })
+    const { deploy } = await import('../../../runner/deploy/index.ts')
+    const { tell } = await import('../../run/telling.ts')
+    const deployed = await deploy(site, { namespace: site.namespace, name }, wish, { by: site.by })
     await tell(context, site, deployed, { waits: command.opts<Waiting>().wait })
   })
 }
@@ -74,9 +75,10 @@ export function removeCommand(context: CliContext): Command {
       await announce(context, command)
       await confirm(context, command, `Remove ${name} and its releases?`)
       await withSite(context, command, async (site) => {
+        const { gone, remove } = await import('../../../runner/deploy/index.ts')
         const service = { namespace: site.namespace, name }
-        await site.deploying.remove(site, service)
-        if (wait) await site.deploying.gone(site, service)
+        await remove(site, service)
+        if (wait) await gone(site, service)
         await note(context, `Removed ${name}.`)
       })
     })
