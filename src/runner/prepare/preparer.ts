@@ -3,7 +3,7 @@
  *
  *   code/        a built copy for each service and source, so releases that differ only in variables share one
  *   packages/    what npm has installed, for each lockfile
- *   releases/    a file for each release, which names its code
+ *   releases/    an empty file RELEASE.CODE for each; two if instances from before an upgrade of Node may still run
  *   identities/  a file for each service
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -90,7 +90,7 @@ class DiskPreparer implements Preparer {
     const service = `${place.namespace}/${place.name}`
     if (!isServiceName(service)) throw new NitroError('BuildFailed', `"${service}" is no name of a service`)
     const name = nameFor(platform, service, release.source)
-    writeFileSync(join(this.releases, fileOf(preparation)), name)
+    writeFileSync(join(this.releases, `${fileOf(preparation)}.${name}`), '')
     const make = (made: string): Promise<void> =>
       this.builds.take('', signal, async () => {
         const directory = join(made, place.name)
@@ -109,7 +109,8 @@ class DiskPreparer implements Preparer {
     const files = new Set(used.map(fileOf))
     const code = new Set<string>()
     for (const file of readdirSync(this.releases)) {
-      if (files.has(file)) code.add(readFileSync(join(this.releases, file), 'utf8'))
+      const [release = '', name = ''] = file.split('.')
+      if (files.has(release)) code.add(name)
       else rmSync(join(this.releases, file), { force: true })
     }
     this.credentials.keepOnly(used.map(({ place }) => place))
