@@ -1,4 +1,8 @@
 /** A runner is killed while its services answer calls and write logs. */
+import { once } from 'node:events'
+import { Agent, request } from 'node:http'
+import type { IncomingMessage } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { createApp } from '../../../src/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -27,19 +31,44 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   await follower.wrote(/ 1\n/)
   const memories = [runner.memoryMb()]
 
-  await report.check(`no call of ${callsPerSecond} a second fails`, async () => {
-    const stopCalling = await call(stage)
+  const app = createApp({ cluster: stage.client })
+  const gateway = stage.start('gateway', 'gateway http --listen 127.0.0.1:0 --host m1')
+  const [, address] = await gateway.wrote(/"address":"([^"]+)"/)
+  const toApp = async (name: string): Promise<boolean> => (await app.call('greeter', 'hello', name)) === `Hello ${name}`
+  const agent = new Agent({ keepAlive: true, maxSockets: 64 })
+  const post = async (path: string, body: string): Promise<string> => {
+    const options = { method: 'POST', agent, headers: { 'content-type': 'application/json' }, timeout: 30_000 }
+    const sent = request(`http://${address}${path}`, options)
+    sent.on('timeout', () => sent.destroy(new Error('no answer'))).end(body)
+    const [response] = (await once(sent, 'response')) as [IncomingMessage]
+    return text(response)
+  }
+  const byGateway = async (name: string): Promise<boolean> =>
+    (await post('/greeter/hello', `"${name}"`)) === `"Hello ${name}"`
+  const toSite = async (): Promise<boolean> => (await post('/site/', '')).includes('"PORT"')
+  const outage = async (ways: readonly Way[], ms: number): Promise<string> => {
+    const stopCalling = await call(ways)
     await sleep(1_000)
     await runner.kill()
-    // In the long form the lease of the host ends, but its instances are not given up yet.
-    await sleep(isShort ? 1_000 : 18_000)
+    await sleep(ms)
     runner = await stage.runner('m1')
     await sleep(1_000)
     const { answered, failures, seconds } = await stopCalling()
     expect(failures.length === 0, `${failures.length} calls have failed; the first: ${String(failures[0])}`)
     expect(answered >= 0.9 * callsPerSecond * seconds, `only ${answered} calls were made in ${seconds} s`)
     return `${answered} calls`
-  })
+  }
+  await report.check(
+    `no call of ${callsPerSecond} a second fails: from an app, or by the gateway to an app and a website`,
+    () => outage([toApp, byGateway, toSite], 1_000),
+  )
+  if (!isShort) {
+    await report.check('nor does one to an app, if the runner is away until its lease has ended', () =>
+      outage([toApp, byGateway], 18_000),
+    )
+  }
+  await app.close()
+  agent.destroy()
   await report.check('the next runner adopts all services', async () => {
     const after = await until('all are adopted', async () => {
       const reports = await stage.reports()
@@ -81,25 +110,27 @@ interface Called {
   readonly seconds: number
 }
 
+/** Makes a call, and resolves with whether its answer is right. */
+type Way = (name: string) => Promise<boolean>
+
 /** Calls at a steady rate, whether answers come or not, until the function that it returns is called. */
-async function call(stage: RunStage): Promise<() => Promise<Called>> {
-  const app = createApp({ cluster: stage.client })
-  await app.call('greeter', 'hello', 'first')
+async function call(ways: readonly Way[]): Promise<() => Promise<Called>> {
   const calls: Promise<void>[] = []
   const failures: unknown[] = []
-  const sinceMs = performance.now()
-  const one = async (name: string): Promise<void> => {
-    const answer = await app.call('greeter', 'hello', name).catch((error: unknown) => error)
-    if (answer !== `Hello ${name}`) failures.push(answer)
+  const one = async (number: number): Promise<void> => {
+    const answer = await ways[number % ways.length]?.(String(number)).catch((error: unknown) => error)
+    if (answer !== true) failures.push(answer === false ? `a wrong answer on way ${number % ways.length}` : answer)
   }
+  for (const number of ways.keys()) await one(number)
+  const sinceMs = performance.now()
   const timer = setInterval(() => {
-    while (calls.length < ((performance.now() - sinceMs) * callsPerSecond) / 1000) calls.push(one(String(calls.length)))
+    const due = ((performance.now() - sinceMs) * callsPerSecond) / 1000
+    while (calls.length < due) calls.push(one(calls.length))
   }, 10)
   return async () => {
     clearInterval(timer)
     const seconds = (performance.now() - sinceMs) / 1000
     await Promise.all(calls)
-    await app.close()
     return { answered: calls.length - failures.length, failures, seconds }
   }
 }
