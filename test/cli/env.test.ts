@@ -3,7 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { bytesOf, wantedKey } from '../../src/runner/codec.ts'
 import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
+import { FakeStore } from './fake-store.ts'
 
 let home = ''
 beforeEach(() => void (home = mkdtempSync(join(tmpdir(), 'nitrostate-env-'))))
@@ -41,6 +43,16 @@ test('outside local, commands that change something say where, and others do not
   expect((await run('del a')).err).toBe('prod/shop:\n')
   expect((await run('service config rollback billing 1 --namespace other')).err).toMatch(/^prod\/other:\n/)
   expect((await run('range --count')).err).toBe('')
+})
+
+test('outside local, a removal is asked for, and only yes goes on', async () => {
+  const store = new FakeStore()
+  const wanted = { release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
+  await store.put(wantedKey({ namespace: 'shop', name: 'mailer' }), bytesOf(wanted))
+  await useProd()
+  const refused = await run('service remove mailer', { store, typed: ['\n'] })
+  expect(refused).toMatchObject({ code: 1, err: expect.stringMatching(/\[y\/N\] Nothing was changed/) })
+  expect((await run('service remove mailer', { store, typed: ['y\n'] })).err).not.toContain('Nothing was changed')
 })
 
 test('the list shows which is in use', async () => {

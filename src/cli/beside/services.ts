@@ -1,6 +1,6 @@
 /** The runner and the gateway beside a node: `dev` and `server --services` keep both running as their children. */
 import { join } from 'node:path'
-import type { Logger } from '../../../base/index.ts'
+import type { Logger, Scheduler } from '../../../base/index.ts'
 import type { CliContext } from '../context.ts'
 import { gatewayFlags, leanFlags } from '../node-flags.ts'
 import { provideIdentity, type Member } from './identities.ts'
@@ -29,7 +29,10 @@ export interface Beside {
   address(): string | undefined
 }
 
-/** A child that complains may need another identity: permissions have come into force, or the authority is new. So often that is asked. */
+/**
+ * A child that complains may need another identity: permissions have come into force, or the authority is new. That is asked so often,
+ * and once more after the last complaint, since the authority comes a moment after the permissions.
+ */
 const reviewMs = 10_000
 const endpointsMax = 32
 
@@ -41,15 +44,15 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
     const path = join(directory, `${name}-identity.json`)
     const provide = (): ReturnType<typeof provideIdentity> => provideIdentity(context, member, `nitro/${name}`, path)
     let isPlain = false
-    let reviewedMs = -Infinity
-    const onRecord = ({ level, msg, fields }: LogRecord): void => {
-      if (name === 'gateway' && msg === readyMessage) address = String(fields['address'])
-      if (level === 'debug' || level === 'info' || clock.monotonicMs() - reviewedMs < reviewMs) return
-      reviewedMs = clock.monotonicMs()
+    const complained = twice(scheduler, reviewMs, () => {
       provide().then(
         (identity) => identity?.isNew === true && kept.restart(),
         () => undefined,
       )
+    })
+    const onRecord = ({ level, msg, fields }: LogRecord): void => {
+      if (name === 'gateway' && msg === readyMessage) address = String(fields['address'])
+      if (level === 'warn' || level === 'error') complained()
     }
     const kept = new Kept({
       ...{
@@ -81,6 +84,20 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
       ...['gateway', 'http', '--listen', address ?? options.listen, '--host', host, ...options.gateway],
     ]),
     address: () => address,
+  }
+}
+
+/** Makes a function after whose call `run` runs at most every `ms` milliseconds, and at least once a whole `ms` later. */
+function twice(scheduler: Scheduler, ms: number, run: () => void): () => void {
+  let left = 0
+  const round = (): void => {
+    run()
+    if (--left > 0) scheduler.after(ms, round)
+  }
+  return () => {
+    const isIdle = left === 0
+    left = 2
+    if (isIdle) round()
   }
 }
 

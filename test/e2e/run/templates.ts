@@ -10,7 +10,7 @@ export async function templates(report: Report, cluster: Cluster, directory: str
   report.section('templates')
   await onStage(cluster, directory, 'templates', async (stage) => {
     for (const template of ['app', 'http', 'worker']) {
-      for (const flags of [[], ['--javascript']]) {
+      for (const flags of isShort && template !== 'app' ? [[]] : [[], ['--javascript']]) {
         await report.check(
           `new --template ${[template, ...flags].join(' ')}: its types are right, and its test passes`,
           async () => {
