@@ -195,10 +195,10 @@ export async function runCli(given: readonly string[], context: CliContext): Pro
     if (isUsage && error.exitCode === 0) return exitCodes.ok
     if (!isUsage && !(error instanceof ExitWith)) await context.stderr.write(errorText(error, context.invocation))
     if (isUsage || isNitroError(error)) await context.stderr.write(adviceFor(args, root, error, context.invocation))
-    if (remark !== '') await context.stderr.write(remark)
     return isUsage ? exitCodes.usage : exitCodeFor(error)
   } finally {
     await Promise.all(pending)
+    if (remark !== '') await context.stderr.write(remark)
   }
 }
 

@@ -60,7 +60,7 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
   return service === undefined ? undefined : { isExplicit, service, endpoint: nextWord(), ours, theirs: left }
 }
 
-/** The command line to parse, and a line for the case that it fails. */
+/** The command line to parse, and a line to print at the end if it names nothing that was found. */
 export async function withServices(
   args: Words,
   root: Command,
@@ -76,7 +76,8 @@ export async function withServices(
   if (words.isExplicit) return call
   const found = await lookUp(context, words)
   if (found === 'there') return call
-  if (rest.length === 0 || isSlip(service, root)) return { args }
+  const looksLikeCall = rest[0] === 'call' || rest.some((word) => word.startsWith('--'))
+  if (rest.length === 0 || (isSlip(service, root) && !(found === 'no answer' && looksLikeCall))) return { args }
   // The call says what is wrong: there is no such service, or no right to see it.
   if (found === 'refused') return call
   if (found === 'absent') return { ...call, remark: `It is no command either. See "${context.invocation} --help".\n` }

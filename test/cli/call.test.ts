@@ -187,6 +187,12 @@ describe('an unknown first word', () => {
     }
   })
 
+  test('that may be a service says so while no cluster answers, also if it is like a command', async () => {
+    const away = { down: ['a:1'], environment: { NITROSTATE_ENDPOINTS: 'a:1' } }
+    for (const line of ['hello call', 'hello greet --help'])
+      expect((await run(line, away)).err, line).toContain('if hello is a service')
+  })
+
   test('is looked up for a second at most', async () => {
     const store = { range: () => new Promise(() => {}) } as unknown as Node['store']
     const time = new VirtualTime()
