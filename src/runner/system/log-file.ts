@@ -1,5 +1,5 @@
 /** Writes the files of one instance's log, and drops the oldest when they are full. */
-import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, renameSync, writeSync } from 'node:fs'
+import { appendFileSync, closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, renameSync } from 'node:fs'
 import { ifThere } from './layout.ts'
 import type { Layout, Local } from './layout.ts'
 import { linesBackwards, storedLine } from './log-format.ts'
@@ -38,12 +38,13 @@ export class LogFile {
 
   /** If it throws, some of the first lines may be there: {@link newest} tells. */
   append(lines: readonly StoredLine[]): void {
-    const bytes = Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
+    const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('')
+    const length = Buffer.byteLength(text)
     try {
       let file = this.file ?? this.open()
-      if (this.size > 0 && this.size + bytes.length > this.limits.fileBytesMax) file = this.rotate()
-      for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at)
-      this.size += bytes.length
+      if (this.size > 0 && this.size + length > this.limits.fileBytesMax) file = this.rotate()
+      appendFileSync(file, text)
+      this.size += length
     } catch (error) {
       this.close()
       throw error

@@ -43,9 +43,12 @@ export function storedLine(bytes: Buffer): StoredLine | undefined {
   }
 }
 
-/** The bytes of a file from a position on; fewer at its end. */
+/** Buffers are freed late, so reads share one. */
+const shared = Buffer.allocUnsafeSlow(logLimits.blockBytes)
+
+/** The bytes of a file from a position on; fewer at its end. They are good until the next read. */
 export function readAt(file: number, position: number, length: number): Buffer {
-  const bytes = Buffer.allocUnsafe(length)
+  const bytes = length <= shared.length ? shared : Buffer.allocUnsafe(length)
   return bytes.subarray(0, readSync(file, bytes, 0, length, position))
 }
 

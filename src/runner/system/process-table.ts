@@ -36,7 +36,8 @@ const unreadable: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', '
 
 function procFile(pid: number, name: string): string | undefined {
   try {
-    return readFileSync(`/proc/${pid}/${name}`, 'latin1')
+    // Only as UTF-8 does Node read a file without buffers, of which a look at all processes would take megabytes.
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8')
   } catch (error) {
     if (unreadable.has((error as NodeJS.ErrnoException).code)) return undefined
     throw error

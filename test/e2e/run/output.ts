@@ -36,7 +36,7 @@ export async function output(report: Report, cluster: Cluster, directory: string
 }
 
 async function check(report: Report, stage: RunStage): Promise<void> {
-  let runner = await stage.runner('m1')
+  let runner = await stage.runner('m1', ['--label', 'size=big'])
   const logged = (name: string, text: string): Promise<true> =>
     until(`${name} has logged "${text}"`, async () => (await stage.ok(`logs ${name} --tail 3`)).includes(text), {
       timeoutMs: 90_000,
@@ -52,7 +52,7 @@ async function check(report: Report, stage: RunStage): Promise<void> {
     for (let kill = 0; kill < 5; kill++) {
       await sleep(700 + 37 * kill)
       await runner.kill()
-      runner = await stage.runner('m1')
+      runner = await stage.runner('m1', ['--label', 'size=big'])
     }
     await logged('numbers', `line ${lines} `)
     const read = (await stage.ok('logs numbers --tail all -o value')).split('\n')
@@ -96,7 +96,7 @@ async function check(report: Report, stage: RunStage): Promise<void> {
       await stage.ok('service remove site --no-wait')
       await stage.ok('service host drain m2 --no-wait')
       await runProgram(stage, 'many', 'worker', {
-        args: ['--instances', '17', '--memory', '64M', '--', 'sleep', '3600'],
+        args: ['--instances', '16', '--on', 'size=big', '--memory', '64M', '--', 'sleep', '3600'],
       })
       const { now, most } = runner.memoryMb()
       expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
