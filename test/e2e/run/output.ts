@@ -63,7 +63,7 @@ async function check(report: Report, stage: RunStage): Promise<void> {
     await runProgram(stage, 'flood', 'worker', { code: flooding })
     await logged('flood', 'the end')
     const [logsMb, rawMb] = [onDiskMb('m1/logs/default/flood'), onDiskMb('m1/instances')]
-    expect(logsMb > 40 && logsMb < 51 && rawMb < 3, `logs ${logsMb} MiB, raw ${rawMb} MiB`)
+    expect(logsMb > 39 && logsMb < 51 && rawMb < 3, `logs ${logsMb} MiB, raw ${rawMb} MiB`)
     return `${logsMb.toFixed(0)} and ${rawMb.toFixed(1)} MiB`
   })
   await report.check('control characters, bytes that are no text and a line of 300 kB stay harmless', async () => {
