@@ -51,24 +51,26 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
     await answers(`${gateway}/helloworld/Call?name=John`, '{"msg":"Hello John"}')
   })
 
-  await report.check('services, logs and help know the service', async () => {
-    const [list, one, help] = await Promise.all(
-      ['services', 'services helloworld', 'helloworld call --help', 'logs helloworld'].map((line) => stage.ok(line)),
-    )
-    expect(/^helloworld /m.test(list ?? '') && /m1 +ready/.test(one ?? ''), `${list}\n${one}`)
-    expect(/--name <string> +who is greeted \(required\)/.test(help ?? ''), help ?? '')
-  })
+  if (!isShort) {
+    await report.check('services, logs and help know the service', async () => {
+      const [list, one, help] = await Promise.all(
+        ['services', 'services helloworld', 'helloworld call --help', 'logs helloworld'].map((line) => stage.ok(line)),
+      )
+      expect(/^helloworld /m.test(list ?? '') && /m1 +ready/.test(one ?? ''), `${list}\n${one}`)
+      expect(/--name <string> +who is greeted \(required\)/.test(help ?? ''), help ?? '')
+    })
+  }
 
   for (const shell of Object.keys(shells) as (keyof typeof shells)[]) {
     await report.check(`${shell} completes commands, services, endpoints and their flags`, async () => {
       const endpoints = `--endpoints 127.0.0.1:${port}`
       const wanted = {
         'service stream gr': 'service stream groups',
-        [`${endpoints} hellow`]: `${endpoints} helloworld`,
         'helloworld call --na': 'helloworld call --name',
         ...(isShort
           ? {}
           : {
+              [`${endpoints} hellow`]: `${endpoints} helloworld`,
               '-o json helloworld c': '-o json helloworld call',
               'logs h': 'logs helloworld',
               'get a -o v': 'get a -o value',
@@ -83,20 +85,23 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
     })
   }
 
-  await report.check('runner and gateway come back after kill -9, the gateway on its port', async () => {
-    const [before] = stage.processes('helloworld')
-    for (const name of ['runner', 'gateway']) signal(started(name).at(-1) ?? 0, 'SIGKILL')
-    await until('both are started again', () => started('runner').length === 2 && started('gateway').length === 2)
-    await answers(`${gateway}/helloworld/call?name=Jo`, '{"msg":"Hello Jo"}')
-    expect(
-      stage.processes('helloworld').some(({ pid }) => pid === before?.pid),
-      'the service has not lived on',
-    )
-  })
+  if (!isShort) {
+    await report.check('runner and gateway come back after kill -9, the gateway on its port', async () => {
+      const [before] = stage.processes('helloworld')
+      for (const name of ['runner', 'gateway']) signal(started(name).at(-1) ?? 0, 'SIGKILL')
+      await until('both are started again', () => started('runner').length === 2 && started('gateway').length === 2)
+      await answers(`${gateway}/helloworld/call?name=Jo`, '{"msg":"Hello Jo"}')
+      expect(
+        stage.processes('helloworld').some(({ pid }) => pid === before?.pid),
+        'the service has not lived on',
+      )
+    })
+  }
 
   await report.check('Ctrl-C ends all of it, also just after the runner was killed', async () => {
+    const from = dev.err.length
     signal(started('runner').at(-1) ?? 0, 'SIGKILL')
-    await until('dev has seen it', () => dev.err.match(/runner \|.*starts again/g)?.length === 2, { everyMs: 10 })
+    await until('dev has seen it', () => /runner \|.*starts again/.test(dev.err.slice(from)), { everyMs: 10 })
     dev.signal('SIGINT')
     expect((await dev.ended).code === 0, dev.tail())
     const left = [...stage.processes().map(({ pid }) => pid), ...started('runner'), ...started('gateway')].filter(

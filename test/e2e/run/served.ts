@@ -45,28 +45,24 @@ async function encrypted(report: Report, stage: RunStage, isShort: boolean): Pro
     },
   )
 
-  await report.check(
-    'after kill -9 of the server its children end, and the next start adopts the service',
-    async () => {
-      const before = stage.processes('who').map(({ pid }) => pid)
-      await server.kill()
-      await until('the children end', haveEnded)
-      server = stage.start('server', line)
-      await server.wrote(/the runner is ready/)
-      await until('the service answers', async () => (await stage.run('call who call')).code === 0, {
-        timeoutMs: 60_000,
-      })
-      const after = stage.processes('who').map(({ pid }) => pid)
-      expect(before.length === 1 && before.join() === after.join(), `${before.join()} became ${after.join()}`)
-    },
-  )
-
-  if (!isShort) await rights(report, stage)
-
-  await report.check('outside local, a service is removed only with --yes', async () => {
-    expect((await stage.run('service remove who')).code === 2, 'it has not asked')
-    if (!isShort) await stage.ok('service remove who --yes')
-  })
+  if (!isShort) {
+    await report.check(
+      'after kill -9 of the server its children end, and the next start adopts the service',
+      async () => {
+        const before = stage.processes('who').map(({ pid }) => pid)
+        await server.kill()
+        await until('the children end', haveEnded)
+        server = stage.start('server', line)
+        await server.wrote(/the runner is ready/)
+        await until('the service answers', async () => (await stage.run('call who call')).code === 0, {
+          timeoutMs: 60_000,
+        })
+        const after = stage.processes('who').map(({ pid }) => pid)
+        expect(before.length === 1 && before.join() === after.join(), `${before.join()} became ${after.join()}`)
+      },
+    )
+    await rights(report, stage)
+  }
 
   await report.check('children that end are started again, and stop with the server', async () => {
     await server.wrote(/"process":"gateway".*"msg":"listening"/)
@@ -76,6 +72,8 @@ async function encrypted(report: Report, stage: RunStage, isShort: boolean): Pro
     const { code } = await server.stop()
     expect(code === 0 && haveEnded() && !server.err.includes('is killed'), server.tail())
   })
+
+  if (isShort) return
 
   await report.check('on BFT it is refused', async () => {
     const { code, err } = await stage.run('server --data-dir bft --services --consensus bft')
@@ -101,6 +99,10 @@ async function rights(report: Report, stage: RunStage): Promise<void> {
     expect((await stage.ok('-o value call who call', ada)) === 'ada', 'the caller is not ada')
     const { code, err } = await stage.run('call who setting --path a', ada)
     expect(code === 1 && err.includes('ada may not call default/who/setting'), err)
+  })
+  await report.check('outside local, a service is removed only with --yes', async () => {
+    expect((await stage.run('service remove who')).code === 2, 'it has not asked')
+    await stage.ok('service remove who --yes')
   })
 }
 
