@@ -22,7 +22,8 @@ export interface CallingLine {
 export class OutgoingCall implements Outgoing {
   readonly id: number
   private readonly line: CallingLine
-  private readonly taker: AnswerTaker
+  /** Undefined when the call is over. */
+  private taker: AnswerTaker | undefined
   private isOver = false
   /** Whether more inputs may follow. */
   private hasInputs: boolean
@@ -85,8 +86,7 @@ export class OutgoingCall implements Outgoing {
       case serviceFrames.end: {
         const headers = readHeaders(reader)
         reader.finish()
-        this.finish()
-        return this.taker.end(headers)
+        return this.finish()?.end(headers)
       }
       case serviceFrames.error:
         return this.fail(readFailure(reader))
@@ -104,8 +104,7 @@ export class OutgoingCall implements Outgoing {
   /** Ends the call for its taker. */
   fail(error: NitroError): void {
     if (this.isOver) return
-    this.finish()
-    this.taker.failed(error)
+    this.finish()?.failed(error)
   }
 
   private reply(reader: ByteReader): void {
@@ -113,23 +112,23 @@ export class OutgoingCall implements Outgoing {
     const { messageBytesMax } = this.line.mine
     if (reader.remaining > messageBytesMax) return this.fail(tooLarge(reader.remaining, messageBytesMax, 'yes'))
     const message = reader.raw(reader.remaining)
-    this.finish()
-    this.taker.reply(message, headers)
+    this.finish()?.reply(message, headers)
   }
 
   private data(message: Uint8Array): void {
     const { messageBytesMax, creditBytes } = this.line.mine
     this.receiving ??= new Receiving(this, creditBytes)
     this.receiving.came(message.length)
-    if (message.length <= messageBytesMax) return this.taker.message(message)
+    if (message.length <= messageBytesMax) return this.taker?.message(message)
     this.tell(serviceFrames.cancel)
     this.fail(tooLarge(message.length, messageBytesMax, 'maybe'))
   }
 
   /** Ends the call at both ends, from within a call of its owner. */
   private abandon(error: NitroError): void {
+    const { taker } = this
     this.cancel()
-    this.line.later(() => this.taker.failed(error))
+    this.line.later(() => taker?.failed(error))
   }
 
   private tell(kind: number): void {
@@ -138,9 +137,13 @@ export class OutgoingCall implements Outgoing {
     outlet.send(kind)
   }
 
-  private finish(): void {
+  /** Lets go of the taker: tables that the line's map has outgrown keep this call until a full collection, and all that it refers to. */
+  private finish(): AnswerTaker | undefined {
+    const { taker } = this
+    this.taker = undefined
     this.isOver = true
     this.line.forget(this.id)
     this.sending?.drop()
+    return taker
   }
 }
