@@ -25,8 +25,18 @@ export const leanFlags: readonly string[] = [
   ...(tried.test(process.versions.node) ? ['--optimize-for-size', '--no-opt', '--no-maglev'] : []),
 ]
 
-/** For a gateway. By itself Node lets the young generation of a busy process grow to more than all the rest. */
-export const gatewayFlags: readonly string[] = ['--max-semi-space-size=2']
+/**
+ * For a gateway, which is busy and keeps nothing. Without them it takes three times the memory: for a young generation that grows, for
+ * requests that are made in the old one and wait there for a full collection, and for compilers that never give back what they worked in.
+ */
+export const gatewayFlags: readonly string[] = [
+  '--max-semi-space-size=4',
+  ...(tried.test(process.versions.node) ? ['--no-allocation-site-pretenuring', '--heap-growing-percent=10'] : []),
+  ...(tried.test(process.versions.node)
+    ? ['--no-maglev', '--no-sparkplug', '--max-inlined-bytecode-size-cumulative=100']
+    : []),
+  ...(/^2[4-6]\./.test(process.versions.node) ? ['--memory-saver-mode'] : []),
+]
 
 /**
  * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that

@@ -1,15 +1,6 @@
 /** Calls of apps: finds their endpoints for the door, passes them on, and says why that can't be done. */
 import { NitroError, asNitroError } from '../../../base/index.ts'
-import {
-  nearestName,
-  noHeaders,
-  noService,
-  passOn,
-  settle,
-  tokenOf,
-  whenThere,
-  wordsOf,
-} from '../../service/gateway.ts'
+import { nearestName, noHeaders, noService, settle, tokenOf, whenThere, firstWordOf } from '../../service/gateway.ts'
 import type { Arrival, Asker, Finder, Soon, Target } from '../../service/gateway.ts'
 import { isGranted, withLoginAsked } from './known/callers.ts'
 import type { Namespace } from './known/namespace.ts'
@@ -39,7 +30,7 @@ export class Calls implements Finder {
   }
 
   find(path: string, named: string | undefined, asker: Asker): Soon<Target> {
-    const [typed = ''] = wordsOf(path, named)
+    const typed = firstWordOf(path, named)
     return whenThere(this.options.namespaces.locate(asker.header('nitro-namespace'), typed), (located) => {
       const { namespace, service } = located
       const refuse = async (error?: unknown): Promise<never> => {
@@ -111,11 +102,11 @@ export class Calls implements Finder {
     let outcome = 'ok'
     traffic.callBegun()
     try {
-      await passOn(namespace.app, arrival, {
+      await namespace.forwarder.passOn(arrival, {
         onBehalfOf: namespace.callers.stranger,
         idempotent: about?.idempotent === true,
         timeoutMs: about?.timeoutMs ?? (isLong ? undefined : usualMs),
-        headers: { 'x-forwarded-for': forwardedFor(shown.remote, head.headers.get('x-forwarded-for'), isBehindProxy) },
+        from: forwardedFor(shown.remote, head.headers.get('x-forwarded-for'), isBehindProxy),
       })
     } catch (thrown) {
       const error = withLoginAsked(await this.told(namespace, arrival, asNitroError(thrown)))

@@ -7,7 +7,7 @@ import { hostNameOf, judgePage } from '../../../net/index.ts'
 import type { PageRules } from '../../../net/index.ts'
 import { nodeHttp } from '../../../net/node-http.ts'
 import type { UpgradeHandler } from '../../../net/node.ts'
-import { headerOf, isEncrypted, pathAndQuery, whenThere, wordsOf } from '../../service/gateway.ts'
+import { headerOf, isEncrypted, pathAndQuery, whenThere, firstWordOf } from '../../service/gateway.ts'
 import type { HttpDoor, OwnPath, Soon } from '../../service/gateway.ts'
 import type { Namespaces } from './known/namespaces.ts'
 import type { KnownService } from './known/service.ts'
@@ -106,7 +106,7 @@ export class Front {
     const { path } = pathAndQuery(request.url ?? '/')
     const endpoint = headerOf(request, 'micro-endpoint')
     if (endpoint === undefined && paths.has(path)) return toDoor
-    const [typed = ''] = wordsOf(path, endpoint)
+    const typed = firstWordOf(path, endpoint)
     return whenThere(namespaces.locate(headerOf(request, 'nitro-namespace'), typed), ({ service }) => {
       if (service?.kind !== 'port' || endpoint !== undefined) return { service }
       const prefix = `/${typed}`

@@ -2,7 +2,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Scheduler, Timer } from '../../../base/index.ts'
-import { Connections } from '../../service/gateway.ts'
 
 const sweeps = 4
 
@@ -12,8 +11,9 @@ export class Traffic {
   isDraining = false
   private readonly scheduler: Scheduler
   private readonly patienceMs: number
-  private readonly connections = new Connections()
-  private readonly answers = new Map<ServerResponse, Socket>()
+  private requests = 0
+  /** For each connection, what ends its requests. A map of requests would keep all that it ever had until a full collection. */
+  private readonly connections = new Map<Socket, (() => void)[]>()
   /** For connections on which bytes wait: how many have left, and in how many sweeps that was so. */
   private stalled = new Map<Socket, { readonly sentBytes: number; readonly sweeps: number }>()
   private timer: Timer
@@ -28,19 +28,29 @@ export class Traffic {
 
   /** Notes a request until its answer is over, and calls `ended` then. */
   begin(request: IncomingMessage, response: ServerResponse, ended?: () => void): void {
-    const { socket } = request
+    const ends = this.connections.get(request.socket) ?? this.add(request.socket)
     const end = (): void => {
-      if (!this.answers.delete(response)) return
-      if (isQueued) socket.off('close', end)
+      const at = ends.indexOf(end)
+      if (at < 0) return
+      ends.splice(at, 1)
+      this.requests--
       ended?.()
       this.check()
     }
-    // An answer that waits for earlier ones has no socket yet, and hears nothing of it.
-    const isQueued = response.socket === null
-    if (isQueued) socket.setMaxListeners(0).once('close', end)
-    this.connections.begin(request, response)
-    this.answers.set(response, socket)
+    ends.push(end)
+    this.requests++
     response.on('close', end)
+  }
+
+  private add(socket: Socket): (() => void)[] {
+    const ends: (() => void)[] = []
+    this.connections.set(socket, ends)
+    socket.once('close', () => {
+      this.connections.delete(socket)
+      // An answer that waits for earlier ones has no socket yet, and hears nothing of it.
+      for (const end of [...ends]) end()
+    })
+    return ends
   }
 
   callBegun(): void {
@@ -55,7 +65,7 @@ export class Traffic {
   /** Ends idle connections. Resolves when nothing is under way. */
   drain(): Promise<void> {
     this.isDraining = true
-    this.connections.endIdle()
+    for (const [socket, ends] of this.connections) if (ends.length === 0) socket.end()
     return new Promise((resolve) => {
       this.idle = resolve
       this.check()
@@ -67,13 +77,13 @@ export class Traffic {
   }
 
   private check(): void {
-    if (this.calls === 0 && this.answers.size === 0) this.idle?.()
+    if (this.calls === 0 && this.requests === 0) this.idle?.()
   }
 
   private readonly sweep = (): void => {
     const before = this.stalled
     this.stalled = new Map()
-    for (const socket of this.answers.values()) {
+    for (const socket of this.connections.keys()) {
       if (socket.writableLength === 0) continue
       const sentBytes = socket.bytesWritten - socket.writableLength
       const known = before.get(socket)

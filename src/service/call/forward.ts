@@ -7,7 +7,7 @@ export interface ForwardedCall extends RequestOptions {
   readonly endpoint: string
   /** The media type of the messages, both ways. */
   readonly contentType: string
-  readonly headers?: Readonly<Record<string, string>> | undefined
+  readonly headers?: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined
   /** One message, or many. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>
   /** The caller's login, which the service checks. */

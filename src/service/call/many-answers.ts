@@ -1,10 +1,9 @@
 /** A call with any number of answers, to be iterated once. It is sent when the first answer is asked for. */
-import type { CallOptions } from '../api.ts'
 import { AnswerQueue } from './answers.ts'
 import type { Route } from './directory.ts'
 import { Request } from './request.ts'
 import type { Parcel } from './request.ts'
-import type { CallerPorts } from './search.ts'
+import type { CallerPorts, Choice } from './search.ts'
 
 export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> {
   private readonly read: (message: Uint8Array) => T
@@ -13,13 +12,7 @@ export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> 
   private hasLeft = false
 
   /** `read` makes an item of a message whose bytes are only valid within the call. */
-  constructor(
-    ports: CallerPorts,
-    route: Route,
-    parcel: Parcel,
-    options: CallOptions,
-    read: (message: Uint8Array) => T,
-  ) {
+  constructor(ports: CallerPorts, route: Route, parcel: Parcel, options: Choice, read: (message: Uint8Array) => T) {
     super(ports, route, parcel, options)
     this.read = read
   }

@@ -87,7 +87,7 @@ export class Targets implements Finder {
 }
 
 /** The words of a path: `/greet.v1.Greeter/Hello` is `Greeter` and `Hello`. */
-export function wordsOf(path: string, named: string | undefined): readonly string[] {
+function wordsOf(path: string, named: string | undefined): readonly string[] {
   if (named !== undefined) return named.split('.').map((word) => word.trim())
   let decoded = path
   try {
@@ -99,6 +99,13 @@ export function wordsOf(path: string, named: string | undefined): readonly strin
   const [first = ''] = words
   if (words.length === 1) return first.split('.')
   return [first.slice(first.lastIndexOf('.') + 1), ...words.slice(1)]
+}
+
+/** The first of {@link wordsOf}, which names the service. A gateway asks for it twice in each request. */
+export function firstWordOf(path: string, named: string | undefined): string {
+  const end = path.indexOf('/', 1)
+  const word = path.slice(1, end < 0 ? undefined : end)
+  return named === undefined && /^[\w-]+$/.test(word) ? word : (wordsOf(path, named)[0] ?? '')
 }
 
 /** Names in the form in which case, dashes and underscores do not count. */

@@ -11,6 +11,7 @@ import {
 } from '../../../runner/codec.ts'
 import type { Release } from '../../../runner/codec.ts'
 import {
+  Forwarder,
   Targets,
   createApp,
   decodeEntry,
@@ -47,10 +48,11 @@ export class Namespace {
   readonly first: Promise<void>
   isKnown = false
   readonly services = new Map<string, KnownService>()
-  readonly app: App
+  readonly forwarder: Forwarder
   readonly callers: Callers
   readonly descriptions: Descriptions
   private readonly ports: GatewayPorts
+  private readonly app: App
   private readonly changed: (before: KnownService | undefined, now: KnownService | undefined) => void
   private readonly stop = new AbortController()
   private readonly wanted: Mirror<NonNullable<KnownService['wanted']>>
@@ -97,6 +99,7 @@ export class Namespace {
       ...{ cluster: client, namespace: name, discovery: this.listing, codecs: protobuf, logger },
       ports: { clock, scheduler, random },
     })
+    this.forwarder = new Forwarder(this.app)
     this.callers = new Callers(ports, name)
     this.descriptions = new Descriptions(this.app, () => (this.found = undefined))
     this.first = Promise.all([this.wanted, this.kinds, this.reports, this.registry].map(({ first }) => first)).then(
