@@ -59,8 +59,8 @@ test('a call is passed on as bytes, and its answer comes back', async () => {
   expect([response.headers.get('x-by'), await response.json()]).toEqual(['greeter', { a: 1 }])
   expect(forwarded.at(-1)).toMatchObject({
     ...{ service: 'greeter', endpoint: 'hello', contentType: 'application/json' },
-    headers: { 'nitro-namespace': 'shop' },
   })
+  expect(forwarded.at(-1)?.headers).toContainEqual(['nitro-namespace', 'shop'])
   expect(forwarded.at(-1)?.timeoutMs).toBeGreaterThan(50_000)
   expect(await (await post('/greeter/count')).text()).toBe('1\n2\n')
 })
@@ -68,10 +68,10 @@ test('a call is passed on as bytes, and its answer comes back', async () => {
 test('a call has the rights of its caller, never those of the app', async () => {
   await post('/greeter/hello')
   expect(forwarded.at(-1)).toMatchObject({ onBehalfOf: 'public' })
-  expect(forwarded.at(-1)).not.toHaveProperty('token')
+  expect(forwarded.at(-1)?.token).toBeUndefined()
   await post('/greeter/hello', { authorization: 'Bearer abc' })
   expect(forwarded.at(-1)).toMatchObject({ token: 'abc' })
-  expect(forwarded.at(-1)).not.toHaveProperty('onBehalfOf')
+  expect(forwarded.at(-1)?.onBehalfOf).toBeUndefined()
 })
 
 test('unknown is 404, and known but not ready is 503', async () => {
