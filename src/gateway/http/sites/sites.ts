@@ -22,7 +22,7 @@ import type { WayOptions } from './way.ts'
 
 /** The endpoint that the right to visit a website is named by. */
 const siteEndpoint = 'call'
-/** Between two rounds over instances that can't be reached. */
+/** An instance that could not be reached is tried again after the first time if there is no other, and else after the second. */
 const roundMs = 100
 const outMs = 5_000
 /** These change nothing (RFC 9110, section 9.2.1), so they may be sent a second time. A third could kill a third instance. */
@@ -80,38 +80,32 @@ export class Sites {
   private async pass(namespace: Namespace, first: KnownService, sending: Sending): Promise<void> {
     const { clock, scheduler, reachMs } = this.options
     const { request } = sending.visit
-    const tried = new Set<Way>()
-    let mayHaveRun = false
+    /** The instance that has got the request and gone away. */
+    let broken: Way | undefined
     let untilMs: number | undefined
     while (!request.socket.destroyed) {
       const service = namespace.services.get(first.name)
       const ways = service === undefined ? [] : this.waysTo(service)
-      const way = this.choose(ways.filter((one) => !tried.has(one)))
       if (ways.length === 0 || this.stop.signal.aborted || clock.monotonicMs() >= (untilMs ?? Infinity)) {
-        throw mayHaveRun ? failureOf('broken', first.name) : outageOf(service ?? first, clock.wallMs())
+        throw broken === undefined ? outageOf(service ?? first, clock.wallMs()) : failureOf('broken', first.name)
       }
-      if (way === undefined) {
-        await pause(scheduler, roundMs, this.stop.signal)
-        tried.clear()
-        continue
-      }
-      const outcome = await this.sendBy(way, sending)
+      const way =
+        this.choose(ways.filter((one) => one !== broken && one.mayBeTried(outMs))) ??
+        this.choose(ways.filter((one) => one.mayBeTried(roundMs)))
+      const outcome = way === undefined ? 'unsent' : await this.sendBy(way, sending)
       if (outcome === 'over') return
-      const mayRepeat: boolean =
-        outcome === 'broken' && !mayHaveRun && safeMethods.has(request.method) && !hasBody(request)
-      if (outcome !== 'unsent' && !mayRepeat) throw failureOf(outcome, first.name)
-      mayHaveRun ||= mayRepeat
+      const mayRepeat = outcome === 'broken' && safeMethods.has(request.method) && !hasBody(request)
+      if (mayRepeat && broken === undefined) broken = way
+      else if (outcome !== 'unsent') throw failureOf(outcome, first.name)
       untilMs ??= clock.monotonicMs() + reachMs
-      tried.add(way)
+      if (way === undefined) await pause(scheduler, roundMs, this.stop.signal)
     }
   }
 
   private async sendBy(way: Way, sending: Sending): Promise<Outcome> {
     way.underWay++
     try {
-      const outcome = await send(way, sending)
-      if (outcome === 'unsent') way.outUntilMs = this.options.clock.monotonicMs() + outMs
-      return outcome
+      return await send(way, sending)
     } finally {
       way.underWay--
     }
@@ -128,11 +122,8 @@ export class Sites {
     })
   }
 
-  /** The one with the fewest requests, in turn, and one that was out of reach only if there is no other. */
-  private choose(ways: readonly Way[]): Way | undefined {
-    const nowMs = this.options.clock.monotonicMs()
-    const well = ways.filter(({ outUntilMs }) => outUntilMs <= nowMs)
-    const from = well.length > 0 ? well : ways
+  /** The one with the fewest requests, and of those each in turn. */
+  private choose(from: readonly Way[]): Way | undefined {
     let best: Way | undefined
     this.turn = (this.turn + 1) % 2 ** 30
     for (let at = 0; at < from.length; at++) {

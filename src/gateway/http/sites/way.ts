@@ -26,8 +26,9 @@ export interface WayOptions extends GatewayPorts {
 export class Way extends nodeHttp.Agent {
   /** Requests that were given to this instance and have no answer yet. */
   underWay = 0
-  /** Until this monotonic time others are preferred, since this one could not be reached. */
-  outUntilMs = 0
+  /** When the last attempt to connect failed; undefined if it did not. */
+  private failedMs: number | undefined
+  private connecting = 0
   private readonly ports: WayOptions
   private readonly report: Reported
   private readonly lastUseMs = new WeakMap<Duplex, number>()
@@ -39,17 +40,30 @@ export class Way extends nodeHttp.Agent {
     this.report = report
   }
 
+  /** After a failure one request at a time tries again, `pauseMs` later, so that many which wait cost no more than one. */
+  mayBeTried(pauseMs: number): boolean {
+    const { failedMs } = this
+    return failedMs === undefined || (this.connecting === 0 && this.ports.clock.monotonicMs() - failedMs >= pauseMs)
+  }
+
   /** A request gets its socket only when the program has accepted, so one that fails before has not been sent. */
   override createConnection(
     _options: ClientRequestArgs,
     done?: (error: Error | null, stream: Duplex) => void,
   ): undefined {
+    this.connecting++
     this.connect().then(
       (socket) => {
+        this.connecting--
+        this.failedMs = undefined
         socket.on('error', () => undefined).once('close', () => this.idle.get(socket)?.cancel())
         done?.(null, socket)
       },
-      (error: Error) => done?.(error, undefined as never),
+      (error: Error) => {
+        this.connecting--
+        this.failedMs = this.ports.clock.monotonicMs()
+        done?.(error, undefined as never)
+      },
     )
   }
 
