@@ -8,7 +8,9 @@ import { runParts } from './harness/index.ts'
 import { adoption } from './run/adoption.ts'
 import { ancestors } from './run/ancestors.ts'
 import { closedRunner } from './run/closed-runner.ts'
+import { closedGateway } from './run/closed-gateway.ts'
 import { crashes } from './run/crashes.ts'
+import { gateway } from './run/gateway.ts'
 import { hello } from './run/hello.ts'
 import { keeping } from './run/keeping.ts'
 import { lostHost } from './run/lost-host.ts'
@@ -19,6 +21,7 @@ import { sources } from './run/sources.ts'
 import { teams } from './run/teams.ts'
 import { templates } from './run/templates.ts'
 import { upload } from './run/upload.ts'
+import { websites } from './run/websites.ts'
 
 await runParts('run', {
   // One part on each line.
@@ -36,4 +39,7 @@ await runParts('run', {
   keeping,
   output,
   'closed-runner': closedRunner,
+  gateway,
+  websites,
+  'closed-gateway': closedGateway,
 })

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
-import { leanFlags } from '../../../src/cli/node-flags.ts'
+import { gatewayFlags, leanFlags } from '../../../src/cli/node-flags.ts'
 import { Failed, atExit, mainPath, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
@@ -25,7 +25,8 @@ export class Daemon {
 
   constructor({ args, environment, cwd, logPath }: DaemonStart) {
     // A Node that can't start itself anew is given the runner's flags, as the manual says.
-    const flags = args[1] === 'runner' && !('execve' in process) ? leanFlags : []
+    const own = args[1] === 'runner' ? leanFlags : args[0] === 'gateway' ? gatewayFlags : []
+    const flags = 'execve' in process ? [] : own
     this.child = spawn(process.execPath, [...flags, mainPath, ...args], { cwd, env: environment })
     const forget = atExit(() => void this.child.kill('SIGKILL'))
     this.child.stdin?.on('error', () => {})

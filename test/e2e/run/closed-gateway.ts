@@ -1,0 +1,124 @@
+/** The gateway of an encrypted cluster: how it gets in, and in whose name it calls. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from '../../../src/entry/index.ts'
+import { allowCalls, createApp, isNitroError } from '../../../src/service/index.ts'
+import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
+import { expect, sleep, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { Closed } from '../trust/closed.ts'
+import { expectSmall, expectTold, gatewayOn, keepCalling } from './gateways.ts'
+import { runProgram } from './programs.ts'
+import { onStage } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+const code = `import { createApp } from 'nitrostate/service'
+await createApp().handle({ call: (_input, { user }) => user, other: (_input, { user }) => user }).run()`
+
+/** Runs the part. It has a cluster of its own, because that of the others is open. */
+export async function closedGateway(
+  report: Report,
+  _cluster: Cluster,
+  directory: string,
+  isShort: boolean,
+): Promise<void> {
+  report.section('the gateway of an encrypted cluster')
+  const closed = await Closed.start({ directory: join(directory, 'closed-gateway') })
+  try {
+    await onStage(closed.cluster, closed.directory, 'stage', (stage) => check(report, stage, closed, isShort))
+  } finally {
+    await closed.cluster.close()
+  }
+}
+
+/** Users with logins, and a certificate for `localhost`. Resolves with the words by which `curl` calls as each. */
+async function prepare({
+  client: { auth, trust },
+  cluster,
+  directory,
+}: RunStage): Promise<Record<'ada' | 'eve' | 'nobody', string>> {
+  const authority = await TestAuthority.found()
+  const { certificate, key } = await authority.issue({ hosts: ['localhost'] })
+  writeFileSync(join(directory, 'both.pem'), certificate + pkcs8(key))
+  writeFileSync(join(directory, 'ca.pem'), authority.certificate)
+  for (const user of ['ada', 'eve']) await auth.userAdd(user, { password: 'lovelace' })
+  await auth.userAdd('public', { noPassword: true })
+  await auth.roleAdd('staff')
+  await auth.userGrantRole('ada', 'staff')
+  await allowCalls(auth, 'staff', 'default')
+  const nobody = `--cacert ${join(directory, 'ca.pem')} -X POST`
+  const { trust: id } = await trust.status()
+  const login = async (user: string): Promise<string> => {
+    await using own = await connect({ endpoints: cluster.endpoints(), trust: id, user, password: 'lovelace' })
+    return `${nobody} -H 'Authorization: Bearer ${own.token}'`
+  }
+  return { ada: await login('ada'), eve: await login('eve'), nobody }
+}
+
+async function check(report: Report, stage: RunStage, closed: Closed, isShort: boolean): Promise<void> {
+  const { auth, trust } = stage.client
+  const inviteFor = async (service: string): Promise<string> => (await trust.invite({ service })).invite
+  const { ada, eve, nobody } = await prepare(stage)
+  const identity = join(stage.directory, 'gateway.json')
+  const own = ['--identity', identity, '--invite', await inviteFor('nitro/gateway'), '--cert-file', 'both.pem']
+  const [gateway, chief] = await Promise.all([
+    gatewayOn(stage, own),
+    closed.laptop('chief', 'root'),
+    stage.runner('m1', ['--invite', await inviteFor('nitro/runner')]),
+  ])
+  const url = `https://localhost:${gateway.address.split(':')[1]}`
+  stage.environment['NITROSTATE_IDENTITY'] = chief.identityFile
+  await Promise.all([runProgram(stage, 'who', 'app', { code }), runProgram(stage, 'site', 'port')])
+
+  await report.check(
+    'a user with the right is answered, one without gets 403, nobody 401; so for websites',
+    async () => {
+      await expectTold(`${ada} ${url}/who`, '200 "ada"')
+      await expectTold(`${ada} ${url}/site/`, /^200 .*"PORT"/)
+      for (const path of ['who', 'site/']) {
+        await expectTold(`${eve} ${url}/${path}`, /^403 .*eve may not call/)
+        await expectTold(`${nobody} ${url}/${path}`, /^401 /)
+      }
+    },
+  )
+  await report.check(
+    "the gateway can't call as root: not by a header, not by its own word, not by a role of public",
+    async () => {
+      await expectTold(`${nobody} -H 'Nitrostate-User: root' ${url}/who`, /^401 /)
+      await using cluster = await connect({ identity })
+      await using app = createApp({ cluster, namespace: 'default' })
+      const call = { service: 'who', endpoint: 'call', contentType: 'application/json', body: Buffer.from('{}') }
+      await app.forward({ ...call, onBehalfOf: 'ada' })
+      for (const onBehalfOf of ['root', 'chief']) {
+        const outcome = await app.forward({ ...call, onBehalfOf }).catch((error: unknown) => error)
+        expect(isNitroError(outcome, 'PermissionDenied'), `it has called as ${onBehalfOf}`)
+      }
+      await auth.userGrantRole('public', 'root')
+      await until('it is refused', () => expectTold(`${nobody} ${url}/who`, /^403 .*cannot call for public/))
+      await auth.userRevokeRole('public', 'root')
+    },
+  )
+  await report.check('with the identity of a person it does not start', async () => {
+    const { code, err } = await stage.run('gateway http --listen 127.0.0.1:0')
+    expect(code === 2 && err.includes('invite --service nitro/gateway'), `exit code ${code}: ${err}`)
+  })
+  await report.check('with a role, public is answered', async () => {
+    await auth.userGrantRole('public', 'staff')
+    await until('it is answered', () => expectTold(`${nobody} ${url}/who`, '200 "public"'))
+  })
+  if (isShort) return
+  await report.check('with two of three nodes stopped, calls and first calls of users go on', async () => {
+    const stopCalling = keepCalling(`http://${gateway.address}/who`, 'POST', 500)
+    const stopped = ['n2', 'n3']
+    await Promise.all(stopped.map((name) => closed.cluster.server(name).kill()))
+    const first = sleep(8_000).then(() => expectTold(`${ada} ${url}/who/other`, '200 "ada"'))
+    await first.catch(() => undefined)
+    const calls = await stopCalling().finally(() =>
+      stopped.forEach((name) => closed.cluster.start(name, { entry: [] })),
+    )
+    await closed.cluster.whole(closed.cluster.running)
+    await first
+    return `${calls} calls`
+  })
+  await report.check('it takes less than 100 MB', () => expectSmall(gateway))
+}

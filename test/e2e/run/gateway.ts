@@ -1,0 +1,147 @@
+/** Apps through the gateway: for `curl`, for tools that read OpenAPI, and while things fail. */
+import { existsSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { load } from '../../../bench/gateway/load.ts'
+import { expect, sleep, until } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { Page } from '../pages/page.ts'
+import { checkPages } from './gateway-pages.ts'
+import { expectSmall, expectTold, gatewayOn, keepCalling, told } from './gateways.ts'
+import type { StagedGateway } from './gateways.ts'
+import { runProgram } from './programs.ts'
+import { onStage, signal } from './stage.ts'
+import type { RunStage } from './stage.ts'
+
+const require = createRequire(import.meta.url)
+const hello = '200 {"msg":"Hello Jane"}'
+
+/** It exits while the file of `BROKEN` exists. `seen` tells how often `read` and `write` were called. */
+const code = `import { existsSync } from 'node:fs'
+import { createApp, many, service, type } from 'nitrostate/service'
+if (existsSync(process.env.BROKEN)) process.exit(1)
+const object = (properties) => type({ type: 'object', properties, required: Object.keys(properties) })
+const tree = { $defs: { leaf: { type: 'string' } }, anyOf: [{ $ref: '#/$defs/leaf' }, { type: 'array', items: { $ref: '#' } }] }
+let seen = 0
+await createApp()
+  .handle(
+    service('victim', {
+      call: { input: object({ name: { type: 'string' } }), reads: true, doc: 'Greets.' },
+      count: { input: object({ to: { type: 'number' } }), output: many(type({ type: 'number' })), reads: true },
+      chat: { input: many(type()), output: many(type()) },
+      'deep.tree': { input: type(tree) },
+      read: { reads: true }, write: {}, seen: {}, slow: {},
+    }),
+    {
+      call: ({ name }) => ({ msg: 'Hello ' + name }),
+      async *count({ to }) { for (let one = 1; one <= to; one++) yield one },
+      async *chat(lines) { for await (const line of lines) yield line.toUpperCase() },
+      'deep.tree': (input) => input,
+      read: (input) => (seen++, input), write: (input) => (seen++, input), seen: () => seen,
+      slow: async ({ ms }) => (console.log('slow call of ' + ms), await new Promise((end) => setTimeout(end, ms)), 'done'),
+    },
+  )
+  .handle(service('greeter', { hello: {} }), { hello: ({ name }) => ({ message: name }) })
+  .handle(service('unused', { call: {} }), { call: () => 'first' })
+  .run()`
+
+/** Runs the part. */
+export async function gateway(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
+  report.section('apps through the gateway')
+  await onStage(cluster, directory, 'gateway', async (stage) => {
+    const listed = await Page.serve()
+    const broken = join(stage.directory, 'broken')
+    const args = ['--metrics-listen', '127.0.0.1:0', '--allow-origin', `http://localhost:${listed.port}`]
+    const [gateway] = await Promise.all([gatewayOn(stage, args), stage.runner('m1')])
+    await runProgram(stage, 'victim', 'app', { code, args: ['--env', `BROKEN=${broken}`] })
+    await checkCalls(report, gateway)
+    await checkPages(report, gateway, listed, stage.directory, isShort)
+    if (!isShort) await checkDraining(report, stage)
+    await checkMinority(report, stage, gateway, isShort)
+    await report.check('with 100 callers that call as fast as they can, it takes less than 100 MB', async () => {
+      const calls = await load(Number(gateway.address.split(':')[1]), 100, isShort ? 2_000 : 15_000)
+      return `${calls} calls, ${expectSmall(gateway)}`
+    })
+    await checkLoss(report, stage, gateway, broken)
+  })
+}
+
+async function checkCalls(report: Report, { address }: StagedGateway): Promise<void> {
+  await report.check('curl with -d, -F, --json and a query gets "Hello Jane"', async () => {
+    const url = `${address.replace('127.0.0.1', 'localhost')}/victim/call`
+    for (const how of ['-d name=Jane', '-F name=Jane', `--json '{"name":"Jane"}'`])
+      await expectTold(`${how} ${url}`, hello)
+    await expectTold(`'${url}?name=Jane'`, hello)
+  })
+  await report.check('a validator accepts /openapi.json, and finds all that it refers to', async () => {
+    const { Validator } = require('@seriousme/openapi-schema-validator')
+    const document = (await (await fetch(`http://${address}/openapi.json`)).json()) as { paths: object }
+    const paths = Object.keys(document.paths)
+    expect(paths.includes('/victim/deep/tree') && paths.includes('/greeter/hello'), `it has ${String(paths)}`)
+    const validator = new Validator()
+    const { valid, errors } = await validator.validate(document)
+    expect(valid === true && validator.version === '3.1', () => JSON.stringify(errors))
+    validator.resolveRefs()
+    return `${paths.length} paths`
+  })
+}
+
+async function checkDraining(report: Report, stage: RunStage): Promise<void> {
+  await report.check('after SIGTERM it answers the call under way, and ends with 0', async () => {
+    const { daemon, address } = await gatewayOn(stage)
+    const logs = stage.start('logs', 'logs victim --follow')
+    const answer = told(`--json '{"ms":3000}' ${address}/victim/slow`)
+    await logs.wrote(/slow call of 3000/)
+    const { code } = await daemon.stop()
+    expect((await answer) === '200 "done"' && code === 0, `exit code ${code}, and ${await answer}`)
+    await logs.stop()
+  })
+}
+
+async function checkMinority(report: Report, stage: RunStage, gateway: StagedGateway, isShort: boolean): Promise<void> {
+  const { cluster } = stage
+  const names = cluster.running
+  const leader = await cluster.whole(names)
+  const stopped = [leader, ...names.filter((name) => name !== leader).slice(0, 1)]
+  await report.check(
+    'calls go on with two of three nodes stopped, also first calls, and a new gateway starts',
+    async () => {
+      const stopCalling = keepCalling(`http://${gateway.address}/victim/call`, 'POST', 100)
+      try {
+        await Promise.all(stopped.map((name) => cluster.server(name).kill()))
+        // Longer than an answer about rights counts, and in the long form than leases last.
+        await sleep(isShort ? 1_000 : 20_000)
+        await expectTold(`-X POST ${gateway.address}/unused`, '200 "first"')
+        await expectTold(`${gateway.address}/readyz`, /^200 /)
+        await expectTold(`${gateway.address}/victin`, /^404 .*did you mean victim/)
+        const late = await gatewayOn(stage)
+        await expectTold(`-d name=Jane ${late.address}/victim/call`, hello)
+        await late.daemon.stop()
+      } catch (error) {
+        await stopCalling().catch(() => undefined)
+        throw error
+      }
+      return `${await stopCalling()} calls`
+    },
+  )
+  for (const name of stopped) cluster.start(name)
+  await cluster.whole(names)
+}
+
+async function checkLoss(report: Report, stage: RunStage, { address }: StagedGateway, broken: string): Promise<void> {
+  const line = `-d name=Jane ${address}/victim/call`
+  await report.check('the loss of the last instance turns 200 into 503 with the reason', async () => {
+    const [{ pid = 0 } = {}] = await stage.ready('victim')
+    await expectTold(line, hello)
+    writeFileSync(broken, '')
+    signal(pid, 'SIGKILL')
+    await until('the process is gone', () => !existsSync(`/proc/${pid}`))
+    await expectTold(line, /^503 /)
+    const last = await until('the exit code is told', () => expectTold(line, /^503 .*0 of 1 ready: exit code 1/))
+    return JSON.parse(last.slice(4)).message
+  })
+  await report.check('and remove turns that into 404', async () => {
+    await stage.ok('service remove victim')
+    await until('it is unknown', async () => (await told(line)).startsWith('404 '))
+  })
+}

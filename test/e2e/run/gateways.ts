@@ -1,0 +1,73 @@
+/** Gateways on a stage, and callers of them. */
+import { Agent, request } from 'node:http'
+import { expect, sleep } from '../harness/index.ts'
+import { curl } from '../service/curl.ts'
+import type { Daemon } from './daemon.ts'
+import type { RunStage } from './stage.ts'
+
+const memoryMbMax = 100
+
+export interface StagedGateway {
+  readonly daemon: Daemon
+  readonly address: string
+  /** Empty without `--metrics-listen`. */
+  readonly metrics: string
+}
+
+/** Starts a gateway on a free port, and waits until it listens. */
+export async function gatewayOn(stage: RunStage, args: readonly string[] = []): Promise<StagedGateway> {
+  const daemon = stage.start('gateway', ['gateway', 'http', '--listen', '127.0.0.1:0', '--exit-with-parent', ...args])
+  const [line] = await daemon.wrote(/^.*"msg":"listening".*$/m)
+  const { address, metrics = '' } = JSON.parse(line)
+  return { daemon, address, metrics }
+}
+
+/** What `curl` gets, as `STATUS BODY`. */
+export async function told(line: string): Promise<string> {
+  const { out } = await curl(`-w '%{http_code}' ${line}`)
+  return `${out.slice(-3)} ${out.slice(0, -3).trim()}`
+}
+
+/** Fails unless `curl` gets that. */
+export async function expectTold(line: string, wanted: string | RegExp): Promise<string> {
+  const got = await told(line)
+  expect(typeof wanted === 'string' ? got === wanted : wanted.test(got), `curl ${line}: ${got}`)
+  return got
+}
+
+export function expectSmall({ daemon }: StagedGateway): string {
+  const { most } = daemon.memoryMb()
+  expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
+  return `${most.toFixed(0)} MB at most`
+}
+
+/** Calls at a steady rate. The function that is returned stops that, and tells how many were made. It fails if one has. */
+export function keepCalling(url: string, method: 'GET' | 'POST', perSecond: number): () => Promise<number> {
+  const agent = new Agent({ keepAlive: true, maxSockets: 100 })
+  const failures: string[] = []
+  const calls: Promise<void>[] = []
+  const call = (): Promise<void> =>
+    new Promise<void>((resolve, reject) => {
+      const sent = request(url, { method, agent }, (response) => {
+        const isWell = response.statusCode === 200
+        response.toArray().then((body) => (isWell ? resolve() : reject(new Error(body.join('')))), reject)
+      })
+      sent.on('error', reject).end(method === 'POST' ? '{"name":"Jane"}' : undefined)
+    }).catch((error: unknown) => void failures.push(String(error)))
+  const startMs = performance.now()
+  let isOver = false
+  const calling = (async (): Promise<void> => {
+    while (!isOver) {
+      await sleep(10)
+      while (calls.length < ((performance.now() - startMs) * perSecond) / 1000) calls.push(call())
+    }
+  })()
+  return async () => {
+    isOver = true
+    await calling
+    await Promise.all(calls)
+    agent.destroy()
+    expect(failures.length === 0, `${failures.length} of ${calls.length} calls have failed; the first: ${failures[0]}`)
+    return calls.length
+  }
+}
