@@ -20,7 +20,8 @@ import { scriptArgs } from './harness/usage.ts'
 
 const mainPath = resolve('dist/src/cli/main.js')
 const appPath = fileURLToPath(new URL('gateway/app.js', import.meta.url))
-const warmupMs = 4_000
+/** V8 compiles what runs often, and on a busy machine no time says when it has. */
+const warmupCalls = 50_000
 
 const { values } = scriptArgs('bench/gateway.ts', {
   options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '2' } },
@@ -54,9 +55,20 @@ await withDirectory(async (directory) => {
   const node = `127.0.0.1:${nodePort}`
   start('node', mainPath, 'server', '--data-dir', join(directory, 'n1'), '--listen', node)
   const app = start('app', appPath, node, String(appPort))
-  const gateway = start('gateway', mainPath, 'gateway', 'http', '--endpoints', node, '--listen', `127.0.0.1:${gatewayPort}`)
+  const gateway = start(
+    'gateway',
+    mainPath,
+    'gateway',
+    'http',
+    '--endpoints',
+    node,
+    '--listen',
+    `127.0.0.1:${gatewayPort}`,
+  )
   await eventually(60_000, () => load(gatewayPort, 1, 0))
-  for (const port of [appPort, gatewayPort]) await load(port, 100, warmupMs)
+  for (const port of [appPort, gatewayPort]) {
+    for (let calls = 0; calls < warmupCalls;) calls += await load(port, 100, 1_000)
+  }
   const rows: string[][] = []
   for (const callers of [100, 10, 1]) {
     const measured: { own: number; ofGateway: number; ofApp: number }[] = []
