@@ -3,8 +3,8 @@
  *
  *   npm run bench -- gateway [--rounds <n>] [--seconds <n>]
  *
- * A node, an app and a gateway are processes of their own on 127.0.0.1. A name of 100 letters goes out as JSON and comes back. Both ways are
- * loaded in turn; the order is reversed every other round. Figures are medians of the rounds, ratios those of the ratios within each round.
+ * A node, an app and a gateway are processes of their own on 127.0.0.1. A name of 100 letters goes out as JSON and comes back.
+ * Both ways are loaded in turn, in reverse every other round. Figures are medians of the rounds, ratios those of each round's ratios.
  * Processor time is that of the app and the gateway, with all their threads, and not that of the callers.
  */
 import { readFileSync } from 'node:fs'

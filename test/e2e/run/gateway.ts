@@ -131,7 +131,7 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
 async function checkLoss(report: Report, stage: RunStage, { address }: StagedGateway, broken: string): Promise<void> {
   const line = `-d name=Jane ${address}/victim/call`
   await report.check('the loss of the last instance turns 200 into 503 with the reason', async () => {
-    const [{ pid = 0 } = {}] = await stage.ready('victim')
+    const pid = (await stage.ready('victim'))[0]?.pid ?? 0
     await expectTold(line, hello)
     writeFileSync(broken, '')
     signal(pid, 'SIGKILL')
