@@ -163,6 +163,7 @@ export class Instance {
   private async start(): Promise<void> {
     const { ports, apps } = this.around
     const { place, placed } = this
+    this.log.begin()
     const [release, prepared] = (await this.prepare()) ?? []
     if (release === undefined || prepared === undefined) return
     try {

@@ -93,7 +93,9 @@ export interface InstanceLog {
   say(line: string): void
   /** Is called when a process has ended: what it left of a line is a line. */
   flush(): void
-  /** The newest lines, oldest first. */
+  /** Is called before each try to build and start. */
+  begin(): void
+  /** The newest lines of this try, oldest first. */
   lastLines(): readonly string[]
   /** `isForGood`: no process writes any more. */
   close(isForGood: boolean): void

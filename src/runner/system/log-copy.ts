@@ -25,6 +25,8 @@ export class LogCopy {
   private readonly err: RawOutput
   /** Times never go back within a log. */
   private at: number
+  /** How many lines were written since {@link begin}. */
+  private fresh = Infinity
 
   constructor(place: Local, options: CopyOptions) {
     const { layout, limits, punch } = options
@@ -75,6 +77,7 @@ export class LogCopy {
   }
 
   private line(stream: StoredLine['stream'], text: string | undefined): StoredLine {
+    if (text !== undefined) this.fresh++
     this.at = Math.max(this.at, Math.floor(this.options.clock.wallMs()))
     return { at: this.at, stream, text, copied: [this.out.copied, this.err.copied] }
   }
@@ -84,11 +87,17 @@ export class LogCopy {
     this.err.endLine()
   }
 
+  /** What the log has so far is not among the last lines. */
+  begin(): void {
+    this.fresh = 0
+  }
+
   /** As many of the newest lines as a report holds, oldest first. */
   lastLines(): readonly string[] {
     const lines: string[] = []
     let bytes = 0
     for (const { text } of this.log.newest()) {
+      if (lines.length === this.fresh) break
       if (text === undefined) continue
       const line = text.length > lastLineLengthMax ? `${text.slice(0, lastLineLengthMax)}…` : text
       bytes += Buffer.byteLength(JSON.stringify(line)) + 1

@@ -54,6 +54,7 @@ export class Logs {
     return {
       say: (line) => this.use(open, (copy) => caughtUp(copy).say(line)),
       flush: () => this.use(open, (copy) => copy.endLines()),
+      begin: () => this.use(open, (copy) => caughtUp(copy).begin()),
       lastLines: () => this.use(open, (copy) => caughtUp(copy).lastLines()) ?? [],
       close: (isForGood) => void (open.isEnded = isForGood),
     }

@@ -80,7 +80,12 @@ export class FakeMachine implements Machine {
   }
 
   openLog(): ReturnType<Machine['openLog']> {
-    return { say: (line) => void this.said.push(line), flush() {}, lastLines: () => this.said.slice(-1), close() {} }
+    let from = 0
+    return {
+      ...{ say: (line) => void this.said.push(line), flush() {}, close() {} },
+      begin: () => void (from = this.said.length),
+      lastLines: () => this.said.slice(from).slice(-1),
+    }
   }
 }
 

@@ -208,6 +208,19 @@ test('while a log cannot be written the output waits, and the runner says so onc
   expect(await scene.read()).toEqual(['one', 'two'])
 })
 
+test('the last lines are those of this try, although the log has what earlier releases wrote', () => {
+  const scene = stage({ filesMax: 10 })
+  scene.write('old\n')
+  scene.copy()
+  scene.write('uncopied\n')
+  const log = logsOf(scene).logs.open(first)
+  log.begin()
+  expect(log.lastLines()).toEqual([])
+  log.say('starting')
+  scene.write('new\n', 'err')
+  expect(log.lastLines()).toEqual(['starting', 'new'])
+})
+
 test('of ended instances the last ten logs stay for a week, with what they wrote while no runner ran', async () => {
   const scene = stage()
   const { layout, time, write, copy } = scene

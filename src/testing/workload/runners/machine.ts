@@ -150,7 +150,7 @@ export class RunnerMachine {
         },
         answering: (port) => Promise.resolve(system.answers(port) ? `127.0.0.1:${port}` : undefined),
       },
-      openLog: () => ({ say() {}, flush() {}, lastLines: () => [], close() {} }),
+      openLog: () => ({ say() {}, flush() {}, begin() {}, lastLines: () => [], close() {} }),
     }
   }
 
