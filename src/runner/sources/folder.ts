@@ -11,6 +11,7 @@ import type { Packed } from '../deploy/upload.ts'
 import { runLimits } from '../state/values.ts'
 import { ignoreRules, isIgnored } from './ignore.ts'
 import type { IgnoreRule } from './ignore.ts'
+import { textOf } from './manifest.ts'
 import { headerOf, paddingAfter, tarEnd } from './tar.ts'
 import type { TarEntry } from './tar.ts'
 import { isWithin } from './unpack.ts'
@@ -31,9 +32,11 @@ export async function listFolder(folder: string, limits: Limits = runLimits): Pr
   const entries: TarEntry[] = []
   let bytes = 0
   const walk = async (root: string, base: string, above: readonly IgnoreRule[]): Promise<void> => {
-    const names = (await readdir(join(root, base))).sort()
+    const found = await readdir(join(root, base), { withFileTypes: true })
+    const names = found.map(({ name }) => name).sort()
     if (base !== '' && isDataDirectory(names)) return
-    const text = names.includes('.gitignore') ? await readFile(join(root, base, '.gitignore'), 'utf8') : ''
+    const hasRules = found.some((one) => one.name === '.gitignore' && !one.isDirectory())
+    const text = hasRules ? textOf(await readFile(join(root, base, '.gitignore'))) : ''
     const rules = [...above, ...ignoreRules(text, base)]
     for (const name of names.filter((one) => !leftOut.test(one))) {
       const entry = await entryOf(root, base + name, rules)
@@ -64,8 +67,13 @@ function isDataDirectory(names: readonly string[]): boolean {
 /** Undefined for what is ignored, and for sockets and the like. */
 async function entryOf(root: string, path: string, rules: readonly IgnoreRule[]): Promise<TarEntry | undefined> {
   const at = join(root, path)
-  const facts = await lstat(at)
-  if (isIgnored(rules, path, facts.isDirectory())) return undefined
+  const facts = await lstat(at).catch((error: unknown) => {
+    // An editor may have taken away a file of its own meanwhile.
+    if (isIgnored(rules, path, false) || isIgnored(rules, path, true)) return undefined
+    if (!path.includes('\uFFFD')) throw error
+    throw new NitroError('InvalidArgument', `the name of ${path} is not UTF-8: rename it, or name it in .gitignore`)
+  })
+  if (facts === undefined || isIgnored(rules, path, facts.isDirectory())) return undefined
   const plain = { path, bytes: 0, isExecutable: false, target: '' }
   if (facts.isDirectory()) return { ...plain, type: 'directory' }
   if (facts.isFile()) return { ...plain, type: 'file', bytes: facts.size, isExecutable: (facts.mode & 0o100) !== 0 }

@@ -1,11 +1,21 @@
 /** Packing and unpacking, with git and tar as oracles. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { chmodSync, readFileSync, readdirSync, readlinkSync, statSync, symlinkSync, utimesSync } from 'node:fs'
+import {
+  chmodSync,
+  readFileSync,
+  readdirSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { listFolder, pack } from '../../../src/runner/sources/folder.ts'
+import { readObject } from '../../../src/runner/sources/manifest.ts'
 import { headerOf, paddingAfter, tarEnd } from '../../../src/runner/sources/tar.ts'
 import type { TarEntry } from '../../../src/runner/sources/tar.ts'
 import { unpack } from '../../../src/runner/sources/unpack.ts'
@@ -24,6 +34,25 @@ describe('a packed folder', () => {
     expect(await hashOf(other)).toBe(await hashOf(one))
     chmodSync(join(other, 'a.js'), 0o700)
     expect(await hashOf(other)).not.toBe(await hashOf(one))
+  })
+
+  test('leaves out what a .gitignore in UTF-16 names, and takes a folder of that name for a folder', async () => {
+    const wide = Buffer.from('\uFEFFsecret\r\n', 'utf16le')
+    const folder = folderWith({ '.gitignore': wide, secret: '', 'a/.gitignore/b': '' })
+    expect(await filesOf(folder)).toEqual(['.gitignore', 'a/.gitignore/b'])
+  })
+
+  test('is refused for a package.json in UTF-16', async () => {
+    const folder = folderWith({ 'package.json': Buffer.from('\uFEFF{}', 'utf16le') })
+    await expect(readObject(folder, 'package.json')).rejects.toThrow(/package.json: it is UTF-16/)
+  })
+
+  test.runIf(process.platform === 'linux')('is refused for a name in Latin-1, unless that is ignored', async () => {
+    const folder = folderWith()
+    writeFileSync(Buffer.concat([Buffer.from(`${folder}/`), Buffer.from('café.txt', 'latin1')]), '')
+    await expect(filesOf(folder)).rejects.toThrow(/caf..txt is not UTF-8/)
+    writeFileSync(join(folder, '.gitignore'), '*.txt')
+    expect(await filesOf(folder)).toEqual(['.gitignore'])
   })
 
   test.each(['ours', 'tar'])('comes out as it went in, unpacked by %s', async (by) => {
