@@ -60,6 +60,8 @@ export function recipeAfter(before: Recipe | undefined, change: Change): Recipe 
   if (health !== undefined && kind === 'worker') refuse('a worker has no port, so its health can not be asked for')
   if (health !== undefined && kind === 'app')
     refuse('an app is ready when it has registered; a health path needs --kind port')
+  if (kind === 'port' && typeof change.env?.['PORT'] === 'string')
+    refuse('PORT is set by the runner, since instances run side by side; a --kind worker may have a port of its own')
   if (command?.[0] === '') refuse('the command begins with an empty word')
   const recipe = { kind, source, command: command?.length === 0 ? undefined : command, env, health }
   const bytes = bytesOf({ ...recipe, by: '', at: 0 })
@@ -95,6 +97,8 @@ export function wantedAfter(
   if (single && instances !== 1) refuse('a single service has one instance; --no-single allows more')
   const name = (change.domain ?? (kind === 'port' ? before?.domain : ''))?.toLowerCase() || undefined
   if (name !== undefined && !domain.test(name)) refuse(`the domain is a name such as shop.example, not "${name}"`)
+  if (change.domain !== undefined && /^(?:localhost|[\d.]+)$/.test(name ?? ''))
+    refuse(`${name} is an address of the gateway itself: the domain is a name such as shop.example or shop.localhost`)
   if (name !== undefined && kind !== 'port') refuse('only a program that listens on PORT has a domain: see --kind')
   const wanted = { ...before, release, instances, running, single, on, memoryMb, domain: name }
   readWanted(bytesOf(wanted))
