@@ -111,6 +111,19 @@ describe.each(['here', 'there'])('a website on the host "%s"', (host) => {
     await expect(ask(gateway, `/${host}-dies/half`)).rejects.toThrow('aborted')
   })
 
+  test('whose answer cannot be read is asked once, and the caller is told why', async () => {
+    let count = 0
+    await site(`${host}-wordy`, host, (_request, response) => {
+      count++
+      response.setHeader('set-cookie', 'a'.repeat(20_000)).end()
+    })
+    expect(await ask(gateway, `/${host}-wordy`)).toMatchObject({
+      status: 502,
+      json: { message: expect.stringContaining('more than 16 KiB of headers') },
+    })
+    expect(count).toBe(1)
+  })
+
   test('whose instance refuses has its POST go to another one, body and all', async () => {
     const { server } = await site(`${host}-two`, host)
     await new Promise((resolve) => server.close(resolve))

@@ -10,9 +10,10 @@ import type { Visit } from './visit.ts'
  * - `over`: the answer has begun, or the caller has left.
  * - `unsent`: the program has got nothing.
  * - `broken`: it may have got the request, and gave no answer.
+ * - `garbled`: its answer is no HTTP, or has too long a head.
  * - `late`: it gave none in time; `stalled`: the caller's body did not go on.
  */
-export type Outcome = 'over' | 'unsent' | 'broken' | 'late' | 'stalled'
+export type Outcome = 'over' | 'unsent' | 'broken' | 'garbled' | 'late' | 'stalled'
 
 export interface Sending {
   readonly visit: Visit
@@ -58,8 +59,10 @@ export function send(
         else giveUp(request.complete || outgoing.writableNeedDrain ? 'late' : 'stalled')
       })
     }
-    const fail = (): void => {
-      if (!response.headersSent) giveUp(isSent ? 'broken' : 'unsent')
+    const fail = (error?: NodeJS.ErrnoException): void => {
+      if (response.headersSent) return
+      if (error === undefined || error.code?.startsWith('HPE_') === true) giveUp('garbled')
+      else giveUp(isSent ? 'broken' : 'unsent')
     }
     wait()
     response.once('close', ended)

@@ -3,6 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
+import { nodeHttp } from '../../../../net/node-http.ts'
 import { HttpError, headerOf, isEncrypted, pathAndQuery, pause, tokenOf } from '../../../service/gateway.ts'
 import { isGranted, withLoginAsked } from '../known/callers.ts'
 import { lapsedMs } from '../known/namespace.ts'
@@ -162,7 +163,9 @@ function failureOf(outcome: Outcome, name: string): NitroError {
   if (outcome === 'stalled')
     return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the body did not go on')
   if (outcome === 'late') return new NitroError('Timeout', `${name} did not answer in time`, { executed: 'maybe' })
-  return new NitroError('ConnectionClosed', `the instance of ${name} went away before it answered`, {
-    executed: 'maybe',
-  })
+  const what =
+    outcome === 'garbled'
+      ? `gave an answer that is no HTTP/1, or has more than ${nodeHttp.maxHeaderSize >> 10} KiB of headers`
+      : 'went away before it answered'
+  return new NitroError('ConnectionClosed', `the instance of ${name} ${what}`, { executed: 'maybe' })
 }
