@@ -1,5 +1,5 @@
 /** The exit codes of commands, and one line of advice for each error that a person can do something about. */
-import { isNitroError, messageOf, type ErrorCode } from '../../base/index.ts'
+import { isNitroError, messageOf, type ErrorCode, type NitroError } from '../../base/index.ts'
 import { asTyped } from '../server/index.ts'
 import { escapeText } from './bytes-text.ts'
 import { shortMessage } from './unreachable.ts'
@@ -69,7 +69,6 @@ const hints: Partial<Record<ErrorCode, string>> = {
   LearnerNotReady: 'the learner is still catching up: watch it in "nitrostate member list" and try again',
   UnsafeMembershipChange: 'add other members or bring them back first: see "nitrostate member list"',
   InviteInvalid: 'whoever runs the cluster can make another one: "nitrostate invite", on a member with --data-dir',
-  ReleaseFailed: 'the whole output is in "nitrostate logs NAME", and "nitrostate services NAME" shows what runs',
   NoRoom: 'the change is kept, and comes about as soon as it can; see "nitrostate service host list"',
   EncryptionRequired:
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
@@ -88,6 +87,14 @@ const hints: Partial<Record<ErrorCode, string>> = {
   SessionEvicted: 'the write may or may not have happened: read the key to find out',
 }
 
+const ownHints = new WeakMap<Error, string>()
+
+/** Gives an error another hint than that of its code, for a command that knows more. */
+export function withHint(error: NitroError, hint: string): NitroError {
+  ownHints.set(error, hint)
+  return error
+}
+
 /** The exit code for an error that a command threw. */
 export function exitCodeFor(error: unknown): number {
   if (error instanceof ExitWith) return error.exitCode
@@ -99,7 +106,7 @@ export function errorText(error: unknown, invocation = 'nitrostate'): string {
   if (!isNitroError(error)) return `error: ${escapeText(messageOf(error))}\n`
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
   const message = asTyped(escapeText(shortMessage(error)), invocation)
-  const hint = hints[error.code]?.replaceAll('"nitrostate ', `"${invocation} `)
+  const hint = (ownHints.get(error) ?? hints[error.code])?.replaceAll('"nitrostate ', `"${invocation} `)
   const lines = error.code === 'BuildFailed' || error.code === 'ReleaseFailed' ? lastLines(error.details['lines']) : ''
   return `error: ${error.code}: ${message}${happened}\n${lines}${hint === undefined ? '' : `hint: ${hint}\n`}`
 }

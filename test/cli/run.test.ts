@@ -98,3 +98,14 @@ test('a release that fails is told with its last lines', () => {
   })
   expect(errorText(error)).toBe('error: BuildFailed: npm ci ended with exit code 1\n  | npm error 404\n')
 })
+
+test('the hint about a failed release names the service', async () => {
+  await cli('run', folderWith({ 'app.js': '' }), '--name', 'broken', '--no-wait')
+  const broken = placeOf('broken')
+  // The verdict is there first, for the revision that the update gets after it.
+  const revision = (await node.store.put('now', '')).revision + 2
+  const failure = { code: 'ReleaseFailed', message: 'release 1 has ended', lines: [] } as const
+  await node.store.put(progressKey(broken), bytesOf({ revision, state: 'failed', good: 0, since: 0, failure }))
+  const { err } = await cli('service', 'update', 'broken', '--instances', '2')
+  expect(err).toContain('hint: the whole output is in "nitrostate logs broken"')
+})

@@ -40,6 +40,14 @@ describe('service config', () => {
     expect((await run('config get typed db.url')).out).toBe('pg://db\n')
   })
 
+  test('says how to get a cluster that takes secrets', async () => {
+    const { code, err } = await run('config set bare db.url pg://db --secret', {
+      node: { ...cluster, auth: node.auth },
+    })
+    expect(code).toBe(1)
+    expect(err).toMatch(/^error: EncryptionRequired: .*\nhint: .*"nitrostate dev --tls".*\n$/)
+  })
+
   test('prints a secret only by its own path, and stores no plain text', async () => {
     await run('config set safe db.password --secret', { typed: ['12345678\r'] })
     expect(await json('config get safe')).toEqual({ db: { password: '(secret)' } })

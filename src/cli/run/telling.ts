@@ -4,6 +4,7 @@ import { settled } from '../../runner/deploy/index.ts'
 import type { Deployed, ServiceState } from '../../runner/deploy/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
+import { withHint } from '../exit-codes.ts'
 import { printRecord } from '../output.ts'
 import type { Site } from './site.ts'
 
@@ -39,7 +40,9 @@ export async function tell(
     } else await line.add('written')
   } catch (error) {
     await line.end(isNitroError(error) ? 'failed' : 'not waited for')
-    throw error
+    if (!isNitroError(error, 'ReleaseFailed')) throw error
+    const hint = `the whole output is in "nitrostate logs ${name}", and "nitrostate services ${name}" shows what runs`
+    throw withHint(error, hint)
   }
   await line.end()
   if (site.output !== 'table')

@@ -1,10 +1,11 @@
 /** `nitrostate service config get|set|delete|versions|rollback` */
 import { Argument, Command, Option } from 'commander'
-import { NitroError, text } from '../../../../base/index.ts'
+import { isNitroError, NitroError, text } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../service/index.ts'
 import { withApp, type Guest } from '../../app.ts'
 import { integer } from '../../arguments.ts'
 import { note, readText, type CliContext } from '../../context.ts'
+import { withHint } from '../../exit-codes.ts'
 import { printJson } from '../../json-output.ts'
 import { announce, usesNamespace } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
@@ -84,9 +85,17 @@ function setCommand(context: CliContext): Command {
       await announce(context, command)
       const value = valueOf(given === undefined || given === '-' ? await typed(context, flags) : given, flags)
       await change(context, command, service, (settings, { timeoutMs }) =>
-        settings.set(path, value, { secret: flags.secret, timeoutMs }),
+        settings.set(path, value, { secret: flags.secret, timeoutMs }).catch(refusedSecret),
       )
     })
+}
+
+/** The cluster has let the caller in, so it is the cluster that lacks encryption, not the caller an identity. */
+function refusedSecret(error: unknown): never {
+  if (!isNitroError(error, 'EncryptionRequired')) throw error
+  const hint =
+    'secrets need encryption, as with "nitrostate dev --tls"; without --secret the value is kept in plain text'
+  throw withHint(error, hint)
 }
 
 /** Standard input without its last line end. */
