@@ -80,9 +80,17 @@ export async function withServices(
   if (rest.length === 0 || (isSlip(service, root) && !(found === 'no answer' && looksLikeCall))) return { args }
   // The call says what is wrong: there is no such service, or no right to see it.
   if (found === 'refused') return call
-  if (found === 'absent') return { ...call, remark: `It is no command either. See "${context.invocation} --help".\n` }
+  if (found === 'absent') return { ...call, remark: noCommand(service, root, context.invocation) }
   const longer = `"${context.invocation} call ${service} ..." says more`
   return { args, remark: `hint: if ${service} is a service: no cluster has answered within a second; ${longer}\n` }
+}
+
+/** People leave out the word `service`, as in `stop shop`. */
+function noCommand(word: string, root: Command, invocation: string): string {
+  const group = root.commands.find((command) => command.name() === 'service')
+  return group?.commands.some((command) => command.name() === word) === true
+    ? `hint: the command is "${invocation} service ${word}"\n`
+    : `It is no command either. See "${invocation} --help".\n`
 }
 
 /** Whether a word is a built-in command with a slip of the fingers. */

@@ -131,6 +131,7 @@ describe('a call', () => {
     ['shop ordr', 3, 'no endpoint ordr; did you mean order?'],
     ['shopp call', 3, 'no service shopp; did you mean shop?'],
     ['call nobody', 3, 'no service nobody'],
+    ['stop shop', 3, 'hint: the command is "nitrostate service stop"'],
     ['--namespace far shop call', 3, 'the namespace far has no service shop'],
   ])('%s ends with %i', async (line, code, message) => {
     expect(await run(line)).toMatchObject({ code, out: '', err: expect.stringContaining(message) })

@@ -157,3 +157,15 @@ test('retryable errors say "try later" by exit code 5, except those only waiting
 test('a timeout says that the write may still happen', () => {
   expect(errorText(new NitroError('Timeout', 'no answer after 10 s'))).toContain('(it may still happen)')
 })
+
+test.each([
+  ['service list', 'services'],
+  ['service logs shop', 'logs shop'],
+  ['service restart shop', 'service update shop --restart'],
+  ['service rollback shop', 'service update shop --to RELEASE'],
+  ['start shop', 'service start shop'],
+  ['start', 'dev'],
+])('"%s" is answered with "%s"', async (typed, meant) => {
+  const { code, err } = await runBoxed(typed.split(' '))
+  expect([code, err.split('\n').at(-2)]).toEqual([2, `hint: nitrostate ${meant}`])
+})
