@@ -61,10 +61,15 @@ class DiskPreparer implements Preparer {
     const shelves = { boot: thisBoot(), later }
     this.client = client
     this.releases = join(directory, 'releases')
-    mkdirSync(this.releases, { recursive: true, mode: 0o700 })
+    this.makeDirectory()
     this.code = new Shelf(join(directory, 'code'), shelves)
     this.packages = new Shelf(join(directory, 'packages'), shelves)
     this.credentials = new Credentials(client, endpoints, join(directory, 'identities'))
+  }
+
+  /** It may have been deleted since. */
+  private makeDirectory(): void {
+    mkdirSync(this.releases, { recursive: true, mode: 0o700 })
   }
 
   async prepare(preparation: Preparation): Promise<Prepared> {
@@ -90,6 +95,7 @@ class DiskPreparer implements Preparer {
     const service = `${place.namespace}/${place.name}`
     if (!isServiceName(service)) throw new NitroError('BuildFailed', `"${service}" is no name of a service`)
     const name = nameFor(platform, service, release.source)
+    this.makeDirectory()
     writeFileSync(join(this.releases, `${fileOf(preparation)}.${name}`), '')
     const make = (made: string): Promise<void> =>
       this.builds.take('', signal, async () => {
@@ -108,6 +114,7 @@ class DiskPreparer implements Preparer {
     const used = [...given, ...this.underWay]
     const files = new Set(used.map(fileOf))
     const code = new Set<string>()
+    this.makeDirectory()
     for (const file of readdirSync(this.releases)) {
       const [release = '', name = ''] = file.split('.')
       if (files.has(release)) code.add(name)

@@ -51,7 +51,7 @@ export class Shelf {
   private async made(name: string, make: (directory: string) => Promise<void>): Promise<string> {
     const path = join(this.root, `${name}-${randomUUID().slice(0, 8)}`)
     try {
-      await mkdir(path)
+      await mkdir(path, { recursive: true })
       await make(path)
       this.label(name, { directory: basename(path), boot: this.options.boot })
     } catch (error) {
@@ -99,6 +99,7 @@ export class Shelf {
 
   /** Removes what is half made, and all whole ones but those named and the newest `spare` others. What is in use at this moment stays. */
   async keepOnly(names: ReadonlySet<string>, spare: number): Promise<void> {
+    if (!existsSync(this.root)) return
     const files = readdirSync(this.root).filter((file) => !this.turns.has(file.split(/[-.]/, 1).join('')))
     const whole = files.flatMap((file) => {
       const name = basename(file, ending)

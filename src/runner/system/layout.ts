@@ -8,7 +8,7 @@
  *     logs/NS/NAME/I.jsonl           the copy; older lines are in I.1.jsonl, I.2.jsonl ...
  *     home/                          HOME of services, so that none finds the login of the runner's user
  */
-import { readdirSync } from 'node:fs'
+import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ServicePlace } from '../state/model.ts'
 
@@ -32,6 +32,11 @@ export class Layout {
     this.instances = join(directory, 'instances')
     this.logs = join(directory, 'logs')
     this.home = join(directory, 'home')
+  }
+
+  /** Also before each start: cleaners of temporary files and people delete directories that are in use. */
+  make(): void {
+    for (const folder of [this.runners, this.instances, this.home]) mkdirSync(folder, { recursive: true, mode: 0o700 })
   }
 
   record(place: Local): string {

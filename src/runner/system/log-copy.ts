@@ -31,6 +31,7 @@ export class LogCopy {
   constructor(place: Local, options: CopyOptions) {
     const { layout, limits, punch } = options
     this.options = options
+    layout.make()
     this.log = new LogFile(layout, place, limits)
     const [last] = this.log.newest()
     this.at = last?.at ?? 0

@@ -1,5 +1,5 @@
 /** The logs of a host: when output is copied, what happens while the disk fails, and how long the logs of ended instances stay. */
-import { rmSync, rmdirSync, statSync } from 'node:fs'
+import { existsSync, rmSync, rmdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { messageOf } from '../../../base/index.ts'
 import type { Logger, Scheduler, Timer } from '../../../base/index.ts'
@@ -54,10 +54,21 @@ export class Logs {
     return {
       say: (line) => this.use(open, (copy) => caughtUp(copy).say(line)),
       flush: () => this.use(open, (copy) => copy.endLines()),
-      begin: () => this.use(open, (copy) => caughtUp(copy).begin()),
+      begin: () => this.begin(open),
       lastLines: () => this.use(open, (copy) => caughtUp(copy).lastLines()) ?? [],
       close: (isForGood) => void (open.isEnded = isForGood),
     }
+  }
+
+  /** The next process writes to the files that have these names, which are other ones if somebody has deleted them. */
+  private begin(open: Open): void {
+    const { layout } = this.options
+    const paths = [layout.raw(open.place, 'out'), layout.raw(open.place, 'err'), layout.log(open.place, 0)]
+    if (open.copy !== undefined && !paths.every((path) => existsSync(path))) {
+      open.copy.close(false)
+      open.copy = undefined
+    }
+    this.use(open, (copy) => caughtUp(copy).begin())
   }
 
   private use<T>(open: Open, use: (copy: LogCopy) => T): T | undefined {

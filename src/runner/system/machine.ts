@@ -54,8 +54,7 @@ export function openMachine(options: MachineOptions): SystemMachine {
 
 function open({ directory, nitrostate, clock, scheduler, logger }: MachineOptions): SystemMachine {
   const layout = new Layout(directory)
-  for (const folder of [layout.runners, layout.instances, layout.home])
-    mkdirSync(folder, { recursive: true, mode: 0o700 })
+  layout.make()
   const table = processTable()
   const processes = new SystemProcesses({ table, layout, nitrostate, logger })
   const claim = takeDirectory(layout, (pid) => processes.markOf(pid))

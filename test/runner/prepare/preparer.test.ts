@@ -1,5 +1,5 @@
 /** The preparer on a real disk, with an encrypted node. What needs npm is in `e2e:run`. */
-import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -60,6 +60,16 @@ describe('a release', () => {
       code: 'BuildFailed',
       message: expect.stringMatching(/DB .* missing/),
     })
+  })
+
+  test('is built again after the directory was deleted', async () => {
+    const home = folderWith()
+    const [preparer, preparation] = [preparerIn(home), await released(1, { 'app.js': '1' })]
+    await preparer.prepare(preparation)
+    rmSync(home, { recursive: true })
+    await preparer.keepOnly([preparation])
+    const { directory, environment } = await preparer.prepare(preparation)
+    expect([join(directory, 'app.js'), environment['NITROSTATE_IDENTITY'] ?? ''].map(existsSync)).toEqual([true, true])
   })
 
   test('is built once for instances, runners and releases of the same code, and goes with the last of them', async () => {

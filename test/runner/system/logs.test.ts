@@ -221,6 +221,18 @@ test('the last lines are those of this try, although the log has what earlier re
   expect(log.lastLines()).toEqual(['starting', 'new'])
 })
 
+test('after the directory was deleted, the output of the next process is copied', async () => {
+  const scene = stage()
+  const { logs, pass } = logsOf(scene)
+  const log = logs.open(first)
+  log.say('before')
+  for (const folder of [scene.layout.instances, scene.layout.logs]) rmSync(folder, { recursive: true })
+  log.begin()
+  scene.write('after\n')
+  pass()
+  expect(await scene.read()).toEqual(['after'])
+})
+
 test('of ended instances the last ten logs stay for a week, with what they wrote while no runner ran', async () => {
   const scene = stage()
   const { layout, time, write, copy } = scene
