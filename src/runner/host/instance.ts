@@ -9,6 +9,7 @@
  */
 import { hex, isNitroError, messageOf } from '../../../base/index.ts'
 import type { End, InstancePlace, Placed, Release, Report } from '../state/model.ts'
+import { tagOf, tagVariable } from './environment.ts'
 import type { AppHosts } from './environment.ts'
 import { Group, endText, lives } from './group.ts'
 import { fetchRelease, launch } from './launch.ts'
@@ -64,7 +65,7 @@ export class Instance {
   group: Group | undefined
   /** The value of `PORT`, from the moment it is chosen; 0 for none. */
   port = 0
-  /** From before a process starts until it is gone, so that it is never taken for a stray. */
+  /** From before a process is prepared until it is gone, so that it is never taken for a stray. */
   startId: string | undefined
   private readonly around: Surroundings
   private readonly log: InstanceLog
@@ -164,13 +165,13 @@ export class Instance {
     const { ports, apps } = this.around
     const { place, placed } = this
     this.log.begin()
-    const [release, prepared] = (await this.prepare()) ?? []
+    const startId = (this.startId = hex(ports.random.bytes(startIdBytes)))
+    const [release, prepared] = (await this.prepare(startId)) ?? []
     if (release === undefined || prepared === undefined) return
     try {
       const port = (this.port = release.kind === 'port' ? await this.around.freePort() : 0)
       if (this.stop.signal.aborted || !this.around.mayStart()) return
       this.log.say(`starting release ${placed.release}`)
-      const startId = (this.startId = hex(ports.random.bytes(startIdBytes)))
       const { ended, mark } = await launch(ports, { place, placed, release, prepared, apps, port, startId })
       const record = { place, placed, release, mark, startId, port, restarts: this.restarts, last: this.last }
       this.group = new Group(ports, record, ended, this.alarm.ring)
@@ -183,7 +184,7 @@ export class Instance {
   }
 
   /** Undefined after a failure and its pause. */
-  private async prepare(): Promise<readonly [Release, Prepared] | undefined> {
+  private async prepare(startId: string): Promise<readonly [Release, Prepared] | undefined> {
     const { ports } = this.around
     const { place, placed } = this
     const { signal } = this.stop
@@ -191,7 +192,8 @@ export class Instance {
     try {
       const release = (this.release ??= await fetchRelease(ports, place, placed.release, signal))
       const say = (line: string): void => this.log.say(line)
-      return [release, await ports.preparer.prepare({ place, number: placed.release, release, signal, say })]
+      const marks = { [tagVariable]: tagOf(ports.machine.id, place, startId) }
+      return [release, await ports.preparer.prepare({ place, number: placed.release, release, signal, say, marks })]
     } catch (error) {
       if (signal.aborted) return undefined
       for (const line of messageOf(error).split('\n')) this.log.say(line)

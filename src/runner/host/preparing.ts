@@ -6,6 +6,8 @@ export interface Preparation {
   readonly number: number
   readonly release: Release
   readonly signal: AbortSignal
+  /** Variables for npm and its scripts, by which the next runner finds them if this one is killed. */
+  readonly marks?: Readonly<Record<string, string>> | undefined
   /** Gets the output of installing, for the instance's log. */
   readonly say: (line: string) => void
 }

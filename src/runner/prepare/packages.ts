@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path'
 import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
 import type { JsonObject } from '../sources/manifest.ts'
 import { runTool } from '../sources/tools.ts'
+import type { ToolOptions } from '../sources/tools.ts'
 import type { Shelf } from './shelf.ts'
 
 export interface Installation {
@@ -18,6 +19,7 @@ export interface Installation {
   readonly isPublished: boolean
   readonly signal: AbortSignal
   readonly say: (line: string) => void
+  readonly marks: ToolOptions['marks']
 }
 
 const own = 'nitrostate'

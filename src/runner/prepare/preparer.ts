@@ -91,7 +91,7 @@ class DiskPreparer implements Preparer {
   }
 
   private built(preparation: Preparation): Promise<string> {
-    const { place, release, signal, say } = preparation
+    const { place, release, signal, say, marks } = preparation
     const service = `${place.namespace}/${place.name}`
     if (!isServiceName(service)) throw new NitroError('BuildFailed', `"${service}" is no name of a service`)
     const name = nameFor(platform, service, release.source)
@@ -101,7 +101,13 @@ class DiskPreparer implements Preparer {
       this.builds.take('', signal, async () => {
         const directory = join(made, place.name)
         await fetchSource(this.client.store, preparation, directory, join(made, '.fetching'))
-        const packages = await install(this.packages, { directory, isPublished: 'npm' in release.source, signal, say })
+        const packages = await install(this.packages, {
+          directory,
+          isPublished: 'npm' in release.source,
+          signal,
+          say,
+          marks,
+        })
         await writeFile(join(made, packagesFile), packages)
       })
     return this.code.with(name, signal, make, async (made) => {

@@ -7,6 +7,8 @@ import { NitroError } from '../../../base/index.ts'
 export interface ToolOptions {
   readonly directory: string
   readonly signal?: AbortSignal | undefined
+  /** More variables. */
+  readonly marks?: Readonly<Record<string, string>> | undefined
   /** Gets each line of output. */
   readonly say?: ((line: string) => void) | undefined
 }
@@ -50,7 +52,7 @@ export async function runTool(tool: 'git' | 'npm', args: readonly string[], opti
   signal?.throwIfAborted()
   const child = spawn(tool, args, {
     cwd: directory,
-    env: environment(),
+    env: { ...environment(), ...options.marks },
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   })

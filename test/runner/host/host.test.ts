@@ -122,6 +122,21 @@ describe('starting', () => {
     expect(machine.started).toHaveLength(1)
   })
 
+  test('a build goes on while its runner lives, and is killed by the next one', async () => {
+    const { one, runner, assign, preparer, machine } = await stage()
+    preparer.prepare = async ({ place: at, marks: environment = {}, signal }) => {
+      await machine.processes.start({ place: at, command: ['npm'], directory: '/code', environment, lock: undefined })
+      return new Promise((_resolve, reject) => signal.addEventListener('abort', reject))
+    }
+    const { leave } = await runner()
+    await assign()
+    await one.run(61_000)
+    expect(machine.running.size).toBe(1)
+    await leave()
+    await runner()
+    expect([machine.started.length, machine.running.size]).toEqual([2, 1])
+  })
+
   test('a command that does not exist is a crash', async () => {
     const { runner, assign, report } = await stage({ command: ['missing'] })
     await runner()
