@@ -258,6 +258,7 @@ export class Instance {
           return ready
         }
         const isSlow = stand.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
+        if (isSlow) this.log.say(readiness.awaited())
         if (isSlow) [this.lines, slowAtMs] = [this.log.lastLines(), Infinity]
         if (isSlow || this.report?.state !== stand.state) this.tell(stand.state)
         await this.alarm.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)

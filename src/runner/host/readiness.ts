@@ -46,6 +46,17 @@ export class Readiness {
     return livedMs >= workerMs && lives(this.ports.machine.processes, this.record.mark) ? '' : undefined
   }
 
+  /** For the log of a start that takes long. */
+  awaited(): string {
+    const { release, port } = this.record
+    const otherwise = 'a program that nobody calls needs --kind worker'
+    if (release.kind !== 'port')
+      return `not ready: no app has registered; one that listens on PORT needs --kind port, ${otherwise}`
+    if (release.health !== undefined)
+      return `not ready: ${release.health} does not answer 2xx on PORT, which is ${port}`
+    return `not ready: nothing listens on the port of the variable PORT, which is ${port}; ${otherwise}`
+  }
+
   close(): void {
     this.stopLooking?.()
   }

@@ -137,6 +137,17 @@ describe('starting', () => {
     expect([machine.started.length, machine.running.size]).toEqual([2, 1])
   })
 
+  test('a start that takes long says what it waits for', async () => {
+    const { one, runner, assign, report } = await stage({ kind: 'port' })
+    await runner()
+    await assign()
+    await one.run(31_000)
+    expect(await report()).toMatchObject({
+      state: 'starting',
+      lines: [expect.stringMatching(/nothing listens .* PORT/)],
+    })
+  })
+
   test('a command that does not exist is a crash', async () => {
     const { runner, assign, report } = await stage({ command: ['missing'] })
     await runner()
