@@ -3,6 +3,7 @@ import { isNitroError } from '../../base/index.ts'
 import type { Clock, Scheduler } from '../../base/index.ts'
 import type { Store } from '../api/index.ts'
 import type { App, CallOptions } from '../service/index.ts'
+import { valueOf } from './deploy/reading.ts'
 import { pause } from './host/waiting.ts'
 import { runnerService } from './state/asking.ts'
 import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
@@ -37,7 +38,10 @@ type Addresses = Map<string, string>
 async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSignal): Promise<void> {
   const { entries } = await store.range({ prefix: hostsPrefix, consistency: 'committed', signal })
   into.clear()
-  for (const entry of entries) into.set(entry.keyText().slice(hostsPrefix.length), readHost(entry.value).address)
+  for (const entry of entries) {
+    const host = valueOf(readHost, entry)
+    if (host !== undefined) into.set(entry.keyText().slice(hostsPrefix.length), host.address)
+  }
 }
 
 /** By the registry, which says whose certificate to expect there. A runner that was refused its name has an entry too, but no host. */

@@ -48,6 +48,7 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
   const enter = (host: string, address = '') =>
     one.answer(store.put(hostsPrefix + host, bytesOf({ memoryMb: 1, labels: {}, node: '24', address })))
   for (const { name, app } of runners) await enter(name, app.address)
+  await one.answer(store.put(`${hostsPrefix}unreadable`, '{'))
   const asker = { app: person.app, store, timeoutMs: 2_000 }
   const [taken, silent, stop] = [[] as string[], [] as string[], new AbortController()]
   const read = (question: Partial<LogsQuestion>): Promise<number> =>

@@ -106,7 +106,8 @@ async function drafted(
   }
   const recipe = recipeAfter(before, change)
   const isNewRelease = before === undefined || isReplaced(before, recipe, change, state)
-  const number = isNewRelease ? 1 + Math.max(basis, Number(removed?.text()) || 0, ...releases.keys()) : basis
+  const lastRemoved = Number(/^\d{1,14}$/.exec(removed?.text() ?? '')?.[0] ?? 0)
+  const number = isNewRelease ? 1 + Math.max(basis, lastRemoved, ...releases.keys()) : basis
   const wanted = wantedAfter(state.wanted, change, number, recipe.kind)
   await checkRoom(store, state, wanted)
   const release: Release = { ...recipe, by, at: Math.round(clock.wallMs()) }

@@ -6,6 +6,7 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Session } from '../../api/index.ts'
+import { valueOf } from '../deploy/reading.ts'
 import { hostsPrefix } from '../state/keys.ts'
 import type { Host, Report } from '../state/model.ts'
 import { bytesOf, readHost } from '../state/values.ts'
@@ -115,7 +116,9 @@ export class Presence {
     const key = hostsPrefix + name
     this.session = undefined
     const found = await client.store.get(key, { signal })
-    if (found !== undefined) this.checkOurs(readHost(found.value))
+    // What can't be read is no runner's.
+    const holder = valueOf(readHost, found)
+    if (holder !== undefined) this.checkOurs(holder)
     const session = await client.session({ ttl: hostTtlMs })
     try {
       signal.throwIfAborted()

@@ -350,6 +350,15 @@ describe('the name of a host', () => {
     expect(other.started).toEqual([])
   })
 
+  test('is taken from a key that cannot be read', async () => {
+    const { one, runner, put, get } = await stage()
+    await put(hostKey, '{')
+    await one.answer((await runner()).host.entered)
+    await put(hostKey, '{')
+    await one.run(1_000)
+    expect((await get(hostKey))?.json()).toMatchObject({ address: 'a1:1' })
+  })
+
   test('goes to another machine while this one is cut off, which then ends its services', async () => {
     const { one, runner, assign, report, machine } = await stage()
     const { name } = await runner()
