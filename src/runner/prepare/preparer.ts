@@ -41,6 +41,9 @@ const writtenAfterMs = 45_000
 /** Beside the code: the name of its packages. */
 const packagesFile = '.packages'
 
+/** These last until somebody mends them. */
+const diskFaults: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'ENOTDIR', 'EIO'])
+
 /** Makes the preparer of a runner. */
 export function createPreparer(options: PreparerOptions): Preparer {
   return new DiskPreparer(options)
@@ -81,6 +84,8 @@ class DiskPreparer implements Preparer {
       const variables = await this.credentials.variablesOf(preparation)
       return { directory, command, environment: { PATH: path, ...variables } }
     } catch (error) {
+      if (error instanceof Error && diskFaults.has((error as NodeJS.ErrnoException).code))
+        throw new NitroError('BuildFailed', `the runner can't use its directory: ${error.message}`, { cause: error })
       // No other try would go better.
       throw isNitroError(error, 'InvalidArgument')
         ? new NitroError('BuildFailed', error.message, { cause: error })

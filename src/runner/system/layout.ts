@@ -34,7 +34,7 @@ export class Layout {
     this.home = join(directory, 'home')
   }
 
-  /** Also before each start: cleaners of temporary files and people delete directories that are in use. */
+  /** Also for each log that is opened: cleaners of temporary files and people delete directories that are in use. */
   make(): void {
     for (const folder of [this.runners, this.instances, this.home]) mkdirSync(folder, { recursive: true, mode: 0o700 })
   }

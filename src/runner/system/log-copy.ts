@@ -16,7 +16,7 @@ export interface CopyOptions {
 /** Of the lines in a report, as JSON. */
 const lastBytesMax = 2048
 const lastLinesMax = 20
-const lastLineLengthMax = 300
+export const lastLineLengthMax = 300
 
 export class LogCopy {
   private readonly options: CopyOptions

@@ -7,7 +7,7 @@ import type { InstanceLog } from '../host/ports.ts'
 import type { ServicePlace } from '../state/model.ts'
 import { namesIn, stemOf } from './layout.ts'
 import type { Local } from './layout.ts'
-import { LogCopy } from './log-copy.ts'
+import { LogCopy, lastLineLengthMax } from './log-copy.ts'
 import type { CopyOptions } from './log-copy.ts'
 
 /** Between two looks at output. */
@@ -51,11 +51,16 @@ export class Logs {
     open.isEnded = false
     this.opened.set(key, open)
     this.looking ??= this.options.scheduler.after(lookMs, () => this.look())
+    /** The runner's last line, if the disk did not take it. It may say just that. */
+    let unsaid: string | undefined
     return {
-      say: (line) => this.use(open, (copy) => caughtUp(copy).say(line)),
+      say: (line) => {
+        this.use(open, (copy) => caughtUp(copy).say(line))
+        unsaid = open.copy === undefined ? line.slice(0, lastLineLengthMax) : undefined
+      },
       flush: () => this.use(open, (copy) => copy.endLines()),
       begin: () => this.begin(open),
-      lastLines: () => this.use(open, (copy) => caughtUp(copy).lastLines()) ?? [],
+      lastLines: () => (unsaid === undefined ? (this.use(open, (copy) => caughtUp(copy).lastLines()) ?? []) : [unsaid]),
       close: (isForGood) => void (open.isEnded = isForGood),
     }
   }

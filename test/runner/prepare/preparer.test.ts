@@ -72,6 +72,17 @@ describe('a release', () => {
     expect([join(directory, 'app.js'), environment['NITROSTATE_IDENTITY'] ?? ''].map(existsSync)).toEqual([true, true])
   })
 
+  test('fails at once where the disk does', async () => {
+    const home = folderWith()
+    const preparer = preparerIn(home)
+    rmSync(join(home, 'code'), { recursive: true })
+    await writeFile(join(home, 'code'), 'in the way')
+    await expect(preparer.prepare(await released(1, { 'app.js': '1' }))).rejects.toMatchObject({
+      code: 'BuildFailed',
+      message: expect.stringContaining("can't use its directory: ENOTDIR"),
+    })
+  })
+
   test('is built once for instances, runners and releases of the same code, and goes with the last of them', async () => {
     const home = folderWith()
     const [first, same, other] = [

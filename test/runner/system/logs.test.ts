@@ -203,6 +203,8 @@ test('while a log cannot be written the output waits, and the runner says so onc
   scene.write('one\ntwo\n')
   pass()
   expect([errors.length, log.lastLines()]).toEqual([1, []])
+  log.say('no space')
+  expect(log.lastLines()).toEqual(['no space'])
   rmSync(scene.layout.logs)
   pass()
   expect(await scene.read()).toEqual(['one', 'two'])
