@@ -40,6 +40,7 @@ test('flags count before nitrostate.json, which may be saved as Windows saves fi
   const { code, out, err } = await cli('run', folder, '--env', 'B=a=b', '--unset', 'C', '--instances', 'each')
   expect([code, out]).toEqual([1, expect.stringMatching(/^release 1: 2 files, \d+ B; failed\n$/)])
   expect(err).toMatch(/taken for a program that listens on PORT.*\nerror: NoRoom: no runner is there/)
+  expect((await cli('services')).out).toMatch(/^my-shop +waiting +0 of 0 \(each host\) /m)
   const shop = placeOf('my-shop')
   expect(readWanted(await valueAt(wantedKey(shop)))).toMatchObject({
     instances: 'each host',

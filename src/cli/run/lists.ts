@@ -23,10 +23,11 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
   const rowOf = (name: string, state: string, ready: number, service?: ServiceState): Row => {
     const { wanted, progress } = service ?? {}
     const instances = wanted?.running === false ? 0 : wanted?.instances
-    const counts = isTable
-      ? { ready: instances === undefined ? String(ready) : `${ready} of ${instances}` }
-      : { ready, instances }
     const hosts = [...new Set(service?.instances.map(({ host }) => host))].sort()
+    const count = instances === 'each host' ? `${hosts.length} (each host)` : instances
+    const counts = isTable
+      ? { ready: count === undefined ? String(ready) : `${ready} of ${count}` }
+      : { ready, instances }
     const releases = [...new Set(service?.instances.map(({ release }) => release))].sort((a, b) => a - b)
     const release =
       isTable && releases.length > 0 ? releases.join(', ') : isTable ? wanted?.release.toString() : wanted?.release
