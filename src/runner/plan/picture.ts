@@ -19,6 +19,8 @@ export class Picture {
   readonly namespaces = new Set([keys.defaultNamespace])
   /** The text of {@link keys.runsInKey}. */
   runsIn: string | undefined
+  /** How often that key was noted: at each change, and whenever all keys are read anew. */
+  runsInNews = 0
   /** Placements that can't be read. No host runs them, so they are deleted. */
   readonly junk = new Set<string>()
   private readonly hosts = new Map<string, Changing<KnownHost>>()
@@ -64,6 +66,7 @@ export class Picture {
     if (place !== undefined) return this.setPlaced(key, place, entry, nowMs)
     if (key === keys.runsInKey) {
       this.runsIn = entry?.text()
+      this.runsInNews++
       // The runners of a restored cluster may be started only now.
       for (const host of this.hosts.values()) host.sinceMs = nowMs
     }

@@ -79,10 +79,15 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
   })
   const pen = { store, leader, signal, wrote: following.wrote.bind(following) }
   try {
-    const { clusterId } = await client.admin.status({ signal })
+    let [clusterId, askedAt] = ['', -1]
     for (let againAtMs = Infinity, restMs = gatherMs; ;) {
       await changes.wait(againAtMs - clock.monotonicMs(), signal)
       await new Bell(scheduler).wait(restMs, signal)
+      // A backup has the planner's lease, so a term can go on in the restored cluster, which has another id.
+      while (askedAt !== picture.runsInNews) {
+        askedAt = picture.runsInNews
+        clusterId = (await client.admin.status({ signal })).clusterId
+      }
       signal.throwIfAborted()
       changes.forget()
       againAtMs = Infinity

@@ -1,5 +1,5 @@
 /** Planners on a virtual cluster. The test itself writes what hosts would. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { silentLogger, silentMetrics } from '../../../base/index.ts'
 import type { MetricName } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -141,6 +141,21 @@ test('in a restored backup nothing is placed until it is resumed', async () => {
   expect(await placed()).toEqual(['a/default/shop/1'])
   expect(await progress()).toMatchObject({ state: 'moving' })
   expect((await one.answer(store.get(run.runsInKey)))?.text()).toBe(one.node('n1')?.status().clusterId)
+})
+
+test('a term that goes on in a restored backup stands still, and plans again when that is resumed', async () => {
+  const { one, store, addHost, want, placed, planner, put } = await stage(7)
+  await addHost('a')
+  const { client } = await planner('a')
+  const status = await one.answer(client.admin.status())
+  vi.spyOn(client.admin, 'status').mockResolvedValue({ ...status, clusterId: 'restored' })
+  await put(run.runsInKey, (await one.answer(store.get(run.runsInKey)))?.text() ?? '')
+  await want({})
+  await one.run(200)
+  expect(await placed()).toEqual([])
+  await put(run.runsInKey, 'restored')
+  await one.run(200)
+  expect(await placed()).toEqual(['a/default/shop/1'])
 })
 
 test('a plan that is larger than a transaction is written in several', async () => {
