@@ -17,6 +17,8 @@ export interface CopyOptions {
 const lastBytesMax = 2048
 const lastLinesMax = 20
 export const lastLineLengthMax = 300
+/** Node's own part of a stack trace, which would push the file and the line of a mistake out of a report. */
+const frameOfNode = /^\s+at (?:.{0,200}[( ])?node:internal\//
 
 export class LogCopy {
   private readonly options: CopyOptions
@@ -99,7 +101,7 @@ export class LogCopy {
     let bytes = 0
     for (const { text } of this.log.newest()) {
       if (lines.length === this.fresh) break
-      if (text === undefined) continue
+      if (text === undefined || frameOfNode.test(text)) continue
       const line = text.length > lastLineLengthMax ? `${text.slice(0, lastLineLengthMax)}…` : text
       bytes += Buffer.byteLength(JSON.stringify(line)) + 1
       if (bytes >= lastBytesMax || lines.unshift(line) === lastLinesMax) break

@@ -223,6 +223,15 @@ test('the last lines are those of this try, although the log has what earlier re
   expect(log.lastLines()).toEqual(['starting', 'new'])
 })
 
+test("the last lines leave out Node's own frames of a stack", () => {
+  const scene = stage({ lineBytesMax: 200, blockBytes: 400, fileBytesMax: 4_000 })
+  const log = logsOf(scene).logs.open(first)
+  const own = ['SyntaxError: Unexpected token', '    at main (file:///shop/service.ts:3:9)']
+  const inner = ['    at load (node:internal/modules/esm/loader:1:2)', '    at node:internal/main/run_main_module:3:4']
+  scene.write(`${[...own, ...inner].join('\n')}\n`, 'err')
+  expect(log.lastLines()).toEqual(own)
+})
+
 test('after the directory was deleted, the output of the next process is copied', async () => {
   const scene = stage()
   const { logs, pass } = logsOf(scene)
