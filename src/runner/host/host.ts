@@ -164,7 +164,7 @@ class OneHost implements RunningHost {
     const { namespace, instance } = place
     const { state = 'gone', pid } = report ?? {}
     logger.info(
-      { service: `${namespace}/${place.name}`, instance, process: pid || undefined },
+      { service: `${namespace}/${place.name}`, instance, instancePid: pid || undefined },
       `the instance is ${state}`,
     )
     this.presence.report(reportKey(place), report)
