@@ -6,12 +6,13 @@ import {
   mayRunIn,
   placedAt,
   placedPrefix,
+  progressKey,
   reportKey,
   reportsPrefix,
   runsInKey,
 } from '../state/keys.ts'
 import type { Host, InstancePlace } from '../state/model.ts'
-import { readHost } from '../state/values.ts'
+import { readHost, readProgress } from '../state/values.ts'
 import type { DeployPorts } from './ports.ts'
 import { below, valueOf } from './reading.ts'
 import { until } from './waiting.ts'
@@ -72,6 +73,17 @@ export async function emptied(ports: DeployPorts, name: string, ran: readonly In
       return true
     },
   )
+}
+
+/** Why services of these instances have no room, a sentence for each. */
+export async function withoutRoom({ client }: DeployPorts, ran: readonly InstancePlace[]): Promise<readonly string[]> {
+  const services = new Map(ran.map((place) => [`${place.namespace}/${place.name}`, place]))
+  const sentences: string[] = []
+  for (const [name, place] of services) {
+    const { failure } = valueOf(readProgress, await client.store.get(progressKey(place))) ?? {}
+    if (failure?.code === 'NoRoom') sentences.push(`${name}: ${failure.message}`)
+  }
+  return sentences
 }
 
 /** Lets a drained host run services again. Throws `NotFound`. */

@@ -1,7 +1,7 @@
 /** What people do to services, as reads and writes of keys. Nothing here needs Node. */
 export { checkPlace } from './change.ts'
 export type { Change } from './change.ts'
-export { drain, emptied, endStandstill, readHosts, resume, standsStill } from './hosts.ts'
+export { drain, emptied, endStandstill, readHosts, resume, standsStill, withoutRoom } from './hosts.ts'
 export { addNamespace, developerRole, readNamespaces, removeNamespace } from './namespaces.ts'
 export type { DeployPorts } from './ports.ts'
 export { noSuchService, readReleases, readService, readServices } from './reading.ts'

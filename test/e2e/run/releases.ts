@@ -143,4 +143,10 @@ async function others(report: Report, stage: RunStage): Promise<void> {
     await stage.ready('shop', 2)
     return `${count} calls`
   })
+  await report.check('drain warns of a service that fits nowhere else', async () => {
+    await stage.ok('service update shop --instances 1')
+    await stage.ok('service host drain m1')
+    const { err } = await stage.run('service host drain m2')
+    expect(/warning: default\/shop: .*m2 is drained/.test(err), `it says: ${err}`)
+  })
 }

@@ -1,5 +1,6 @@
 /** `nitrostate service host list | drain | resume` */
 import { Command } from 'commander'
+import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
 import { announce } from '../../namespace.ts'
 import { printRows } from '../../output.ts'
@@ -51,9 +52,10 @@ function drainCommand(context: CliContext): Command {
     .action(async (name: string, { wait }: { readonly wait: boolean }, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
-        const { drain, emptied } = await import('../../../runner/deploy/index.ts')
+        const { drain, emptied, withoutRoom } = await import('../../../runner/deploy/index.ts')
         const ran = await drain(site, name)
         if (wait) await emptied(site, name, ran)
+        for (const line of wait ? await withoutRoom(site, ran) : []) await note(context, `warning: ${escapeText(line)}`)
         const state = wait ? 'runs nothing' : 'is being drained'
         await note(context, `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`)
       })
