@@ -65,12 +65,13 @@ export class Shelf {
   /** The directory of this name, if it is whole. */
   found(name: string): string | undefined {
     let label: Label
+    let path: string
     try {
       label = JSON.parse(readFileSync(join(this.root, name + ending), 'utf8')) as Label
+      path = join(this.root, label.directory)
     } catch {
       return undefined
     }
-    const path = join(this.root, label.directory)
     if (!existsSync(path) || (label.boot ?? this.options.boot) !== this.options.boot) return undefined
     if (label.boot !== undefined) this.settle(name, path)
     return path

@@ -1,6 +1,6 @@
 /** The records of processes as files. They are not synced: what takes the system's buffers also ends the processes. */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { messageOf, utf8 } from '../../../base/index.ts'
+import { NitroError, messageOf, utf8 } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { InstanceRecord, Records } from '../host/ports.ts'
 import { readPlaced, readRelease } from '../state/values.ts'
@@ -11,7 +11,7 @@ export function fileRecords(layout: Layout, logger: Logger): Records {
   return {
     all: () =>
       layout.having('json').flatMap((place) => {
-        const text = readFileSync(layout.record(place), 'utf8')
+        const text = textOf(layout.record(place))
         try {
           return recordOf(place, text)
         } catch (error) {
@@ -27,6 +27,15 @@ export function fileRecords(layout: Layout, logger: Logger): Records {
       renameSync(`${path}.new`, path)
     },
     remove,
+  }
+}
+
+/** A record that can't be read may be whole, and its process would be killed without it. So the runner does not start. */
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw new NitroError('DirectoryUnusable', `cannot read ${path}: ${messageOf(error)}`, { cause: error })
   }
 }
 

@@ -72,6 +72,15 @@ describe('a release', () => {
     expect([join(directory, 'app.js'), environment['NITROSTATE_IDENTITY'] ?? ''].map(existsSync)).toEqual([true, true])
   })
 
+  test('is built again if the note of its build is damaged', async () => {
+    const home = folderWith()
+    const preparation = await released(1, { 'app.js': '1' })
+    const { directory } = await preparerIn(home).prepare(preparation)
+    const notes = readdirSync(join(home, 'code')).filter((name) => name.endsWith('.json'))
+    for (const name of notes) await writeFile(join(home, 'code', name), '{}')
+    expect((await preparerIn(home).prepare(preparation)).directory).not.toBe(directory)
+  })
+
   test('fails at once where the disk does', async () => {
     const home = folderWith()
     const preparer = preparerIn(home)

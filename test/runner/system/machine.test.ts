@@ -38,6 +38,11 @@ test('a process writes into files, and its end is told', async () => {
   await expect(start(['no-such-command'])).rejects.toThrow('no-such-command: there is no such command')
 })
 
+test('a record that cannot be read is named', () => {
+  const { machine } = machineIn(folderWith({ 'instances/default.shop.1.json/other': '' }))
+  expect(() => machine.records.all()).toThrow(/cannot read .*default.shop.1.json: EISDIR/)
+})
+
 test('a process leads a group, and /proc and ps both find it by its pid and its tag', async () => {
   const { machine, start } = machineIn()
   const { processes, id } = machine
