@@ -11,8 +11,8 @@ import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { namespaceName, namespaceOf, usesNamespace } from '../namespace.ts'
 import { writeText, type OutputFormat } from '../output.ts'
+import { withSite } from '../run/site.ts'
 import { withRunners } from '../runner/asker.ts'
-import { withClient } from '../shared.ts'
 
 interface Options {
   readonly follow?: true
@@ -70,7 +70,7 @@ function moment(value: string, nowMs: number): number {
 }
 
 function printLogs(context: CliContext, command: Command, question: LogsQuestion): Promise<void> {
-  return withClient(context, command, async (client, { output = 'table', timeoutMs }) => {
+  return withSite(context, command, async ({ client, output, timeoutMs }) => {
     const { askLogs } = await import('../../runner/index.ts')
     const { clock, scheduler } = context
     const { namespace, name, follow } = question

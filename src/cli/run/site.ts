@@ -17,6 +17,7 @@ export interface Site extends DeployPorts {
   readonly output: OutputFormat
   /** Who acts, as releases show it. */
   readonly by: string
+  readonly timeoutMs: SharedOptions['timeoutMs']
 }
 
 /** Connects, and runs `run`. Whoever is refused hears of the role that allows it. */
@@ -26,10 +27,19 @@ export async function withSite<T>(context: CliContext, command: Command, run: (s
   return withClient(context, command, async (client, shared) => {
     try {
       const output = shared.output ?? 'table'
-      return await run({ client, clock, scheduler, namespace, output, by: actorOf(shared) })
+      return await run({
+        client,
+        clock,
+        scheduler,
+        namespace,
+        output,
+        by: actorOf(shared),
+        timeoutMs: shared.timeoutMs,
+      })
     } catch (error) {
       const { user, access } = isNitroError(error, 'PermissionDenied') ? error.details : {}
-      const isRoots = command.parent?.name() === 'host' || command.parent?.name() === 'namespace'
+      const group = command.parent?.name()
+      const isRoots = group === 'namespace' || (group === 'host' && command.name() !== 'list')
       if (typeof user !== 'string' || access === undefined) throw error
       if (isRoots) throw new NitroError('PermissionDenied', 'only root may do this', { cause: error })
       const { developerRole } = await import('../../runner/deploy/index.ts')
