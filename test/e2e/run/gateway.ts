@@ -103,8 +103,12 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
   const names = cluster.running
   const leader = await cluster.whole(names)
   const stopped = [leader, ...names.filter((name) => name !== leader).slice(0, 1)]
+  const restart = async (): Promise<void> => {
+    for (const name of stopped) if (!cluster.running.includes(name)) cluster.start(name)
+    await cluster.whole(names)
+  }
   await report.check(
-    'calls go on with two of three nodes stopped, also first calls, and a new gateway starts',
+    'calls go on with two of three nodes stopped and when they come back, also first calls, and a new gateway starts',
     async () => {
       const stopCalling = keepCalling(`http://${gateway.address}/victim/call`, 'POST', 100)
       try {
@@ -117,6 +121,9 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
         const late = await gatewayOn(stage)
         await expectTold(`-d name=Jane ${late.address}/victim/call`, hello)
         await late.daemon.stop()
+        await restart()
+        // Apps that have given their leases up leave the registry now, and come back.
+        await sleep(isShort ? 0 : 6_000)
       } catch (error) {
         await stopCalling().catch(() => undefined)
         throw error
@@ -124,8 +131,7 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
       return `${await stopCalling()} calls`
     },
   )
-  for (const name of stopped) cluster.start(name)
-  await cluster.whole(names)
+  await restart()
 }
 
 async function checkLoss(report: Report, stage: RunStage, { address }: StagedGateway, broken: string): Promise<void> {

@@ -129,6 +129,40 @@ test('the endpoints of a new release are found at its first call', async () => {
   expect((await ask(gateway, '/shop/old', { body: '' })).status).toBe(404)
 })
 
+test('an app that leaves the registry after the cluster was silent is still called, until it has had time to come back', async () => {
+  const client = await world.client('nitro/gateway')
+  const beats = new Set<() => void>()
+  let [aheadMs, isSilent] = [0, true]
+  const store = Object.create(client.store, {
+    get: { value: (key: string) => (isSilent ? Promise.reject(new Error('silent')) : client.store.get(key)) },
+    follow: { value: client.store.follow.bind(client.store) },
+  })
+  // The test gives the beats of two seconds itself.
+  const after = (ms: number, run: () => void) => {
+    if (ms !== 2_000) return systemScheduler.after(ms, run)
+    beats.add(run)
+    return { cancel: () => void beats.delete(run) }
+  }
+  const shaken = await world.gateway({
+    client: Object.create(client, { store: { value: store } }),
+    clock: { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs },
+    scheduler: { ...systemScheduler, after },
+  })
+  const beat = async (): Promise<number> => {
+    for (const run of [...beats]) run()
+    for (let reads = 0; reads < 2; reads++) await client.store.get('any')
+    return (await ask(shaken, '/steady', { body: '' })).status
+  }
+  await (await world.app('steady')).handle({ call: () => 1 }).start()
+  await client.store.get('any')
+  expect(await beat()).toBe(200)
+  await world.node.store.deleteRange({ prefix: '\0ndefault/services/steady/' })
+  isSilent = false
+  expect(await beat()).toBe(200)
+  aheadMs = 10_000
+  expect(await beat()).toBe(404)
+})
+
 test('Nitro-Namespace reaches the namespaces that have services, as many as the gateway has room for', async () => {
   const call = (namespace: string) => ask(gateway, '/billing', { body: '', headers: { 'nitro-namespace': namespace } })
   const start = async (namespace: string) => {

@@ -26,6 +26,7 @@ import { Descriptions } from './descriptions.ts'
 import { Listing } from './listing.ts'
 import { Mirror } from './mirror.ts'
 import type { GatewayPorts } from './ports.ts'
+import type { Pulse } from './pulse.ts'
 import type { KnownService, Reported } from './service.ts'
 
 /** By then the planner has started an instance elsewhere, if its runner has not come back. */
@@ -52,6 +53,7 @@ export class Namespace {
   readonly callers: Callers
   readonly descriptions: Descriptions
   private readonly ports: GatewayPorts
+  private readonly pulse: Pick<Pulse, 'isShaken'>
   private readonly app: App
   private readonly changed: (before: KnownService | undefined, now: KnownService | undefined) => void
   private readonly stop = new AbortController()
@@ -64,11 +66,12 @@ export class Namespace {
   private byPlain: Map<string, KnownService> | undefined
   private found: Targets | undefined
 
-  constructor(ports: GatewayPorts, name: string, changed: Namespace['changed']) {
+  constructor(ports: GatewayPorts, name: string, pulse: Pick<Pulse, 'isShaken'>, changed: Namespace['changed']) {
     const { client, clock, scheduler, random, logger } = ports
     const common = { signal: this.stop.signal, changed: (service: string) => this.renew(service) }
     this.name = name
     this.ports = ports
+    this.pulse = pulse
     this.changed = changed
     this.wanted = new Mirror(ports, {
       ...{ ...common, prefix: wantedPrefix(name) },
@@ -85,11 +88,7 @@ export class Namespace {
     this.registry = new Mirror(ports, {
       ...{ signal: common.signal, prefix: servicesPrefix(name) },
       read: ({ value }, service, id) => decodeEntry({ service, id }, value),
-      changed: (service) => {
-        this.renew(service)
-        this.descriptions.changed(service)
-        this.listing.changed(service)
-      },
+      changed: (service) => this.relist(service),
     })
     this.listing = new Listing((service) => ({
       instances: this.services.get(service)?.instances ?? [],
@@ -123,6 +122,17 @@ export class Namespace {
     ))
   }
 
+  /** Drops the instances that were kept while the registry could not be believed. */
+  calmed(): void {
+    for (const name of [...this.services.keys()]) if (this.registry.of(name).size === 0) this.relist(name)
+  }
+
+  private relist(name: string): void {
+    this.renew(name)
+    this.descriptions.changed(name)
+    this.listing.changed(name)
+  }
+
   private renew(name: string): void {
     if (!isName(name) || name === topicsService) return
     const before = this.services.get(name)
@@ -137,7 +147,8 @@ export class Namespace {
 
   private serviceOf(name: string, before: KnownService | undefined): KnownService | undefined {
     const wanted = this.wanted.of(name).get('')
-    const instances = [...this.registry.of(name).values()]
+    const entries = this.registry.of(name)
+    const instances = entries.size === 0 && this.pulse.isShaken ? (before?.instances ?? []) : [...entries.values()]
     if (wanted === undefined && instances.length === 0) return undefined
     const byKey = this.reports.of(name)
     const reports = [...byKey.values()]

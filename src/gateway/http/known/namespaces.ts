@@ -11,6 +11,7 @@ import { Mirror } from './mirror.ts'
 import { Namespace, isName } from './namespace.ts'
 import { within } from './ports.ts'
 import type { GatewayPorts } from './ports.ts'
+import { Pulse } from './pulse.ts'
 import { isServed } from './service.ts'
 import type { KnownService } from './service.ts'
 
@@ -45,6 +46,7 @@ export class Namespaces {
   private readonly followed = new Map<string, Namespace>()
   private readonly probes = new Map<string, Promise<Namespace>>()
   private readonly listed: Mirror<true>
+  private readonly pulse: Pulse
   private news: Promise<void> | undefined
   private noNewsUntilMs = -Infinity
 
@@ -52,6 +54,7 @@ export class Namespaces {
     this.ports = ports
     this.namespacesMax = namespacesMax
     this.domains = new Domains(names)
+    this.pulse = new Pulse(ports, this.stop.signal, () => this.followed.forEach((one) => one.calmed()))
     this.home = this.follow(home)
     this.add(defaultNamespace)
     this.listed = new Mirror<true>(ports, {
@@ -125,7 +128,7 @@ export class Namespaces {
   }
 
   private follow(name: string): Namespace {
-    const namespace = new Namespace(this.ports, name, (before, now) => this.domains.changed(before, now))
+    const namespace = new Namespace(this.ports, name, this.pulse, (before, now) => this.domains.changed(before, now))
     this.followed.set(name, namespace)
     return namespace
   }
