@@ -13,7 +13,7 @@ import { within } from './known/ports.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { encryptionOf, listenOn, mustBeGuarded } from './listening.ts'
 import type { Certificate, IfInUse } from './listening.ts'
-import type { GatewayMetrics } from './metrics.ts'
+import { GatewayMetrics } from './metrics.ts'
 import { ownPaths } from './own-paths.ts'
 import { Sites } from './sites/sites.ts'
 import { Traffic } from './traffic.ts'
@@ -68,7 +68,7 @@ export interface Gateway {
 
 /** Resolves when the gateway listens. Throws `InvalidArgument`, `InsecureAddress`, `AddressInUse`, `PermissionDenied`. */
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
-  const { client, listen, certificate, isBehindProxy = false, metricsListen } = options
+  const { client, listen, certificate, isBehindProxy = false } = options
   const user = client.identity?.user
   if (user !== undefined && user !== gatewayUser) {
     const remedy = `on a member, "nitrostate invite --service ${gatewayUser}" prints an invite for --invite`
@@ -80,9 +80,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   }
   mustBeGuarded(listen, { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined })
   const allowOrigin = new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, '--allow-origin')))
-  // Who asks for no metrics does not load their library.
-  const measuring = metricsListen === undefined ? undefined : await import('./metrics.ts')
-  const gateway = new RunningGateway({ ...options, namespace }, allowOrigin, measuring?.GatewayMetrics)
+  const gateway = new RunningGateway({ ...options, namespace }, allowOrigin)
   try {
     await gateway.open()
   } catch (error) {
@@ -107,12 +105,13 @@ class RunningGateway implements Gateway {
   private port: OpenPort | undefined
   private closing: Promise<void> | undefined
 
-  constructor(options: GatewayOptions, allowOrigin: ReadonlySet<string>, Metrics: typeof GatewayMetrics | undefined) {
+  constructor(options: GatewayOptions, allowOrigin: ReadonlySet<string>) {
     const { client, clock, scheduler, random, logger, certificate, host, version, isBehindProxy = false } = options
     const ports = { client, clock, scheduler, random, logger }
     const limits = { ...usualLimits, ...options.limits }
     const names = new Set(options.names?.map((name) => name.toLowerCase()))
-    const metrics = Metrics && new Metrics(() => this.port?.connections() ?? 0)
+    const metrics =
+      options.metricsListen === undefined ? undefined : new GatewayMetrics(() => this.port?.connections() ?? 0)
     const namespaces = new Namespaces(ports, { ...limits, names, home: options.namespace ?? defaultNamespace })
     const traffic = new Traffic(scheduler, limits.patienceMs)
     const isDraining = (): boolean => traffic.isDraining
