@@ -6,15 +6,15 @@ import {
   mayRunIn,
   placedAt,
   placedPrefix,
-  progressKey,
+  progressPrefix,
   reportKey,
   reportsPrefix,
   runsInKey,
 } from '../state/keys.ts'
 import type { Host, InstancePlace } from '../state/model.ts'
-import { readHost, readProgress } from '../state/values.ts'
+import { readHost } from '../state/values.ts'
 import type { DeployPorts } from './ports.ts'
-import { below, valueOf } from './reading.ts'
+import { below, readService, valueOf } from './reading.ts'
 import { until } from './waiting.ts'
 
 export interface HostState {
@@ -75,15 +75,28 @@ export async function emptied(ports: DeployPorts, name: string, ran: readonly In
   )
 }
 
-/** Why services of these instances have no room, a sentence for each. */
-export async function withoutRoom({ client }: DeployPorts, ran: readonly InstancePlace[]): Promise<readonly string[]> {
+/** Waits until the services of these instances are placed again, or have failed. Gives a sentence for each that lacks instances. */
+export function withoutRoom(ports: DeployPorts, ran: readonly InstancePlace[]): Promise<readonly string[]> {
   const services = new Map(ran.map((place) => [`${place.namespace}/${place.name}`, place]))
-  const sentences: string[] = []
-  for (const [name, place] of services) {
-    const { failure } = valueOf(readProgress, await client.store.get(progressKey(place))) ?? {}
-    if (failure?.code === 'NoRoom') sentences.push(`${name}: ${failure.message}`)
-  }
-  return sentences
+  const namespaces = [...new Set(ran.map(({ namespace }) => namespace))]
+  const prefixes = [hostsPrefix, placedPrefix(), ...namespaces.map(progressPrefix)].map((prefix) => ({ prefix }))
+  return until(ports, prefixes, async () => {
+    const hosts = await readHosts(ports)
+    const placed = hosts.flatMap((host) => host.placed.map(({ namespace, name }) => `${namespace}/${name}`))
+    const isPlanned = hosts.some(({ host }) => host !== undefined)
+    const sentences: string[] = []
+    for (const [name, place] of services) {
+      const { wanted, progress } = await readService(ports.client.store, place)
+      if (wanted?.running !== true || wanted.instances === 'each host') continue
+      const count = wanted.single ? Math.min(1, wanted.instances) : wanted.instances
+      if (placed.filter((one) => one === name).length >= count) continue
+      if (isPlanned && progress?.state !== 'failed') return undefined
+      sentences.push(
+        `${name}: ${progress?.failure?.code === 'NoRoom' ? progress.failure.message : 'it lacks instances'}`,
+      )
+    }
+    return sentences
+  })
 }
 
 /** Lets a drained host run services again. Throws `NotFound`. */
