@@ -42,8 +42,8 @@ describe('size', () => {
     expect(findings(typescript(), /^.{141,}$/u, 'break this line')).toEqual([])
   })
 
-  test('nothing but recorded results is larger than 200 KB', () => {
-    const large = listFiles().filter((path) => sizeOf(path) > 200 * 1024)
+  test('nothing but recorded results and what npm writes is larger than 200 KB', () => {
+    const large = listFiles().filter((path) => path !== 'package-lock.json' && sizeOf(path) > 200 * 1024)
     expect(large.map((path) => `${path}:1 is larger than 200 KB, generate it or keep it in test/golden`)).toEqual([])
   })
 })

@@ -57,6 +57,7 @@ test('each promise about nodes and clients has a checker', () => {
     'nothing left behind',
     'permissions hold',
     'folds are right',
+    'what is wanted runs',
   ]
   expect([...new Set([...names, ...byTheRun])].toSorted()).toEqual([...properties].toSorted())
 })
