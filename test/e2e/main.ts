@@ -32,6 +32,7 @@ const scripts: Readonly<Record<string, string>> = {
   service: 'apps call each other while they restart, die, and have no servers; clients of gRPC and Connect',
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
   run: 'services under runners and behind the gateway, while any of them is killed',
+  dashboard: 'the pages of the dashboard in a browser; needs chromium',
 }
 
 /** About how many minutes a script took on two busy cores. */

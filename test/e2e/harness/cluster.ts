@@ -27,6 +27,8 @@ export interface ClusterOptions {
   readonly founders: readonly string[]
   /** Further names that get an address. */
   readonly others?: readonly string[]
+  /** One for each place. Default: free ones. */
+  readonly ports?: readonly number[]
   /** Further arguments of every server. */
   readonly args?: readonly string[]
   /** Data directories that are not `directory/NAME`. */
@@ -62,7 +64,7 @@ export class Cluster {
   static async make(options: ClusterOptions): Promise<Cluster> {
     mkdirSync(options.directory, { recursive: true })
     const names = [...options.founders, ...(options.others ?? [])]
-    const ports = await freePorts(names.length)
+    const ports = options.ports ?? (await freePorts(names.length))
     return new Cluster(
       options,
       names.map((name, at) => ({

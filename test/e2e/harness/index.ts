@@ -2,7 +2,7 @@
 export { type CliRun, nitrostate } from './cli.ts'
 export { Cluster, type ClusterOptions, type ServerPlace, type StartOptions } from './cluster.ts'
 export { Load, Promises, writeCounterProgram } from './load.ts'
-export { runParts } from './parts.ts'
+export { chosenParts, runParts } from './parts.ts'
 export { type Patch, patchedBuild } from './patched-build.ts'
 export { freePorts, freePortsInRow } from './ports.ts'
 export { expect, Failed, type Report } from './report.ts'

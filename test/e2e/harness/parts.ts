@@ -10,11 +10,11 @@ export type Parts = Readonly<Record<string, Part>>
 /** `isShort` asks for the form that runs for every change. */
 export type Part = (report: Report, cluster: Cluster, directory: string, isShort: boolean) => Promise<void>
 
-/**
- * Runs the parts that were named on the command line, by themselves or after `--only`, or else all, on a cluster that is whole when the
- * first begins.
- */
-export async function runParts(name: string, parts: Parts): Promise<void> {
+/** The parts that were named on the command line, by themselves or after `--only`, or else all; and whether `--short` was given. */
+export function chosenParts<P>(
+  name: string,
+  parts: Readonly<Record<string, P>>,
+): { readonly chosen: readonly (readonly [string, P])[]; readonly isShort: boolean } {
   const { values, positionals } = scriptArgs(`test/e2e/${name}.ts`, {
     allowPositionals: true,
     options: { only: { type: 'string', multiple: true }, short: { type: 'boolean', default: false } },
@@ -25,14 +25,19 @@ export async function runParts(name: string, parts: Parts): Promise<void> {
     process.stderr.write(`there is no part ${unknown}; known are ${Object.keys(parts).join(', ')}\n`)
     process.exit(2)
   }
+  const chosen = Object.entries(parts).filter(([part]) => only.length === 0 || only.includes(part))
+  return { chosen, isShort: values.short }
+}
+
+/** Runs the chosen parts on a cluster that is whole when the first begins. */
+export async function runParts(name: string, parts: Parts): Promise<void> {
+  const { chosen, isShort } = chosenParts(name, parts)
   await main(name, async ({ report, directory }) => {
     const founders = ['n1', 'n2', 'n3']
     const cluster = await Cluster.make({ directory, founders })
     try {
       await cluster.startWhole(founders)
-      for (const [part, run] of Object.entries(parts)) {
-        if (only.length === 0 || only.includes(part)) await run(report, cluster, directory, values.short)
-      }
+      for (const [, run] of chosen) await run(report, cluster, directory, isShort)
     } finally {
       await cluster.close()
     }

@@ -1,0 +1,14 @@
+/**
+ * The dashboard in Chromium, on real servers.
+ *
+ * `--only PART`, which can be repeated, runs some of the parts; a wrong name lists them. `--short` is a run for every change, with fewer
+ * keys and services. Without `chromium` on the PATH nothing is tested, which is a failure if CI is set. SHOTS names a folder for
+ * screenshots of every page that is audited.
+ */
+import { checks } from './dashboard/checks.ts'
+import { runOnStage } from './dashboard/stage.ts'
+
+await runOnStage({
+  // One part on each line.
+  checks,
+})

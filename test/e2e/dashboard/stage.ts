@@ -1,0 +1,119 @@
+/** Where the parts of the dashboard's tests play: one browser, and clusters that are started when a part first asks for them. */
+import { accessSync, constants } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { chromium } from 'playwright-core'
+import type { Browser } from 'playwright-core'
+import { chosenParts, main } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { startClosed, startDev, startServers } from './sites.ts'
+import type { Site } from './sites.ts'
+import { Tab } from './tab.ts'
+
+export type Part = (report: Report, stage: Stage) => Promise<void>
+
+/** The browser knows no name and no address but these, so whatever it wants to reach by itself stays unreached. */
+const browserFlags = [
+  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
+  ...['--no-proxy-server', '--no-pings', '--disable-gpu', '--enable-precise-memory-info'],
+]
+
+export class Stage {
+  readonly directory: string
+  /** Asks for the form that runs for every change. */
+  readonly isShort: boolean
+  private readonly browser: Browser
+  private readonly shared = new Map<string, Promise<Site>>()
+  /** What ends with the part that runs. */
+  private readonly ofPart: { close(): Promise<void> }[] = []
+
+  constructor(browser: Browser, directory: string, isShort: boolean) {
+    this.browser = browser
+    this.directory = directory
+    this.isShort = isShort
+  }
+
+  /** A `dev` cluster, open to all. Parts share it, so each keeps to names of its own and leaves it whole. */
+  dev(): Promise<Site> {
+    return this.once('dev', startDev)
+  }
+
+  /** One `server --services --tls on`, with permissions in force. Its client and commands are root's. Parts share it. */
+  closed(): Promise<Site> {
+    return this.once('closed', startClosed)
+  }
+
+  /** Three servers and a gateway for this part alone: `site.cluster.server('n2').kill()`, `site.commands.runner('m1')`. */
+  async servers(name: string, gatewayArgs: readonly string[] = []): Promise<Site> {
+    const site = await startServers(join(this.directory, name), gatewayArgs)
+    this.ofPart.push(site)
+    return site
+  }
+
+  /** Opens `hash` (`#/data`) as a person of its own, who shares no login and no storage with others. It ends with the part. */
+  async open(site: Pick<Site, 'url'>, hash = ''): Promise<Tab> {
+    const tab = await Tab.open(this.browser, site.url)
+    this.ofPart.push(tab)
+    await tab.page.goto(`${site.url}/${hash}`)
+    return tab
+  }
+
+  async endPart(): Promise<void> {
+    for (const one of this.ofPart.splice(0).toReversed()) await one.close()
+  }
+
+  async close(): Promise<void> {
+    await this.endPart()
+    await this.browser.close()
+    await Promise.allSettled([...this.shared.values()].map(async (site) => (await site).close()))
+  }
+
+  private once(name: string, start: (directory: string) => Promise<Site>): Promise<Site> {
+    const site = this.shared.get(name) ?? start(join(this.directory, name))
+    this.shared.set(name, site)
+    return site
+  }
+}
+
+/** Runs the parts that the command line chose. One that throws is a failed check, and the next one runs. */
+export async function runOnStage(parts: Readonly<Record<string, Part>>): Promise<void> {
+  const { chosen, isShort } = chosenParts('dashboard', parts)
+  const executablePath = onPath('chromium')
+  if (executablePath === undefined) {
+    const isNeeded = (process.env['CI'] ?? '') !== ''
+    process.stdout.write(
+      `${isNeeded ? 'FAIL' : 'skipped'}: the dashboard is not tested, as chromium is not on the PATH\n`,
+    )
+    process.exit(isNeeded ? 1 : 0)
+  }
+  await main('dashboard', async ({ report, directory }) => {
+    // Signals end the script, and Playwright kills the browser at its exit.
+    const signals = { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false }
+    const stage = new Stage(
+      await chromium.launch({ executablePath, args: browserFlags, ...signals }),
+      directory,
+      isShort,
+    )
+    try {
+      for (const [name, part] of chosen) {
+        await part(report, stage).catch((error: unknown) =>
+          report.check(`${name} runs to its end`, () => Promise.reject(error)),
+        )
+        await stage.endPart()
+      }
+    } finally {
+      await stage.close()
+    }
+  })
+}
+
+function onPath(name: string): string | undefined {
+  const paths = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name))
+  return paths.find((path) => {
+    try {
+      accessSync(path, constants.X_OK)
+      return true
+    } catch {
+      return false
+    }
+  })
+}

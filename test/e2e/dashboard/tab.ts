@@ -1,0 +1,122 @@
+/**
+ * A page in the browser, and what goes wrong in it.
+ *
+ * Code for the page is given as text, because this compiler knows no DOM. `page.waitForFunction` breaks the page's policy: wait for a
+ * locator, or with `until`.
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import axe from 'axe-core'
+import type { Browser, Page } from 'playwright-core'
+import { expect, until } from '../harness/index.ts'
+
+const wide = { width: 1280, height: 800 }
+const narrow = { width: 360, height: 740 }
+
+const tellViolations = `addEventListener('securitypolicyviolation', (event) =>
+  console.error('policy violation: ' + event.violatedDirective + ' ' + event.blockedURI))`
+
+const violations = `axe.run({ preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })
+  .then(({ violations }) => violations.map(({ id, nodes }) =>
+    'axe ' + id + ', ' + nodes.length + ' times: ' + nodes[0].html.slice(0, 160) + ' ' + nodes[0].failureSummary))`
+
+/** Names what sticks out furthest, if the page is wider than its window. */
+const sideways = `(() => {
+  const { scrollWidth, clientWidth } = document.documentElement
+  if (scrollWidth <= clientWidth) return []
+  const right = (one) => one.getBoundingClientRect().right
+  const widest = [...document.body.querySelectorAll('*')].reduce((a, b) => (right(b) >= right(a) ? b : a), document.body)
+  return ['scrolls sideways by ' + (scrollWidth - clientWidth) + ' px: ' + widest.outerHTML.slice(0, 160)]
+})()`
+
+export class Tab {
+  readonly page: Page
+  /** Errors on the console, uncaught errors, violations of the policy, dialogs, and requests to anybody but the dashboard. */
+  readonly problems: string[] = []
+
+  static async open(browser: Browser, url: string): Promise<Tab> {
+    const context = await browser.newContext({ viewport: wide, reducedMotion: 'reduce', locale: 'en-GB' })
+    context.setDefaultTimeout(20_000)
+    await context.addInitScript(tellViolations)
+    return new Tab(await context.newPage(), new URL(url).host)
+  }
+
+  private constructor(page: Page, host: string) {
+    this.page = page
+    const asked = (url: string): void => {
+      if (/^(?:http|ws)/.test(url) && new URL(url).host !== host) this.problems.push(`request to ${url}`)
+    }
+    page.on('request', (request) => asked(request.url()))
+    page.on('websocket', (socket) => asked(socket.url()))
+    page.on('pageerror', (error) => this.problems.push(`uncaught: ${error.stack ?? error.message}`))
+    page.on('console', (message) => {
+      if (message.type() === 'error') this.problems.push(`console: ${message.text()}`)
+    })
+    page.on('dialog', (dialog) => {
+      // Asking before unsaved work is lost is no problem.
+      if (dialog.type() !== 'beforeunload') this.problems.push(`dialog: ${dialog.message()}`)
+      void dialog.accept()
+    })
+  }
+
+  /** Goes to another route without loading the page again. */
+  async go(hash: string): Promise<void> {
+    await this.page.evaluate(`void (location.hash = ${JSON.stringify(hash)})`)
+  }
+
+  /** What a person can read. */
+  text(): Promise<string> {
+    return this.page.locator('body').innerText()
+  }
+
+  /** Waits until the page shows this; resolves with how many milliseconds that took. */
+  async shows(wanted: string | RegExp, timeoutMs = 20_000): Promise<number> {
+    const beganMs = performance.now()
+    let text = ''
+    const look = async (): Promise<boolean> => {
+      text = await this.page.evaluate<string>('document.body.innerText')
+      return typeof wanted === 'string' ? text.includes(wanted) : wanted.test(text)
+    }
+    const why = (): string => [text.slice(0, 2_000), ...this.problems].join('\n')
+    await until(`the page shows ${String(wanted)}`, look, { timeoutMs, everyMs: 25, why })
+    return Math.round(performance.now() - beganMs)
+  }
+
+  /** Fails if there were problems since the last call, other than those that a test has caused on purpose. */
+  expectQuiet(but?: RegExp): void {
+    const found = this.problems.splice(0).filter((problem) => but?.test(problem) !== true)
+    expect(found.length === 0, () => found.join('\n'))
+  }
+
+  /** What axe finds and whether the page scrolls sideways, light and dark, at 360 px and, if asked for, wide as well. */
+  async faults(name: string, alsoWide = false): Promise<readonly string[]> {
+    const { page } = this
+    const shots = process.env['SHOTS']
+    if (await page.evaluate('globalThis.axe === undefined')) await page.evaluate(`${axe.source};0`)
+    const found: string[] = []
+    for (const size of alsoWide || shots !== undefined ? [narrow, wide] : [narrow]) {
+      await page.setViewportSize(size)
+      for (const colorScheme of ['dark', 'light'] as const) {
+        await page.emulateMedia({ colorScheme })
+        const faults = [...(await page.evaluate<string[]>(sideways)), ...(await page.evaluate<string[]>(violations))]
+        found.push(...faults.map((fault) => `${name}, ${size.width} px, ${colorScheme}: ${fault}`))
+        if (shots === undefined) continue
+        mkdirSync(shots, { recursive: true })
+        await page.screenshot({ path: join(shots, `${name.replace(/\W+/g, '-')}-${size.width}-${colorScheme}.png`) })
+      }
+    }
+    await page.setViewportSize(wide)
+    return found
+  }
+
+  /** Fails if the page as it stands has {@link faults}, or has had {@link problems}. */
+  async audit(name: string, alsoWide = false): Promise<void> {
+    const faults = await this.faults(name, alsoWide)
+    expect(faults.length === 0, () => faults.join('\n'))
+    this.expectQuiet()
+  }
+
+  close(): Promise<void> {
+    return this.page.context().close()
+  }
+}
