@@ -16,6 +16,7 @@ export async function bundle(mutant: Mutant | undefined, outfile: string): Promi
     bundle: true,
     platform: 'node',
     format: 'esm',
+    target: 'node20',
     packages: 'external',
     conditions: ['source'],
     logLevel: 'error',
