@@ -138,12 +138,13 @@ class OneHost implements RunningHost {
       try {
         const release = await fetchRelease(this.ports, instance.place, instance.placed.release, signal)
         if (JSON.stringify(release) !== JSON.stringify(instance.release) && !signal.aborted) instance.end(inOrder)
-        return
+        break
       } catch (error) {
-        if (isNitroError(error, 'BuildFailed')) return
+        if (isNitroError(error, 'BuildFailed')) break
         await pause(this.ports.scheduler, retryMs, signal)
       }
     }
+    if (!instance.isEnding && !signal.aborted && this.checkedAt.get(instance) === at) instance.standFor(at)
   }
 
   /** Gives back the disk of releases that no instance has. Meanwhile nothing is prepared that it does not know of. */

@@ -72,6 +72,7 @@ export class Instance {
   private readonly alarm: Alarm
   private readonly stop = new AbortController()
   private record: InstanceRecord | undefined
+  private placedAt: number
   private ending: Ending | undefined
   private isLeft = false
   private isOutgrown = false
@@ -87,6 +88,7 @@ export class Instance {
     this.around = around
     this.place = place
     this.placed = placed
+    this.placedAt = placed.at
     this.record = record
     this.release = record?.release
     this.restarts = record?.restarts ?? 0
@@ -128,6 +130,12 @@ export class Instance {
 
   wake(): void {
     this.alarm.ring()
+  }
+
+  /** It runs the code of a later placement, too, so its reports answer that one. */
+  standFor(placedAt: number): void {
+    this.placedAt = placedAt
+    if (this.report !== undefined) this.tell(this.report.state, this.report.address)
   }
 
   /** Restarts a process that takes more than it may. */
@@ -315,7 +323,7 @@ export class Instance {
     const { report: before, group, restarts, last, lines } = this
     const since = at ?? (before?.state === state ? before.since : this.around.ports.clock.wallMs())
     this.report = {
-      ...{ state, since, release: this.placed.release, pid: group?.pid ?? 0, address },
+      ...{ state, since, release: this.placed.release, placedAt: this.placedAt, pid: group?.pid ?? 0, address },
       ...{ restarts, adopted: group?.isAdopted ?? false, last, lines },
     }
     this.around.report(this.place, this.report)

@@ -4,6 +4,7 @@ import type { Entry } from '../../api/index.ts'
 import * as keys from '../state/keys.ts'
 import type { InstancePlace, Report, ServicePlace } from '../state/model.ts'
 import { readHost, readPlaced, readProgress, readReport, readWanted } from '../state/values.ts'
+import { stateOf } from './situation.ts'
 import type { KnownHost, KnownInstance, KnownService, KnownWanted, Situation } from './situation.ts'
 
 type Changing<T> = { -readonly [Name in keyof T]: T[Name] }
@@ -117,7 +118,7 @@ export class Picture {
     }
     edit(known)
     const { placed, report } = known
-    const state = report?.release === placed?.release ? report?.state : undefined
+    const state = stateOf(known)
     if (state === 'starting' || state === 'crashing') known.startedMs ??= nowMs
     if (placed === undefined && report === undefined) instances.delete(id)
     else instances.set(id, known)

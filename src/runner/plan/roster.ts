@@ -2,7 +2,7 @@
 import type { Placed, Report, Wanted } from '../state/model.ts'
 import { suits } from './hosts.ts'
 import type { Hosts, Seat } from './hosts.ts'
-import { patience } from './situation.ts'
+import { patience, stateOf } from './situation.ts'
 import type { KnownInstance, KnownWanted, Waits } from './situation.ts'
 
 /** What an instance is started with. To change any of it takes a new instance. */
@@ -51,13 +51,13 @@ export function rosterOf(instances: readonly KnownInstance[], facts: RosterFacts
   const leaving: KnownInstance[] = []
   const homeless: KnownInstance[] = []
   for (const known of instances) {
-    const { placed, report } = known
+    const { placed } = known
     const seat = hosts.get(known.host)
     if (placed === undefined) {
       if (seat?.presence === 'present' && !waits.isOver(known.sinceMs, patience.endMs)) leaving.push(known)
     } else if (seat === undefined) homeless.push(known)
     else {
-      const member = { ...known, placed, seat, state: report?.release === placed.release ? report.state : undefined }
+      const member = { ...known, placed, seat, state: stateOf(known) }
       members[kindOf(member, facts)].push(member)
     }
   }

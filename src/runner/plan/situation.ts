@@ -43,6 +43,12 @@ export interface KnownInstance {
   readonly startedMs: number | undefined
 }
 
+/** What the host says of the instance that is placed; undefined if it is silent, or still speaks of an earlier one. */
+export function stateOf({ placed, report }: Pick<KnownInstance, 'placed' | 'report'>): Report['state'] | undefined {
+  if (placed === undefined || report?.release !== placed.release) return undefined
+  return (report.placedAt ?? placed.at) === placed.at ? report.state : undefined
+}
+
 export interface KnownWanted {
   /** A text says why the value can't be read. */
   readonly value: Wanted | string

@@ -81,6 +81,8 @@ export interface Report {
   readonly state: 'installing' | 'unbuilt' | 'waiting' | 'starting' | 'ready' | 'crashing' | 'ending'
   readonly since: number
   readonly release: number
+  /** `at` of the placement that this answers. A service that was removed and run again has the same numbers for other code. */
+  readonly placedAt?: number | undefined
   /** 0 while there is no process. */
   readonly pid: number
   /** Where the program listens, as its own host reaches it; empty for workers. */

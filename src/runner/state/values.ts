@@ -100,6 +100,7 @@ export const readReport = reader<Report>('the report', {
   ...{ since: time, release: count, pid: count, address: text, restarts: count, adopted: truth },
   last: optional(shaped({ code: either(oneOf(null), Number.isInteger), signal: either(oneOf(null), text), at: time })),
   lines: optional(texts),
+  placedAt: optional(time),
 })
 
 export const readProgress = reader<Progress>('the progress', {

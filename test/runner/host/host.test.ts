@@ -301,10 +301,10 @@ describe('the next runner', () => {
   })
 
   test('keeps a process that was placed anew, unless other code has the number of its release', async () => {
-    const { one, runner, assign, putRelease, newest, machine } = await left()
+    const { one, runner, assign, putRelease, newest, machine, report } = await left()
     await assign({ at: 2 })
     await runner()
-    expect(newest().got).toEqual([])
+    expect([newest().got, await report()]).toMatchObject([[], { placedAt: 2, adopted: true }])
     await putRelease({ command: ['other'] })
     await assign({ at: 3 })
     await one.run(300)

@@ -66,6 +66,19 @@ describe('placing', () => {
     expect([world.placed(), world.progress()?.good]).toEqual(['b2:1', 0])
   })
 
+  test('a host that comes back with the process of a removed service proves nothing for the next of its name', () => {
+    const world = new World({ a: {} })
+    world.want({})
+    world.plan()
+    const [{ at, ...place }] = world.instances()
+    world.set(reportKey(place), reportOf({ placedAt: at - 1 }))
+    world.plan()
+    expect(world.progress()).toMatchObject({ state: 'moving', good: 0 })
+    world.set(reportKey(place), reportOf({ placedAt: at }))
+    world.plan()
+    expect(world.progress()).toMatchObject({ state: 'done', good: 1 })
+  })
+
   test('1,000 services get their 5,000 instances in one plan, evenly, and one more gets none', () => {
     const world = new World(Object.fromEntries('abcdefghijklmnopqrst'.split('').map((name) => [name, {}])))
     for (let number = 0; number < 1_000; number++) world.want({ instances: 5, memoryMb: 4 }, `s${number}`)
