@@ -37,7 +37,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/service':
     'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
-  'src/runner': 'base net src/api src/store src/client src/entry src/service prom-client node:',
+  'src/runner': 'base net src/api src/store src/sync src/client src/entry src/service prom-client node:',
   'src/gateway/http': 'base net src/api src/client src/service types:src/runner node:',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +

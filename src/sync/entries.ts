@@ -9,8 +9,8 @@ import {
   syncRange,
 } from '../../execution/codec.ts'
 import type { SyncEntry, SyncResource } from '../../execution/codec.ts'
-import { onAbort } from './aborts.ts'
 import { watchKeys } from './key-watch.ts'
+import { pause } from './pause.ts'
 import type { SyncPorts } from './ports.ts'
 
 const retryMs = 250
@@ -54,17 +54,4 @@ export async function persist(scheduler: Scheduler, signal: AbortSignal, work: (
       await pause(scheduler, retryMs, signal)
     }
   }
-}
-
-/** Resolves after `ms` milliseconds, or when the signal aborts. */
-export function pause(scheduler: Scheduler, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel()
-      detach()
-      resolve()
-    }
-    const timer = scheduler.after(signal.aborted ? 0 : ms, end)
-    const detach = onAbort(signal, end)
-  })
 }

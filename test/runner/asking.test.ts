@@ -1,7 +1,7 @@
 /** Questions to runners, which are apps on a virtual cluster here, with logs that the test holds. */
 import { expect, test } from 'vitest'
 import { answersOf, askedEndpoints } from '../../src/runner/answering.ts'
-import { pause } from '../../src/runner/host/waiting.ts'
+import { pause } from '../../src/sync/index.ts'
 import { askLogs, askStats, bytesOf, hostsPrefix } from '../../src/runner/index.ts'
 import type { LogLine, LogsQuestion } from '../../src/runner/index.ts'
 import { service } from '../../src/service/index.ts'

@@ -8,6 +8,7 @@
  * It has one process group at most: the next one starts when nothing of the last is left.
  */
 import { hex, isNitroError, messageOf } from '../../../base/index.ts'
+import { pause } from '../../sync/index.ts'
 import type { End, InstancePlace, Placed, Release, Report } from '../state/model.ts'
 import { tagOf, tagVariable } from './environment.ts'
 import type { AppHosts } from './environment.ts'
@@ -17,7 +18,7 @@ import type { HostPorts, InstanceLog, InstanceRecord } from './ports.ts'
 import type { Prepared } from './preparing.ts'
 import { Readiness } from './readiness.ts'
 import type { Registry } from './registry.ts'
-import { Alarm, pause } from './waiting.ts'
+import { Alarm } from './waiting.ts'
 
 const pauseMsMin = 500
 const pauseMsMax = 60_000

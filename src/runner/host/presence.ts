@@ -6,12 +6,13 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Session } from '../../api/index.ts'
+import { pause } from '../../sync/index.ts'
 import { valueOf } from '../deploy/reading.ts'
 import { hostsPrefix } from '../state/keys.ts'
 import type { Host, Report } from '../state/model.ts'
 import { bytesOf, readHost } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
-import { Alarm, pause, retryMs } from './waiting.ts'
+import { Alarm, retryMs } from './waiting.ts'
 
 /** A host is lost this long after its last sign. */
 export const hostTtlMs = 15_000

@@ -1,25 +1,12 @@
-/** Waiting that can be cut short, and following keys through all failures. */
+/** Sleeping until something changes, and following keys through all failures. */
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { KeyRange } from '../../api/index.ts'
+import { pause } from '../../sync/index.ts'
 import type { HostPorts } from './ports.ts'
 
 /** Between two attempts to reach the cluster. */
 export const retryMs = 500
-
-/** Resolves after a time, or as soon as the signal aborts. */
-export function pause(scheduler: Scheduler, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve()
-    const end = (): void => {
-      timer.cancel()
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = scheduler.after(ms, end)
-    signal.addEventListener('abort', end)
-  })
-}
 
 /** For one loop that looks at its world, sleeps, and is woken when that has changed. */
 export class Alarm {

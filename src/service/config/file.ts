@@ -1,7 +1,7 @@
 /** Values from a file that people edit while the app runs. */
 import { NitroError, equalBytes, messageOf } from '../../../base/index.ts'
+import { pause } from '../../sync/index.ts'
 import { parseJson } from '../codecs/json.ts'
-import { pause } from '../discovery/pauses.ts'
 import { isBranch, over } from './merge.ts'
 import type { Branch } from './merge.ts'
 import type { ConfigSource, SourcePorts } from './source.ts'

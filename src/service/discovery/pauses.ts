@@ -1,6 +1,6 @@
 /** Pauses between attempts that fail. */
 import { fraction } from '../../../base/index.ts'
-import type { Scheduler } from '../../../base/index.ts'
+import { pause } from '../../sync/index.ts'
 import type { SourcePorts } from './discovery.ts'
 
 const pauseMsMin = 100
@@ -26,18 +26,4 @@ export class Pauses {
   reset(): void {
     this.nextMs = pauseMsMin
   }
-}
-
-/** Resolves after a time, or at once when the signal aborts. */
-export function pause(scheduler: Scheduler, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve()
-    const end = (): void => {
-      timer.cancel()
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = scheduler.after(ms, end)
-    signal.addEventListener('abort', end)
-  })
 }

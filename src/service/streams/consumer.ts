@@ -7,7 +7,7 @@
 import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { OwnedItem, StreamStatus } from '../../api/index.ts'
-import { onAbort } from '../../sync/index.ts'
+import { onAbort, pause } from '../../sync/index.ts'
 import { ambient } from '../ambient.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
@@ -17,7 +17,7 @@ import type { Work } from './partition.ts'
 import { Places } from './places.ts'
 import { firstFrom, waitMs } from './reading.ts'
 import type { Described } from './reading.ts'
-import { Persistence, atMost, checkPartitions, fullName, isOutage, pause, setStream } from './site.ts'
+import { Persistence, atMost, checkPartitions, fullName, isOutage, setStream } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
 
 /** Events that a consumer has read ahead, in all partitions of a stream together, in bytes. */

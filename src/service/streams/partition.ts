@@ -7,7 +7,7 @@
 import { NitroError, messageOf, stackOf } from '../../../base/index.ts'
 import type { SharedTurns, Timer } from '../../../base/index.ts'
 import type { Barrier, OwnedItem, StreamEvent, StreamPlace } from '../../api/index.ts'
-import { onAbort } from '../../sync/index.ts'
+import { onAbort, pause } from '../../sync/index.ts'
 import { within } from '../ambient.ts'
 import type { Around, Context } from '../api.ts'
 import { passAround } from '../serve/around.ts'
@@ -18,7 +18,7 @@ import { Unreadable, decodeEvent } from './events.ts'
 import type { Place, Places } from './places.ts'
 import { waitMs } from './reading.ts'
 import type { Described } from './reading.ts'
-import { atMost, pause } from './site.ts'
+import { atMost } from './site.ts'
 import type { Persistence, Site, StreamPorts } from './site.ts'
 
 /** After a death, so many events are written down before they are begun. */

@@ -1,11 +1,11 @@
 /** Reading a stream without a group, and finding out how far its groups are. */
 import { NitroError } from '../../../base/index.ts'
 import type { EventStreams, RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../api/index.ts'
-import { onAbort } from '../../sync/index.ts'
+import { onAbort, pause } from '../../sync/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
 import { decodeEvent } from './events.ts'
-import { checkPartitions, fullName, isOutage, pause } from './site.ts'
+import { checkPartitions, fullName, isOutage } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
 
 /** How long a read at the end waits in the node. */

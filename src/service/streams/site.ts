@@ -2,7 +2,7 @@
 import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../base/index.ts'
 import type { EventStreams, Store, StreamSettings, Sync } from '../../api/index.ts'
-import { onAbort } from '../../sync/index.ts'
+import { onAbort, pause } from '../../sync/index.ts'
 
 /** The cluster of an app. */
 export interface Site {
@@ -48,20 +48,6 @@ export async function setStream(site: Site, name: string, wanted: Partial<Stream
 /** Whether an error says that the cluster can't answer at the moment. */
 export function isOutage(error: unknown): boolean {
   return isNitroError(error) && (error.retryable || error.code === 'SessionEvicted' || error.code === 'UnknownProgram')
-}
-
-/** Resolves after `ms` milliseconds, or when the signal aborts. */
-export function pause(scheduler: Scheduler, ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve()
-  return new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel()
-      detach()
-      resolve()
-    }
-    const timer = scheduler.after(ms, end)
-    const detach = onAbort(signal, end)
-  })
 }
 
 /** Resolves when `work` has ended, after `ms` milliseconds, or when the signal aborts. */
