@@ -12,7 +12,9 @@ export {
 } from './format/auth-codec.ts'
 export type { AuthStatus, Permission, UserInfo } from './format/auth-codec.ts'
 export { programPermissionKey } from './format/permission-key.ts'
+export { accessFrom } from './format/permission.ts'
 export type { Access } from './format/permission.ts'
+export { isProductKey } from './format/reserved.ts'
 export { anonymous } from './format/principal.ts'
 export type { Caller, Principal } from './format/principal.ts'
 export {

@@ -39,6 +39,7 @@ const allowed: Readonly<Record<string, string>> = {
     'protobufjs node:',
   'src/runner': 'base net src/api src/store src/sync src/client src/entry src/service prom-client node:',
   'src/gateway/http': 'base net src/api src/client src/service types:src/runner node:',
+  'src/dashboard': 'base crdt types:execution src/api src/store src/client src/runner preact',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
@@ -86,6 +87,7 @@ const wings: Readonly<Record<string, string>> = {
   execution: 'format keys leases sessions sync documents streams auth trust user-programs programs machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
   'src/runner': 'state plan deploy sources host relay prepare system',
+  'src/dashboard': 'parts session data access services overview frame',
   'src/gateway/http': 'known sites',
   'src/gateway/etcd': 'schema rpc json node services',
 }
@@ -136,7 +138,7 @@ function objection({ from, target, typesOnly }: Import): string | undefined {
   }
   const path = normalize(join(dirname(from), target)).replaceAll('\\', '/')
   if (path.startsWith('dist/')) return 'import sources, never dist'
-  if (!path.endsWith('.ts')) return 'write the file ending: .ts'
+  if (!/\.tsx?$/.test(path)) return 'write the file ending: .ts'
   const other = folderOf(path)
   if (other === folder) return upward(folder, from, path)
   // Tests and benchmarks look inside; examples see what users see.

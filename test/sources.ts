@@ -51,7 +51,7 @@ export function proseAndCode(): Source[] {
 /** All TypeScript files. */
 export function typescript(): Source[] {
   return listFiles()
-    .filter((path) => path.endsWith('.ts'))
+    .filter((path) => /\.tsx?$/.test(path))
     .map(readSource)
 }
 

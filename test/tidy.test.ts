@@ -30,7 +30,8 @@ const written = proseAndCode().filter(({ path }) => path !== self)
 
 describe('size', () => {
   test('a file has one idea: at most 400 lines, 800 for tests', () => {
-    const long = typescript().flatMap((source) => {
+    const styles = written.filter(({ path }) => path.endsWith('.css'))
+    const long = [...typescript(), ...styles].flatMap((source) => {
       const limit = source.path.startsWith('test/') ? 800 : 400
       const count = linesOf(source).length
       return count > limit ? [`${source.path}:${limit} has ${count} lines, look for the second idea in it`] : []

@@ -84,9 +84,10 @@ export async function main(name: string, script: (scene: Scene) => Promise<void>
 /** Servers run what is built, so it must be what is written. SKIP_BUILD trusts what is there. */
 function build(): void {
   if (process.env['SKIP_BUILD'] !== undefined) return
-  const compiler = join(root, 'node_modules/.bin/tsc')
-  const { status, stdout, error } = spawnSync(compiler, ['-b'], { cwd: root, encoding: 'utf8' })
+  const { status, stdout, stderr, error } = spawnSync('npm', ['run', '-s', 'build'], { cwd: root, encoding: 'utf8' })
   if (status === 0) return
-  process.stderr.write(`the build failed, so there is nothing to test:\n${stdout ?? messageOf(error)}\n`)
+  process.stderr.write(
+    `the build failed, so there is nothing to test:\n${error ? messageOf(error) : stdout + stderr}\n`,
+  )
   process.exit(1)
 }

@@ -1,0 +1,66 @@
+/** A table whose rows become cards on narrow screens. */
+import type { ComponentChildren, VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { countText } from './words.ts'
+
+export interface Column<Row> {
+  readonly title: string
+  readonly cell: (row: Row) => ComponentChildren
+  /** Numbers stand at the right. So do actions, whose title only screen readers say. */
+  readonly kind?: 'number' | 'actions' | undefined
+}
+
+export interface TableProps<Row> {
+  /** What the table is, for screen readers. */
+  readonly label: string
+  /** The first one names the row. */
+  readonly columns: readonly Column<Row>[]
+  readonly rows: readonly Row[]
+  readonly keyOf: (row: Row) => string | number
+  /** Stands in place of a table without rows. */
+  readonly empty: ComponentChildren
+  /** Such a row is grey. */
+  readonly isOld?: ((row: Row) => boolean) | undefined
+}
+
+/** So many rows are shown at first, and come with each "Show more". */
+export const rowsAtOnce = 200
+
+export function Table<Row>({ label, columns, rows, keyOf, empty, isOld }: TableProps<Row>): VNode {
+  const [shown, setShown] = useState(rowsAtOnce)
+  if (rows.length === 0) return <p class="empty">{empty}</p>
+  return (
+    <div class="table">
+      <table aria-label={label}>
+        <thead>
+          <tr>
+            {columns.map(({ title, kind }) => (
+              <th scope="col" class={kind}>
+                {kind === 'actions' ? <span class="unseen">{title}</span> : title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, shown).map((row) => (
+            <tr key={keyOf(row)} class={isOld?.(row) === true ? 'old' : undefined}>
+              {columns.map(({ title, kind, cell }) => (
+                <td class={kind} data-title={title}>
+                  <div>{cell(row)}</div>
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {rows.length > shown && (
+        <p class="row more">
+          {countText(shown)} of {countText(rows.length)}
+          <button type="button" onClick={() => setShown(shown + rowsAtOnce)}>
+            Show more
+          </button>
+        </p>
+      )}
+    </div>
+  )
+}

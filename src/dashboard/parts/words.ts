@@ -1,0 +1,53 @@
+/** Numbers, times and command lines as people read them. */
+
+export function countText(count: number): string {
+  return count.toLocaleString('en-US', { maximumFractionDigits: Math.abs(count) < 10 ? 1 : 0 })
+}
+
+/** `1 key`, `1,200 keys`. */
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${countText(count)} ${count === 1 ? one : many}`
+}
+
+/** `a`, `a and b`, `a, b and c`. */
+export function listed(names: readonly string[]): string {
+  return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
+}
+
+/** `3 s`, `2 min`, `5 h`, `12 days`. */
+export function spanText(ms: number): string {
+  const seconds = Math.max(0, Math.floor(ms / 1000))
+  if (seconds < 120) return `${seconds} s`
+  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`
+  return seconds < 172_800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`
+}
+
+export function bytesText(bytes: number): string {
+  const step = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
+  return `${countText(bytes / 1024 ** step)} ${['B', 'KiB', 'MiB', 'GiB'][step]}`
+}
+
+const clocks = {
+  minutes: new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' }),
+  seconds: new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' }),
+  days: new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' }),
+}
+const dateMsMax = 8.64e15
+
+/** A moment in the reader's time zone: `12:03`, `12:03:59`, `2 Jan 2026, 12:03`. */
+export function clockText(at: number, exact: keyof typeof clocks = 'minutes'): string {
+  return Math.abs(at) <= dateMsMax ? clocks[exact].format(at) : 'an unknown time'
+}
+
+/** Words as a line for a POSIX shell, in which each stays one word and nothing is expanded. */
+export function commandLine(words: readonly string[]): string {
+  return words.map(shellWord).join(' ')
+}
+
+function shellWord(word: string): string {
+  if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word
+  if (!/[\0-\x1f\x7f]/.test(word)) return `'${word.replaceAll("'", String.raw`'\''`)}'`
+  // Pasted into a terminal, a control character would act as a key, within quotes too.
+  const escaped = (one: string): string => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`
+  return `$'${word.replaceAll(/[\0-\x1f\x7f'\\!]/g, escaped)}'`
+}
