@@ -56,7 +56,7 @@ const plain = (status: number, body: string): Answer => ({
 
 const routes: Readonly<Record<string, Route>> = {
   '/health'(sources) {
-    const reason = firstProblem(sources)
+    const reason = firstProblem(sources.status())
     return reason === undefined ? json(200, { health: 'true' }) : json(503, { health: 'false', reason })
   },
   '/livez'(sources) {
@@ -64,7 +64,7 @@ const routes: Readonly<Record<string, Route>> = {
     return status?.role === 'stopped' ? plain(503, 'stopped') : plain(200, 'ok')
   },
   '/readyz'(sources, query) {
-    const reason = firstProblem(sources)
+    const reason = firstProblem(sources.status())
     const code = reason === undefined ? 200 : 503
     if (!query.has('verbose')) return plain(code, reason ?? 'ok')
     const lines = checks(sources.status()).map(({ name, problem }) =>
@@ -173,6 +173,7 @@ function checks(status: NodeStatus | undefined): readonly Check[] {
   ]
 }
 
-function firstProblem(sources: HttpSources): string | undefined {
-  return checks(sources.status()).find(({ problem }) => problem !== undefined)?.problem
+/** Why a node is not ready; undefined if it is. */
+export function firstProblem(status: NodeStatus | undefined): string | undefined {
+  return checks(status).find(({ problem }) => problem !== undefined)?.problem
 }

@@ -7,18 +7,21 @@ import { nodeCrypto } from '../storage/index.ts'
 import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
 import { failpointOf } from './failpoint.ts'
 import type { ServerHost } from './host.ts'
-import { type HttpSources, http2Routes, httpRoutes } from './http.ts'
+import { type HttpSources, firstProblem, http2Routes, httpRoutes } from './http.ts'
 import { createLogger } from './logger.ts'
 import { prometheusMetrics } from './metrics.ts'
 import type { ServerOptions } from './options.ts'
 import { loadPrograms } from './programs.ts'
 import { nextStop, parentGone, stopWithin, type StopSource } from './shutdown.ts'
+import { type Notify, Supervisor } from './supervisor.ts'
 import { version } from './version.ts'
 
 /** Parts that {@link runServer} uses. Tests replace them. */
 export interface ServerParts {
   /** Starts what runs beside the node once that is ready, and returns the function that ends it. */
   readonly beside?: ((address: string, logger: Logger) => () => Promise<void>) | undefined
+  /** The way to a supervisor that wants to hear of start and stop. */
+  readonly notify?: Notify | undefined
   readonly open?: (options: NodeOptions) => Promise<ServedNode>
   readonly scheduler?: Scheduler
 }
@@ -52,6 +55,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     ...{ http: http2Routes(sources), allowOrigins },
   })
   const source = host.stops(options.exitWithParent)
+  const supervisor = new Supervisor(parts.notify, scheduler)
   try {
     const nodeOptions = nodeOptionsOf(options, {
       programs: await loadPrograms(options.programs),
@@ -70,10 +74,11 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     }
     node = opened
     logger.info({ name: options.name, address: node.address, dataDir: options.dataDir, version }, 'listening')
-    announceReady(node, logger)
+    announceReady(node, logger, supervisor)
     const endBeside = startBeside(node, parts, logger)
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])
     stop.cancel()
+    supervisor.stops()
     if (typeof end === 'string') return await shutDown(node, end, { options, scheduler, source, logger, endBeside })
     void endBeside()
     return ended(end.error, options, host)
@@ -141,11 +146,13 @@ function nodeOptionsOf(
   }
 }
 
-function announceReady(node: ServedNode, logger: Logger): void {
+function announceReady(node: ServedNode, logger: Logger, supervisor: Supervisor): void {
+  supervisor.waits(() => `not ready: ${firstProblem(node.status()) ?? 'starting'}`)
   node.ready().then(
     () => {
       const { role, leader, revision } = node.status()
       logger.info({ role, leader, revision }, 'ready')
+      supervisor.works(`listening on ${node.address}`)
     },
     (error: unknown) => logger.debug({ reason: messageOf(error) }, 'ended before it was ready'),
   )

@@ -11,6 +11,7 @@ import {
 } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith } from '../exit-codes.ts'
+import { takeSystemd } from '../systemd.ts'
 
 const examples = `
 Each option can also be an environment variable or a member of the --config file: --data-dir is
@@ -42,6 +43,7 @@ export function serverCommand(context: CliContext): Command {
   for (const name of settingNames) command.option(settings[name].flag, settings[name].help)
   return command.addHelpText('after', examples).action(async (flags: Readonly<Record<string, unknown>>) => {
     const { environment } = context
+    const notify = takeSystemd(context)
     const path = (flags['config'] as string | undefined) ?? environment['NITROSTATE_CONFIG']
     const file = path === undefined || path === '' ? {} : { file: await readConfigFile(homePath(path)) }
     const options = resolveServerOptions({ flags, environment, ...file, invocation: context.invocation })
@@ -49,6 +51,7 @@ export function serverCommand(context: CliContext): Command {
     const settled = await settledOptions(options)
     const { besideServer } = settled.services ? await import('../beside/server.ts') : {}
     const code = await runServer(settled, processHost(context.colors), {
+      notify,
       beside: besideServer && ((address, logger) => besideServer(context, settled, address, logger)),
     })
     throw new ExitWith(code)

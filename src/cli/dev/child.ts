@@ -80,11 +80,13 @@ export function startChild(options: ChildOptions): Child {
   }
 }
 
-/** The environment without settings of servers. They are for servers that a person starts; a development cluster has its own settings. */
+/** The environment without settings of servers, and without the way to systemd. Both are meant for the process that a person has started. */
 export function withoutSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): Record<string, string | undefined> {
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith('NITROSTATE_')))
+  return Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !/^(?:NITROSTATE_|NOTIFY_SOCKET$)/.test(name)),
+  )
 }
 
 function concernsPeople(line: string): boolean {

@@ -2,12 +2,13 @@
 import type { Client } from '../../client/index.ts'
 import { startGateway } from '../../gateway/http/index.ts'
 import type { GatewayOptions } from '../../gateway/http/index.ts'
-import { nextStop, processHost, stopWithin, version } from '../../server/process.ts'
+import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
 import { reach } from '../runner/reaching.ts'
 import type { ReachFlags } from '../runner/reaching.ts'
 import { lineLogger } from '../runner/telling.ts'
 import type { LogFlags } from '../runner/telling.ts'
+import { takeSystemd } from '../systemd.ts'
 import { keepCertificate } from './certificate.ts'
 
 type AsOptions = Pick<GatewayOptions, 'listen' | 'ifInUse' | 'namespace' | 'host' | 'allowOrigin' | 'metricsListen'>
@@ -34,6 +35,9 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
   const stopping = new AbortController()
   const { signal } = stopping
   void stop.reason.then(() => stopping.abort())
+  const supervisor = new Supervisor(takeSystemd(context), scheduler)
+  supervisor.waits(() => 'waiting for the cluster')
+  void stop.reason.then(() => supervisor.stops())
   let client: Client | undefined
   try {
     const certificate = await keepCertificate(context, logger, flags, stop.reason)
@@ -43,6 +47,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
       ...{ names: flags.serverName, isBehindProxy: flags.insecure },
     })
     logger.info({ address: gateway.address, metrics: gateway.metricsAddress, version }, 'listening')
+    supervisor.works(`listening on ${gateway.address}`)
     logger.info({ reason: await stop.reason }, 'draining')
     const { grace = 10_000 } = flags
     await stopWithin({ stop: () => gateway.close(grace), graceMs: grace + closingMs, scheduler, source })

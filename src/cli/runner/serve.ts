@@ -2,9 +2,10 @@
 import { hostname } from 'node:os'
 import { NitroError } from '../../../base/index.ts'
 import { openMachine, startRunner } from '../../runner/index.ts'
-import { homePath, processHost } from '../../server/process.ts'
+import { Supervisor, homePath, processHost } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
 import { leanFlags } from '../node-flags.ts'
+import { takeSystemd } from '../systemd.ts'
 import { addressTowards, reach } from './reaching.ts'
 import type { ReachFlags } from './reaching.ts'
 import { lineLogger, servedMetrics } from './telling.ts'
@@ -40,6 +41,9 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   const { signal } = stop
   const stopped = new Promise<string>((resolve) => host.stops(flags.exitWithParent === true).listen(resolve))
   void stopped.then(() => stop.abort())
+  const supervisor = new Supervisor(takeSystemd(context), scheduler)
+  supervisor.waits(() => 'waiting for the cluster')
+  void stopped.then(() => supervisor.stops())
   const nitrostate = [process.execPath, ...leanFlags, mainPath]
   const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
   const undo: (() => unknown)[] = [() => machine.close()]
@@ -60,6 +64,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
     })
     undo.push(() => runner.close({ endsServices: flags.endServices }))
     logger.info({ host: name, address: runner.address }, 'the runner is ready')
+    supervisor.works(`the host ${name}, listening on ${runner.address}`)
     logger.info({ reason: await stopped }, `the runner stops; its services ${flags.endServices ? 'end' : 'go on'}`)
   } catch (error) {
     if (!signal.aborted) throw error
