@@ -21,6 +21,8 @@ export class Registered implements Registration {
   private readonly instances: readonly Instance[]
   private readonly stop = new AbortController()
   private session: Session | undefined
+  /** A cluster that had no majority still knows this one. Its entries stay until they are written anew, so that callers miss none. */
+  private lost: Session | undefined
   /** The cluster is out of reach, and the log knows it. */
   private isOut = false
   private running: Promise<void> = Promise.resolve()
@@ -49,7 +51,9 @@ export class Registered implements Registration {
         isKnown = true
         this.isOut = false
         pauses.reset()
+        await this.endLost()
         await ended(session, signal)
+        if (!signal.aborted) [this.lost, this.session] = [session, undefined]
       } catch (error) {
         await this.leave()
         const passes = isNitroError(error) && (error.retryable || error.code === 'LeaseNotFound')
@@ -71,7 +75,6 @@ export class Registered implements Registration {
   private async write(): Promise<Session> {
     const { store, session: open, namespace } = this.ports
     const { signal } = this.stop
-    await this.leave()
     const session = await open({ ttl: ttlMs })
     this.session = session
     signal.throwIfAborted()
@@ -93,9 +96,15 @@ export class Registered implements Registration {
     await session?.close({ timeoutMs: closeMs }).catch(() => undefined)
   }
 
+  private async endLost(): Promise<void> {
+    const { lost } = this
+    this.lost = undefined
+    await lost?.close({ timeoutMs: closeMs }).catch(() => undefined)
+  }
+
   async close(): Promise<void> {
     this.stop.abort(new NitroError('Closed', 'the app leaves the registry'))
-    await this.leave()
+    await Promise.all([this.leave(), this.endLost()])
     // Entries that are being written at this moment are taken away when they are there.
     await new Promise<void>((resolve) => {
       const timer = this.ports.scheduler.after(closeMs, resolve)

@@ -7,6 +7,7 @@ import type { Node } from '../../../src/node/index.ts'
 import { clusterDiscovery } from '../../../src/service/discovery/cluster.ts'
 import type { ClusterState } from '../../../src/service/discovery/cluster.ts'
 import type { Following, Instance, Source } from '../../../src/service/discovery/discovery.ts'
+import { servicePrefix } from '../../../src/service/discovery/entry.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { World } from '../../node/world.ts'
 
@@ -127,6 +128,23 @@ describe('the registry in the cluster', () => {
     await registry.until(() => idsOf(following).length === 0)
     await registry.until(() => idsOf(following).length === 1)
     expect(await node.leases.list()).not.toContain(lease)
+  })
+
+  test('misses no entry when a session is given up that the cluster still knows', async () => {
+    const { node, registry } = await begin()
+    const losses: AbortController[] = []
+    const session: ClusterState['session'] = async (options) => {
+      const real = await node.session(options)
+      losses.push(new AbortController())
+      return { lease: real.lease, signal: losses.at(-1)!.signal, close: () => real.close() } as typeof real
+    }
+    await registry.source({ store: node.store, session }).register!([greeter])
+    const entries = async () => (await node.store.range({ prefix: servicePrefix('default', 'greeter') })).entries
+    const [before] = await entries()
+    losses[0]!.abort()
+    await registry.until(() => losses.length === 2)
+    await expect.poll(() => node.leases.list()).not.toContain(before!.lease)
+    expect(await entries()).toMatchObject([{ createRevision: before!.createRevision, version: 2 }])
   })
 
   test('waits for a cluster whose members do not yet offer what it needs', async () => {
