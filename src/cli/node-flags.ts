@@ -33,7 +33,9 @@ export const gatewayFlags: readonly string[] = [
   '--max-semi-space-size=4',
   '--v8-pool-size=1',
   '--no-incremental-marking',
-  ...(tried.test(process.versions.node) ? ['--no-allocation-site-pretenuring', '--heap-growing-percent=10'] : []),
+  ...(tried.test(process.versions.node)
+    ? ['--initial-old-space-size=8', '--no-allocation-site-pretenuring', '--heap-growing-percent=10']
+    : []),
   ...(tried.test(process.versions.node)
     ? ['--no-maglev', '--no-sparkplug', '--max-inlined-bytecode-size-cumulative=100']
     : []),
