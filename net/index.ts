@@ -43,6 +43,7 @@ export {
 export type { Role } from './hello-fields.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, type PartitionMode } from './memory.ts'
 export { linkPair, type PairOptions } from './pair.ts'
+export type { Passed } from './passed.ts'
 export { linkMessage, refusalMessage, type OtherEnd } from './proof.ts'
 export { webTransport, type WebTransportOptions } from './web.ts'
 export type { WebSocketPort } from './web-link.ts'

@@ -9,6 +9,7 @@
  */
 import type { NitroError } from '../base/index.ts'
 import type { Encryption, LinkSecurity } from './encryption.ts'
+import type { Passed } from './passed.ts'
 
 /** The calls from a link to its owner. They never come while the owner is inside a call to the link. */
 export interface LinkHandlers {
@@ -35,6 +36,8 @@ export interface Link {
   readonly security?: LinkSecurity | undefined
   /** The origin of the web page that has opened the link; undefined if it was no page. Pages can be nothing but clients. */
   readonly page?: string | undefined
+  /** What is said of a page's link that a gateway passes on; undefined for other links. `page` is set then, too. */
+  readonly passed?: Passed | undefined
   /** False if the link does not notice by itself that the other end is silent, as in web pages. Default true. */
   readonly sendsPings?: boolean
   /** Begins delivery. Until then frames are held back, up to a limit, and so is `close`. To be called once. */

@@ -17,6 +17,7 @@ import type { Encryption, HandshakeCounts } from './encryption.ts'
 import { isUrl, linkPath, readEndpoint } from './endpoint.ts'
 import { Arena } from './outbox.ts'
 import { needsPace, Pace, PacedSocket } from './paced-socket.ts'
+import { readPassed } from './passed.ts'
 import { tellApart } from './preface.ts'
 import { defaultLinkLimits, type Link, type Listener, type Transport } from './transport.ts'
 import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
@@ -60,7 +61,7 @@ export interface WsTransportOptions {
   readonly opened?: ((port: OpenPort) => void) | undefined
   /** Origins of web pages that may open these WebSockets. Default: none. */
   readonly allowOrigins?: ReadonlySet<string> | undefined
-  /** Whether these pages may open links, too. Whoever accepts one must look at `Link.page`. */
+  /** Whether these pages may open links, and gateways pass links on. Whoever accepts one must look at `Link.page` and `Link.passed`. */
   readonly linksPages?: boolean | undefined
   /** Takes connections that begin as HTTP/2. Without it they are closed. */
   readonly http2?: Http2Handler | undefined
@@ -270,8 +271,10 @@ export function upgrades(server: Server, settings: LinkSettings, takers: Upgrade
         else wsServer.handleUpgrade(request, socket, head, (ws) => taker(textSocket(ws, socket)))
       })
     }
-    const take = request.url === linkPath ? undefined : webSocket?.(request)
-    if (request.url !== linkPath && take === undefined) return refuse(socket, 404)
+    const passed = linksPages ? readPassed(request.url ?? '') : undefined
+    const isLink = request.url === linkPath || passed !== undefined
+    const take = isLink ? undefined : webSocket?.(request)
+    if (!isLink && take === undefined) return refuse(socket, 404)
     const security = securityOf(socket)
     const header = (name: string): string | undefined => request.headers[name]?.toString()
     const origins = take === undefined && !linksPages ? noOrigins : allowOrigins
@@ -282,8 +285,8 @@ export function upgrades(server: Server, settings: LinkSettings, takers: Upgrade
       const { remoteAddress, remotePort = 0 } = socket
       const remote = remoteAddress === undefined ? 'this machine' : formatAddress(remoteAddress, remotePort)
       if (take === undefined) {
-        const page = header('origin')
-        return link(new WsLink(ws, socket, { ...settings, masked: false, remote, security, page }), socket)
+        const page = header('origin') ?? (passed && 'behind a gateway')
+        return link(new WsLink(ws, socket, { ...settings, masked: false, remote, security, page, passed }), socket)
       }
       handed?.(socket)
       take(textSocket(ws, socket))

@@ -2,6 +2,7 @@
 import type { Scheduler } from '../base/index.ts'
 import type { Arena } from './outbox.ts'
 import type { LinkSecurity } from './encryption.ts'
+import type { Passed } from './passed.ts'
 import type { LinkLimits } from './transport.ts'
 
 /** The answer to a plain request where only TLS is taken: 426, Upgrade Required. */
@@ -22,7 +23,8 @@ export interface WsLinkOptions {
   readonly remote: string
   readonly security: LinkSecurity | undefined
   readonly page?: string | undefined
+  readonly passed?: Passed | undefined
 }
 
 /** The settings that all links of a transport share. */
-export type LinkSettings = Omit<WsLinkOptions, 'masked' | 'remote' | 'security' | 'page'>
+export type LinkSettings = Omit<WsLinkOptions, 'masked' | 'remote' | 'security' | 'page' | 'passed'>

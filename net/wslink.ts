@@ -7,18 +7,21 @@ import type { RawData, WebSocket } from 'ws'
 import { NitroError, text } from '../base/index.ts'
 import { closeError, ownCloseCode, reasonOf, tooLarge } from './endings.ts'
 import { Outbox } from './outbox.ts'
+import type { Passed } from './passed.ts'
 import { PlainFrames } from './plain-frames.ts'
 import { SocketLink } from './socket-link.ts'
 import type { WsLinkOptions } from './wslink-options.ts'
 
 export class WsLink extends SocketLink {
   readonly page: string | undefined
+  readonly passed: Passed | undefined
   private readonly ws: WebSocket
 
   constructor(ws: WebSocket, socket: Socket, options: WsLinkOptions) {
     super(socket, new Outbox(options.arena, options.masked), options)
     this.ws = ws
     this.page = options.page
+    this.passed = options.passed
     const { maxFrameBytes: maxBytes } = options.limits
     new PlainFrames(socket, { masked: !options.masked, maxBytes, deliver: this.receive })
     ws.on('message', this.receiveOther)

@@ -28,6 +28,7 @@ import type { Deed } from '../api/index.ts'
 import type { AdminService } from './admin-service.ts'
 import { ConnectionLogin, isAuthCall } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
+import type { PassedPage } from './auth/passed-pages.ts'
 import type { CertifiedUser } from './trust/authority.ts'
 import type { NodeTrust } from './trust/index.ts'
 import { isTrustCall } from './trust/service.ts'
@@ -104,6 +105,8 @@ export interface ClientPortOptions {
   readonly acts: Acts
   /** The user whom the client's certificate names; undefined without one. */
   readonly certified: CertifiedUser | undefined
+  /** Undefined unless a gateway passes the link on. */
+  readonly passed?: PassedPage | undefined
   readonly scheduler: Scheduler
   readonly logger: Logger
   /** Called when the connection has ended. */
@@ -128,7 +131,7 @@ export class ClientPort {
   constructor(session: Session, options: ClientPortOptions) {
     this.session = session
     this.options = options
-    this.login = new ConnectionLogin(options.auth, session, options.certified)
+    this.login = new ConnectionLogin(options.auth, session, options.certified, options.passed)
     this.commands = new Results(this, frameKinds.results)
     this.queries = new Results(this, frameKinds.queryResults)
     this.watches = new RemoteOutlet({
@@ -173,6 +176,8 @@ export class ClientPort {
 
   private message(kind: number, payload: Uint8Array): void {
     const { replica } = this.options
+    const unguarded = this.login.unguarded
+    if (unguarded !== undefined) return this.close(unguarded)
     try {
       switch (kind) {
         case frameKinds.commands:
@@ -258,6 +263,7 @@ export class ClientPort {
 
   /** Answers a call. A login takes effect at once, for every later request on this connection. */
   private async run(method: string, params: CallParams): Promise<CallValue> {
+    this.login.mustBeOpenTo(method)
     if (isAuthCall(method)) return this.login.call(method, params)
     this.login.check(method, params)
     const { admin, certified, trust } = this.options
@@ -270,6 +276,7 @@ export class ClientPort {
     const { id } = call
     this.streams++
     try {
+      this.login.mustBeOpenTo(call.method)
       this.login.check(call.method, call.params)
       if (this.streams > streamsMax) throw new NitroError('Overloaded', `${streamsMax} streams are already open`)
       for await (const data of this.options.admin.snapshot()) {

@@ -6,6 +6,8 @@ import type { Replica, ReplicaPorts } from '../replica/index.ts'
 import type { Acts } from './acts.ts'
 import type { AdminService } from './admin-service.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
+import { passedPage, unguarded } from './auth/passed-pages.ts'
+import type { PassedPage } from './auth/passed-pages.ts'
 import { ClientPort } from './client-port.ts'
 import type { CertifiedUser } from './trust/authority.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
@@ -39,12 +41,14 @@ export class Clients {
   accept(link: Link): void {
     const { scheduler, logger } = this.options.ports
     let certified: CertifiedUser | undefined
+    let passed: PassedPage | undefined
     const answer = (theirs: Hello): Hello | NitroError => {
       if (theirs.role === 'peer') {
         return link.page === undefined ? this.answerPeer(theirs, link.security) : noMember(link.page)
       }
       try {
         certified = this.clientAt(link)
+        passed = this.passedAt(link)
         return this.options.replica.handshakes.hello('client', link.security, false)
       } catch (error) {
         return asNitroError(error)
@@ -57,7 +61,7 @@ export class Clients {
           this.all.delete(one)
           this.count()
         }
-        this.all.add(new ClientPort(session, { ...this.options, scheduler, logger, certified, closed }))
+        this.all.add(new ClientPort(session, { ...this.options, scheduler, logger, certified, passed, closed }))
         this.count()
       },
       (error: unknown) => logger.debug({ remote: link.remote, reason: messageOf(error) }, 'handshake failed'),
@@ -90,6 +94,16 @@ export class Clients {
     if (security !== undefined) return page === undefined ? trust.userOf(security) : undefined
     if (encryption.accepts() !== 'never') return undefined
     throw new NitroError('EncryptionRequired', 'this node takes no plain text')
+  }
+
+  /** What counts of that which is said of a link that is passed on; undefined for other links. Throws if the page may not be here. */
+  private passedAt({ passed, security }: Link): PassedPage | undefined {
+    if (passed === undefined) return undefined
+    const { auth, trust } = this.options
+    const page = passedPage(passed, security && trust.userOf(security))
+    const refusal = unguarded(page, auth)
+    if (refusal !== undefined) throw refusal
+    return page
   }
 
   private count(): void {

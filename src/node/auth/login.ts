@@ -12,10 +12,10 @@ import { callDevice } from './device-calls.ts'
 import { neededFor } from './guarded-admin.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
 import type { LocalAuth } from './node-auth.ts'
+import { gatewayHolder, mustBeOpenTo, readOnly, unguarded } from './passed-pages.ts'
+import type { PassedPage } from './passed-pages.ts'
 
 const callPrefix = 'auth.'
-/** The holder of the only certificate whose word about others is believed. */
-const gatewayHolder = 'user/nitro/gateway'
 const addressLengthMax = 64
 /** The bit of a command's first byte that says that a caller follows. */
 const callerBit = 2
@@ -50,9 +50,11 @@ export class ConnectionLogin {
   private readonly header = new CommandHeader()
 
   private readonly certified: CertifiedUser | undefined
+  private readonly passed: PassedPage | undefined
 
   /** `certified` is whoever the client's certificate names. */
-  constructor(auth: LocalAuth, session: Session, certified: CertifiedUser | undefined) {
+  constructor(auth: LocalAuth, session: Session, certified: CertifiedUser | undefined, passed?: PassedPage) {
+    this.passed = passed
     this.auth = auth
     this.certified = certified
     this.session = session
@@ -101,7 +103,7 @@ export class ConnectionLogin {
   /** The IP address of the client, or of whoever the gateway acts for. */
   private get address(): string {
     if (this.named !== undefined) return this.named.address
-    return this.session.remoteAddress.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '')
+    return this.passed?.address ?? this.session.remoteAddress.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '')
   }
 
   /** Who asks, for the log. */
@@ -125,6 +127,16 @@ export class ConnectionLogin {
     return this.isOwner ? 'owner' : this.principal
   }
 
+  /** Why this connection can't go on: strangers may be behind it, and permissions are not in force. */
+  get unguarded(): NitroError | undefined {
+    return this.passed && unguarded(this.passed, this.auth)
+  }
+
+  /** Throws `PermissionDenied` for a call that this connection may not make, whoever its user is. */
+  mustBeOpenTo(method: string): void {
+    if (this.passed !== undefined) mustBeOpenTo(this.passed, method)
+  }
+
   /** Called when the connection has ended: nobody waits for answers any more. */
   end(): void {
     this.connection.abort(new NitroError('ConnectionClosed', 'the client is gone'))
@@ -137,6 +149,7 @@ export class ConnectionLogin {
   refusal(command: Uint8Array): NitroError | undefined {
     const isNamed = ((command[0] ?? 0) & callerBit) !== 0
     this.deed = undefined
+    if (this.passed?.isReadOnly === true) return readOnly()
     if (!isNamed && !this.auth.enabled) return undefined
     const { header } = this
     try {
