@@ -22,8 +22,8 @@ export interface PageRules {
   readonly hosts?: Pick<ReadonlySet<string>, 'has'> | 'any' | undefined
   /** A proxy encrypts, and says so in `X-Forwarded-Proto`. No page can send that header without asking first. */
   readonly isBehindProxy?: boolean | undefined
-  /** What the option is called where people set it, for messages. Default `allowOrigin`. */
-  readonly option?: string | undefined
+  /** What the option is called where people set it, for messages; false if there is none. Default `allowOrigin`. */
+  readonly option?: string | false | undefined
   /** What the option for `hosts` is called, if people can set it. */
   readonly hostsOption?: string | undefined
 }
@@ -43,13 +43,16 @@ export type PageVerdict =
 /** The header by which a request was refused. */
 export type PageRule = 'Host' | 'Origin' | 'Sec-Fetch-Site' | 'Accept-Language'
 
+const ownPagesOnly = 'this port answers its own pages alone, in browsers of 2023 or later'
+
 /** Decides whether a request may be answered, or comes from a foreign page. */
 export function judgePage(rules: PageRules, request: PageRequest): PageVerdict {
   const { header } = request
   const isEncrypted = request.isEncrypted || (rules.isBehindProxy === true && header('x-forwarded-proto') === 'https')
   const option = rules.option ?? 'allowOrigin'
   const refuse = (rule: PageRule, why: string, remedy: string): PageVerdict => {
-    return { passes: false, rule, message: `refused by the rule ${rule} for web pages: ${why}; ${remedy}` }
+    const told = option === false && rule !== 'Host' ? ownPagesOnly : remedy
+    return { passes: false, rule, message: `refused by the rule ${rule} for web pages: ${why}; ${told}` }
   }
   const scheme = isEncrypted ? 'https' : 'http'
   const host = (header('host') ?? '').toLowerCase()

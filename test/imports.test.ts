@@ -71,7 +71,7 @@ const besides = new Set([
     'src/node/trust/operator.ts',
   ],
   ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
-  ...['net/node-http.ts', 'src/server/process.ts'],
+  ...['net/node-http.ts', 'net/ws-pass.ts', 'src/server/process.ts'],
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',
@@ -88,7 +88,7 @@ const wings: Readonly<Record<string, string>> = {
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
   'src/runner': 'state plan deploy sources host relay prepare system',
   'src/dashboard': 'parts session data access services overview frame',
-  'src/gateway/http': 'known sites',
+  'src/gateway/http': 'known sites dashboard',
   'src/gateway/etcd': 'schema rpc json node services',
 }
 

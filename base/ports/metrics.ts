@@ -105,6 +105,8 @@ export const metricTable = {
     'Calls of any protocol that were passed on to apps, by `namespace`, `service` and `outcome`.',
   ],
   nitrostate_gateway_connections: ['gauge', 'Open connections of callers.'],
+  nitrostate_gateway_links: ['gauge', "Open links of the dashboard's pages."],
+  nitrostate_gateway_links_total: ['counter', 'Links that pages of the dashboard have asked for, by `outcome`.'],
   nitrostate_stream_events_appended_total: [
     'counter',
     'Events of this process that streams have taken, without those of transactions.',

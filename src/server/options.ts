@@ -56,6 +56,9 @@ export interface ServerOptions {
   /** A runner and a gateway run beside the node. */
   readonly services: boolean
   readonly servicesListen: string
+  /** An address, or `off`. */
+  readonly dashboardListen: string
+  readonly dashboardReadOnly: boolean
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
@@ -150,24 +153,32 @@ function readCompany(
   return { oidcIssuer, oidcAudience, oidcUser, oidcRoles }
 }
 
-function readServices(given: GivenSettings): Pick<ServerOptions, 'services' | 'servicesListen'> {
+type ServicesOptions = Pick<ServerOptions, 'services' | 'servicesListen' | 'dashboardListen' | 'dashboardReadOnly'>
+
+function readServices(given: GivenSettings): ServicesOptions {
   const services = readBoolean(given.services) ?? false
   const servicesListen = readAddress(given.servicesListen) ?? '127.0.0.1:8080'
-  if (given.servicesListen !== undefined && given.services === undefined) {
-    throw invalid(given.servicesListen, 'only a server with --services has a gateway')
+  const isOff = given.dashboardListen?.value === 'off'
+  const dashboardListen = isOff ? 'off' : (readAddress(given.dashboardListen) ?? '127.0.0.1:8082')
+  const dashboardReadOnly = !isOff && readBoolean(given.dashboardReadOnly) === true
+  const read = { services, servicesListen, dashboardListen, dashboardReadOnly }
+  const stray = given.servicesListen ?? given.dashboardListen ?? given.dashboardReadOnly
+  if (stray !== undefined && given.services === undefined) {
+    throw invalid(stray, 'only a server with --services has a gateway')
   }
-  if (!services) return { services, servicesListen }
+  if (!services) return read
   if (readChoice(given.consensus, protocols) === 'bft') {
     throw invalid(given.services, 'a cluster with --consensus bft runs no services: leave --services out, or use raft')
   }
-  const isGuarded = given.certFile !== undefined || readBoolean(given.insecure) === true
-  if (!isGuarded && !isLoopback(splitAddress(servicesListen).host)) {
+  if (given.certFile !== undefined || readBoolean(given.insecure) === true) return read
+  for (const name of ['servicesListen', 'dashboardListen'] as const) {
+    if (read[name] === 'off' || isLoopback(splitAddress(read[name]).host)) continue
     throw invalid(
-      given.servicesListen,
+      given[name],
       'beyond loopback the gateway needs --cert-file, or --insecure behind a proxy that encrypts',
     )
   }
-  return { services, servicesListen }
+  return read
 }
 
 function homePathOf(path: string | undefined): string | undefined {

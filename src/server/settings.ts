@@ -163,6 +163,18 @@ export const settings = {
     'NITROSTATE_SERVICES_LISTEN',
     'with --services: address of the gateway (default: 127.0.0.1:8080)',
   ),
+  dashboardListen: setting(
+    'text',
+    '--dashboard-listen <host:port>',
+    'NITROSTATE_DASHBOARD_LISTEN',
+    'with --services: address of the dashboard, or off (default: 127.0.0.1:8082)',
+  ),
+  dashboardReadOnly: setting(
+    'boolean',
+    '--dashboard-read-only',
+    'NITROSTATE_DASHBOARD_READ_ONLY',
+    'with --services: nothing can be changed through the dashboard',
+  ),
   flagsUpTo: setting(
     'count',
     '--flags-up-to <n>',

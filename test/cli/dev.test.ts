@@ -64,8 +64,7 @@ test('a server that was started again by its printed line ends with the cluster,
     String(port),
     '--allow-origin',
     origin,
-    '--services-port',
-    '0',
+    ...['--services-port', '0', '--dashboard-port', '0'],
   ])
   const ended = once(dev, 'close')
   const [started, pid, again] = [

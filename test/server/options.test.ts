@@ -94,6 +94,8 @@ test('every setting can be given in each of its three ways', () => {
     operator: '0'.repeat(64),
     services: 'true',
     servicesListen: '127.0.0.1:3',
+    dashboardListen: '127.0.0.1:4',
+    dashboardReadOnly: 'true',
     flagsUpTo: '1',
     tickMs: '20',
     electionTimeoutMs: '300',
@@ -111,7 +113,7 @@ test('every setting can be given in each of its three ways', () => {
     const value = samples[key]
     const company = { oidcIssuer: 'https://a.example', oidcAudience: 'a' }
     const isCompany = key.startsWith('oidc')
-    const needed = key === 'learner' ? { join: 'h:1' } : key === 'servicesListen' ? { services: true } : {}
+    const needed = key === 'learner' ? { join: 'h:1' } : /^(?:servicesL|dashboard)/.test(key) ? { services: true } : {}
     const all = { dataDir, ...needed, ...(isCompany ? company : {}) }
     const base = Object.fromEntries(Object.entries(all).filter(([name]) => name !== key))
     const byFlag = resolveServerOptions({ flags: { ...base, [key]: value } })
@@ -127,6 +129,8 @@ test.each([
   [{ services: true, consensus: 'bft' }, '--services: a cluster with --consensus bft runs no services'],
   [{ servicesListen: '127.0.0.1:1' }, '--services-listen: only a server with --services'],
   [{ services: true, servicesListen: '0.0.0.0:1' }, 'the gateway needs --cert-file'],
+  [{ dashboardReadOnly: true }, '--dashboard-read-only: only a server with --services'],
+  [{ services: true, dashboardListen: '0.0.0.0:1' }, '--dashboard-listen: beyond loopback'],
 ])('services that could not work are refused before anything starts: %j', (flags, message) => {
   expect(() => resolveServerOptions({ flags: { dataDir, ...flags } })).toThrow(message)
 })

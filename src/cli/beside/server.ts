@@ -25,6 +25,8 @@ export function besideServer(
     directory: join(resolve(dataDir), 'services'),
     host: options.name,
     listen: options.servicesListen,
+    dashboardListen: options.dashboardListen,
+    isReadOnly: options.dashboardReadOnly,
     runner: level,
     gateway: [
       ...['--if-in-use', 'wait', '--grace', `${Math.ceil(graceMs / 2)}ms`, ...level],

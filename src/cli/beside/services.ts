@@ -16,6 +16,9 @@ export interface BesideOptions {
   readonly host: string
   /** The gateway's address. */
   readonly listen: string
+  /** That of its dashboard, or `off`. */
+  readonly dashboardListen: string
+  readonly isReadOnly: boolean
   /** Further arguments. */
   readonly runner: readonly string[]
   readonly gateway: readonly string[]
@@ -27,6 +30,8 @@ export interface Beside {
   readonly gateway: Kept
   /** Where the gateway listens; undefined until it does. */
   address(): string | undefined
+  /** The same for the dashboard. */
+  dashboard(): string | undefined
 }
 
 /**
@@ -40,6 +45,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
   const { clock, scheduler } = context
   const { member, directory, host, loggerOf } = options
   let address: string | undefined
+  let dashboard: string | undefined
   const keep = (name: 'runner' | 'gateway', readyMessage: string, args: () => readonly string[]): Kept => {
     const path = join(directory, `${name}-identity.json`)
     const provide = (): ReturnType<typeof provideIdentity> => provideIdentity(context, member, `nitro/${name}`, path)
@@ -52,6 +58,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
     })
     const onRecord = ({ level, msg, fields }: LogRecord): void => {
       if (name === 'gateway' && msg === readyMessage) address = String(fields['address'])
+      if (name === 'gateway' && msg === 'the dashboard listens') dashboard = String(fields['address'])
       if (level === 'warn' || level === 'error') complained()
     }
     const kept = new Kept({
@@ -82,8 +89,10 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
     // A free port that it has taken stays its port.
     gateway: keep('gateway', 'listening', () => [
       ...['gateway', 'http', '--listen', address ?? options.listen, '--host', host, ...options.gateway],
+      ...['--dashboard-listen', dashboard ?? options.dashboardListen, ...(options.isReadOnly ? ['--read-only'] : [])],
     ]),
     address: () => address,
+    dashboard: () => dashboard,
   }
 }
 

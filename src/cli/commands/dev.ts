@@ -31,6 +31,9 @@ interface DevOptions {
   readonly tls?: true
   readonly services: boolean
   readonly servicesPort: number
+  readonly dashboard: boolean
+  readonly dashboardPort: number
+  readonly dashboardReadOnly?: true
 }
 
 type GivenOptions = Omit<DevOptions, 'nodes'> & { readonly nodes?: number }
@@ -83,6 +86,13 @@ export function devCommand(context: CliContext): Command {
         .argParser(integer(0, 65_535))
         .default(8080),
     )
+    .addOption(
+      new Option('--dashboard-port <port>', 'port of the dashboard; a free one if it is in use, or 0')
+        .argParser(integer(0, 65_535))
+        .default(8082),
+    )
+    .option('--dashboard-read-only', 'nothing can be changed through the dashboard')
+    .option('--no-dashboard', 'serve no dashboard')
     .addHelpText('after', examples)
     .action(async (given: GivenOptions) => {
       if (given.consensus === 'bft' && given.tls === true) {
@@ -145,12 +155,15 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
       await introduce(context, nodes, { directory, tookMs, identity })
       if (options.services) {
         const { startServices } = await import('../dev/services.ts')
-        const port = options.servicesPort
-        services = startServices(context, { directory: directory.path, endpoints, port, allowOrigin, onProblem })
+        services = startServices(context, {
+          ...{ directory: directory.path, endpoints, port: options.servicesPort, allowOrigin, onProblem },
+          dashboardPort: options.dashboard ? options.dashboardPort : undefined,
+          isReadOnly: options.dashboard && options.dashboardReadOnly === true,
+        })
       }
       const gateway = await services?.ready(first)
-      if (!first.aborted)
-        await note(context, await nextSteps(context, { endpoints, identity, gateway, hasServices: options.services }))
+      const running = { endpoints, identity, gateway, dashboard: services?.dashboard(), hasServices: options.services }
+      if (!first.aborted) await note(context, await nextSteps(context, running))
       await untilOver(context, nodes, { directory: directory.path, lifelines, signal: first })
     }
   } finally {

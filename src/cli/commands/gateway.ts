@@ -25,7 +25,11 @@ export function httpCommand(context: CliContext): Command {
   const option = (flags: string, help: string): Option => new Option(flags, help)
   const options = [
     option('--listen <host:port>', 'address to listen on').argParser(address).default('127.0.0.1:8080'),
-    oneOf(option('--if-in-use <what>', 'if the port is in use: fail, wait for it, or take an other one'), [
+    option('--dashboard-listen <host:port>', 'address of the dashboard, or off (default: 127.0.0.1:8082)').argParser(
+      (value) => (value === 'off' ? value : address(value)),
+    ),
+    option('--read-only', 'nothing can be changed through the dashboard; calls at --listen are not limited'),
+    oneOf(option('--if-in-use <what>', 'if a port is in use: fail, wait for it, or take an other one'), [
       ...['fail', 'wait', 'other'],
     ]).default('fail'),
     option(

@@ -10,6 +10,9 @@ export interface DevServicesOptions {
   readonly directory: string
   readonly endpoints: readonly string[]
   readonly port: number
+  /** Undefined for no dashboard. */
+  readonly dashboardPort: number | undefined
+  readonly isReadOnly: boolean
   readonly allowOrigin: string | undefined
   /** Called with each line that a person should see. */
   readonly onProblem: (name: string, line: string) => void
@@ -18,6 +21,8 @@ export interface DevServicesOptions {
 export interface DevServices {
   /** The gateway's address, once both work; undefined if they don't in time, or the signal aborts. */
   ready(signal: AbortSignal): Promise<string | undefined>
+  /** The dashboard's address, once it listens. */
+  dashboard(): string | undefined
   /** To be called while the nodes run. */
   stop(hurry: AbortSignal): Promise<void>
 }
@@ -27,10 +32,11 @@ const readyMs = 30_000
 const stopMs = 15_000
 
 export function startServices(context: CliContext, options: DevServicesOptions): DevServices {
-  const { directory, endpoints, allowOrigin } = options
-  const { runner, gateway, address } = startBeside(context, {
+  const { directory, endpoints, allowOrigin, dashboardPort, isReadOnly } = options
+  const { runner, gateway, address, dashboard } = startBeside(context, {
     member: { dataDir: join(directory, 'n1'), address: endpoints[0] ?? '', isPlain: false },
     ...{ endpoints, directory, host: 'm1', listen: `127.0.0.1:${options.port}` },
+    ...{ dashboardListen: dashboardPort === undefined ? 'off' : `127.0.0.1:${dashboardPort}`, isReadOnly },
     runner: ['--end-services'],
     gateway: [
       '--if-in-use',
@@ -46,6 +52,7 @@ export function startServices(context: CliContext, options: DevServicesOptions):
   return {
     ready: async (signal) =>
       (await within(context, readyMs, Promise.all([runner.ready(), gateway.ready()]), signal)) ? address() : undefined,
+    dashboard,
     async stop(hurry) {
       const stopped = gateway.stop()
       // Only a runner that has adopted the services can end them.

@@ -11,11 +11,12 @@ interface Running {
   readonly hasServices: boolean
   /** Its address; undefined while runner or gateway does not work. */
   readonly gateway: string | undefined
+  readonly dashboard: string | undefined
 }
 
 export async function nextSteps(
   context: CliContext,
-  { endpoints, identity, hasServices, gateway }: Running,
+  { endpoints, identity, hasServices, gateway, dashboard }: Running,
 ): Promise<string> {
   const name = context.invocation
   const isUsual = endpoints.join() === defaultEndpoints.join()
@@ -40,6 +41,7 @@ export async function nextSteps(
   const blocks = gateway === undefined ? [[...first, ...keys]] : [[...first, ...services], keys]
   return [
     ...(hasServices ? [state] : []),
+    ...(dashboard === undefined ? [] : [`The dashboard is at http://${dashboard}.`]),
     'Press Ctrl-C to stop the cluster. Try it in another terminal:',
     ...blocks.map((lines) => lines.map((line) => `\n  ${line}`).join('')),
   ].join('\n')

@@ -1,11 +1,14 @@
 /** The process of a gateway: it connects, listens, logs where, and drains when it is asked to end. */
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { NitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { startGateway } from '../../gateway/http/index.ts'
 import type { GatewayOptions } from '../../gateway/http/index.ts'
 import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
 import { reach } from '../runner/reaching.ts'
-import type { ReachFlags } from '../runner/reaching.ts'
+import type { ReachFlags, Reached } from '../runner/reaching.ts'
 import { lineLogger } from '../runner/telling.ts'
 import type { LogFlags } from '../runner/telling.ts'
 import { takeSystemd } from '../systemd.ts'
@@ -18,6 +21,9 @@ export interface GatewayFlags extends AsOptions, ReachFlags, LogFlags {
   readonly certFile?: string
   readonly keyFile?: string
   readonly insecure?: true
+  /** An address, or `off`. */
+  readonly dashboardListen?: string
+  readonly readOnly?: true
   readonly grace?: number
   readonly exitWithParent?: true
 }
@@ -27,6 +33,12 @@ const closingMs = 3_000
 
 /** Resolves after a request to end. Throws what keeps the gateway from starting. */
 export async function runGateway(context: CliContext, flags: GatewayFlags): Promise<void> {
+  if (flags.readOnly === true && flags.dashboardListen === 'off') {
+    throw new NitroError(
+      'InvalidArgument',
+      '--read-only is for the dashboard, which is off; it does not limit --listen',
+    )
+  }
   const { clock, scheduler, random, colors } = context
   const process = processHost(colors)
   const logger = lineLogger(process, flags)
@@ -41,12 +53,14 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
   let client: Client | undefined
   try {
     const certificate = await keepCertificate(context, logger, flags, stop.reason)
-    client = (await reach(context, flags, { who: 'gateway', logger, signal })).client
+    const reached = await reach(context, flags, { who: 'gateway', logger, signal })
+    client = reached.client
     const gateway = await startGateway({
       ...{ ...flags, client, clock, scheduler, random, logger, version, certificate, signal },
-      ...{ names: flags.serverName, isBehindProxy: flags.insecure },
+      ...{ names: flags.serverName, isBehindProxy: flags.insecure, dashboard: dashboardOf(flags, reached) },
     })
-    logger.info({ address: gateway.address, metrics: gateway.metricsAddress, version }, 'listening')
+    const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway
+    logger.info({ address, metrics, dashboard, version }, 'listening')
     supervisor.works(`listening on ${gateway.address}`)
     logger.info({ reason: await stop.reason }, 'draining')
     const { grace = 10_000 } = flags
@@ -56,5 +70,20 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
   } finally {
     stop.cancel()
     await client?.close()
+  }
+}
+
+function dashboardOf(
+  { dashboardListen, ifInUse, readOnly }: GatewayFlags,
+  { identity }: Reached,
+): GatewayOptions['dashboard'] {
+  if (dashboardListen === 'off') return undefined
+  return {
+    listen: dashboardListen ?? '127.0.0.1:8082',
+    // A port that nobody has asked for keeps no gateway from starting.
+    ifInUse: dashboardListen === undefined && ifInUse === 'fail' ? 'wait' : ifInUse,
+    folder: join(createRequire(import.meta.url).resolve('nitrostate/package.json'), '../dist/src/dashboard/public'),
+    isReadOnly: readOnly,
+    encryption: identity?.encryption,
   }
 }

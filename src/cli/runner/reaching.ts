@@ -11,6 +11,7 @@ import { Identity, enter } from '../../client/index.ts'
 import type { Client } from '../../client/index.ts'
 import { connect } from '../../entry/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
+import type { IdentityFile } from '../../identity/index.ts'
 import { homePath } from '../../server/process.ts'
 import { defaultEndpoints, environmentEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -32,6 +33,8 @@ interface Reaching {
 export interface Reached {
   readonly client: Client
   readonly endpoints: readonly string[]
+  /** That of the client. */
+  readonly identity: Identity | undefined
 }
 
 const remedy = (who: string): string =>
@@ -73,11 +76,12 @@ async function reachOnce(
     throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${remedy(who)}`)
   }
   const endpoints = flags.endpoints ?? environmentEndpoints(context) ?? content?.endpoints ?? defaultEndpoints
+  const save = path === undefined ? undefined : (next: IdentityFile) => writeIdentityFile(path, next)
   const identity =
-    content && (path ?? new Identity(content, { certificates: nodeCertificates, wallMs: () => context.clock.wallMs() }))
+    content && new Identity(content, { certificates: nodeCertificates, wallMs: () => context.clock.wallMs(), save })
   const client = await connect({ endpoints, identity, logger, signal, connectTimeoutMs })
   const user = client.identity?.user
-  if (user === undefined || user === `nitro/${who}`) return { client, endpoints }
+  if (user === undefined || user === `nitro/${who}`) return { client, endpoints, identity }
   await client.close()
   throw new NitroError(
     'InvalidArgument',

@@ -1,18 +1,16 @@
 /** Sends each request of HTTP/1 on its way: to a website, or to the door, which makes a call of it. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Socket } from 'node:net'
 import { NitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import { hostNameOf, judgePage } from '../../../net/index.ts'
 import type { PageRules } from '../../../net/index.ts'
-import { nodeHttp } from '../../../net/node-http.ts'
 import type { UpgradeHandler } from '../../../net/node.ts'
 import { headerOf, isEncrypted, pathAndQuery, whenThere, firstWordOf } from '../../service/gateway.ts'
 import type { HttpDoor, OwnPath, Soon } from '../../service/gateway.ts'
 import type { Namespaces } from './known/namespaces.ts'
 import type { KnownService } from './known/service.ts'
 import type { GatewayMetrics } from './metrics.ts'
-import { refuse } from './sites/visit.ts'
+import { refuse, responseOn } from './sites/visit.ts'
 import type { Sites } from './sites/sites.ts'
 import type { Traffic } from './traffic.ts'
 
@@ -116,13 +114,3 @@ export class Front {
 }
 
 function ignore(): void {}
-
-/** An answer on a connection that Node's server has given away, and which ends with it. */
-function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
-  const response = new nodeHttp.ServerResponse(request)
-  response.shouldKeepAlive = false
-  response.assignSocket(socket)
-  response.on('finish', () => socket.destroySoon())
-  socket.on('drain', () => response.emit('drain'))
-  return response
-}

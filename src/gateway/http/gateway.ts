@@ -1,5 +1,6 @@
 /** A gateway from its start to its end. */
 import { NitroError, readOrigin } from '../../../base/index.ts'
+import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Listener, PageRules } from '../../../net/index.ts'
 import { wsTransport } from '../../../net/node.ts'
 import type { OpenPort } from '../../../net/node.ts'
@@ -7,6 +8,7 @@ import { defaultNamespace, ownNamespace } from '../../runner/codec.ts'
 import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
 import type { HttpDoor } from '../../service/gateway.ts'
 import { Calls } from './calls.ts'
+import type { DashboardOptions, DashboardPort, Shared } from './dashboard-port.ts'
 import { Front } from './front.ts'
 import { Namespaces, namespaceName } from './known/namespaces.ts'
 import { within } from './known/ports.ts'
@@ -23,13 +25,21 @@ export interface GatewayLimits {
   /** Further connections are closed at once. It is also the most calls that are under way. */
   readonly connectionsMax: number
   readonly namespacesMax: number
+  /** Links of the dashboard's pages. */
+  readonly linksMax: number
   /** How long a caller may take nothing of its answer, and a website may be silent before its answer. */
   readonly patienceMs: number
   /** How long a request waits for a website that is said to be ready but can't be reached, as while its runner restarts. */
   readonly reachMs: number
 }
 
-const usualLimits: GatewayLimits = { connectionsMax: 10_000, namespacesMax: 256, patienceMs: 60_000, reachMs: 5_000 }
+const usualLimits: GatewayLimits = {
+  connectionsMax: 10_000,
+  namespacesMax: 256,
+  linksMax: 1_000,
+  patienceMs: 60_000,
+  reachMs: 5_000,
+}
 
 const gatewayUser = 'nitro/gateway'
 
@@ -54,6 +64,8 @@ export interface GatewayOptions extends GatewayPorts {
   readonly isBehindProxy?: boolean | undefined
   /** Where `/metrics` is answered. Default: nowhere. */
   readonly metricsListen?: string | undefined
+  /** Default: there is none. */
+  readonly dashboard?: DashboardOptions | undefined
   readonly limits?: Partial<GatewayLimits> | undefined
   /** Ends the wait for the port. */
   readonly signal?: AbortSignal | undefined
@@ -62,6 +74,8 @@ export interface GatewayOptions extends GatewayPorts {
 export interface Gateway {
   readonly address: string
   readonly metricsAddress: string | undefined
+  /** Undefined without a dashboard, and while its port is waited for. */
+  readonly dashboardAddress: string | undefined
   /** Gives the port up, lets what is under way go on for at most `graceMs`, and ends it then. */
   close(graceMs: number): Promise<void>
 }
@@ -78,7 +92,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   if (namespace === ownNamespace) {
     throw new NitroError('InvalidArgument', `the namespace ${ownNamespace} is the product's own, and is not served`)
   }
-  mustBeGuarded(listen, { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined })
+  const guards = { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined }
+  mustBeGuarded(listen, guards)
+  if (options.dashboard !== undefined) mustBeGuarded(options.dashboard.listen, guards)
   const allowOrigin = new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, '--allow-origin')))
   const gateway = new RunningGateway({ ...options, namespace }, allowOrigin)
   try {
@@ -102,6 +118,8 @@ class RunningGateway implements Gateway {
   private readonly door: HttpDoor
   private readonly front: Front
   private readonly listeners: Listener[] = []
+  private readonly shared: Shared
+  private dashboard: DashboardPort | undefined
   private port: OpenPort | undefined
   private closing: Promise<void> | undefined
 
@@ -110,8 +128,8 @@ class RunningGateway implements Gateway {
     const ports = { client, clock, scheduler, random, logger }
     const limits = { ...usualLimits, ...options.limits }
     const names = new Set(options.names?.map((name) => name.toLowerCase()))
-    const metrics =
-      options.metricsListen === undefined ? undefined : new GatewayMetrics(() => this.port?.connections() ?? 0)
+    const open = { connections: () => this.port?.connections() ?? 0, links: () => this.dashboard?.links.count ?? 0 }
+    const metrics = options.metricsListen === undefined ? undefined : new GatewayMetrics(open)
     const namespaces = new Namespaces(ports, { ...limits, names, home: options.namespace ?? defaultNamespace })
     const traffic = new Traffic(scheduler, limits.patienceMs)
     const isDraining = (): boolean => traffic.isDraining
@@ -134,6 +152,20 @@ class RunningGateway implements Gateway {
       ...{ targets: calls, take: calls.take, codecs: forwardedCodecs, limits: defaultLimits },
     })
     this.front = new Front({ clock, namespaces, pages, paths, door: this.door, sites: this.sites, traffic, metrics })
+    this.shared = {
+      ...{ ...ports, names, certificate, isBehindProxy, linksMax: limits.linksMax, calls, paths, traffic, metrics },
+      settings: () => ({ version, namespace: namespaces.home.name, ...this.servicesPlace() }),
+    }
+  }
+
+  get dashboardAddress(): string | undefined {
+    return this.dashboard?.address
+  }
+
+  private servicesPlace(): Pick<ReturnType<Shared['settings']>, 'services'> {
+    if (this.address === '') return {}
+    const { host, port } = parseAddress(this.address)
+    return { services: { port, isLoopback: isLoopback(host), isEncrypted: this.options.certificate !== undefined } }
   }
 
   async open(): Promise<void> {
@@ -147,6 +179,12 @@ class RunningGateway implements Gateway {
       const listener = await listenOn(options, transport, { address: metricsListen, ifInUse, signal })
       this.listeners.push(listener)
       this.metricsAddress = listener.address
+    }
+    // First, so that people can look at the cluster while the other port is waited for.
+    if (options.dashboard !== undefined) {
+      const { DashboardPort } = await import('./dashboard-port.ts')
+      this.dashboard = new DashboardPort(options.dashboard, this.shared)
+      await this.dashboard.open()
     }
     const transport = wsTransport({
       ...{ ...common, http: front.http, upgrade: front.upgrade, http2: door.http2, webSocket: door.webSocket },
@@ -166,12 +204,13 @@ class RunningGateway implements Gateway {
   private async end(graceMs: number): Promise<void> {
     const { scheduler } = this.options
     this.port?.stopAccepting()
+    this.dashboard?.stopAccepting()
     const drained = this.traffic.drain()
     this.door.drain()
     await within(scheduler, graceMs, drained)
     // The last answers of HTTP/2 and WebSockets leave at the end of their turn.
     await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
-    await Promise.all(this.listeners.map((one) => one.close()))
+    await Promise.all([...this.listeners.map((one) => one.close()), this.dashboard?.close()])
     this.door.close()
     this.traffic.close()
     await Promise.all([this.sites.close(), this.namespaces.close()])

@@ -41,11 +41,19 @@ export function encryptionOf(address: string, certificate: () => Certificate): E
   return { accepts: () => plain, dials: () => 'never', listener, isPublic: true }
 }
 
+interface Opening {
+  readonly address: string
+  readonly ifInUse: IfInUse
+  readonly signal: AbortSignal
+  /** Whose port it is, for the log. */
+  readonly of?: 'gateway' | 'dashboard'
+}
+
 /** Throws `AddressInUse`, `Unavailable`, or the reason of the signal. */
 export async function listenOn(
   { scheduler, logger }: GatewayPorts,
   transport: Transport,
-  { address, ifInUse, signal }: { readonly address: string; readonly ifInUse: IfInUse; readonly signal: AbortSignal },
+  { address, ifInUse, signal, of = 'gateway' }: Opening,
 ): Promise<Listener> {
   const listen = (at: string): Promise<Listener> => transport.listen(at, (link) => link.close())
   for (let isTold = false; ; isTold = true) {
@@ -55,7 +63,7 @@ export async function listenOn(
     } catch (error) {
       if (!isNitroError(error, 'AddressInUse') || ifInUse === 'fail') throw error
       if (ifInUse === 'other') return listen(formatAddress(parseAddress(address).host, 0))
-      if (!isTold) logger.warn({ address }, 'the port of the gateway is in use; it goes on trying')
+      if (!isTold) logger.warn({ address }, `the port of the ${of} is in use; it goes on trying`)
       await pause(scheduler, againMs, signal)
     }
   }

@@ -21,15 +21,21 @@ interface Durations {
   seconds: number
 }
 
+interface OpenCounts {
+  readonly connections: () => number
+  readonly links: () => number
+}
+
 export class GatewayMetrics {
-  private readonly connections: () => number
-  /** All three by their labels, as they are written. */
+  private readonly open: OpenCounts
+  /** All four by their labels, as they are written. */
   private readonly requests = new Map<string, number>()
   private readonly calls = new Map<string, number>()
+  private readonly links = new Map<string, number>()
   private readonly durations = new Map<string, Durations>()
 
-  constructor(connections: () => number) {
-    this.connections = connections
+  constructor(open: OpenCounts) {
+    this.open = open
   }
 
   answered({ namespace, name }: ServicePlace = unknown, status: number, tookMs: number): void {
@@ -47,6 +53,11 @@ export class GatewayMetrics {
     count(this.calls, `${labelsOf(namespace, service)},outcome="${outcome}"`)
   }
 
+  /** Counts a page's request for a link. `outcome` is `ok`, or the code of an error. */
+  linked(outcome: string): void {
+    count(this.links, `outcome="${outcome}"`)
+  }
+
   private render(): string {
     const counted = (counts: ReadonlyMap<string, number>): string[] =>
       [...counts].map(([labels, sum]) => `{${labels}} ${sum}`)
@@ -54,7 +65,9 @@ export class GatewayMetrics {
       family('nitrostate_gateway_requests_total', counted(this.requests)),
       family('nitrostate_gateway_request_duration_seconds', [...this.durations].flatMap(histogram)),
       family('nitrostate_gateway_calls_total', counted(this.calls)),
-      family('nitrostate_gateway_connections', [` ${this.connections()}`]),
+      family('nitrostate_gateway_connections', [` ${this.open.connections()}`]),
+      family('nitrostate_gateway_links_total', counted(this.links)),
+      family('nitrostate_gateway_links', [` ${this.open.links()}`]),
     ].join('')
   }
 

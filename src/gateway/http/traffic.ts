@@ -42,6 +42,12 @@ export class Traffic {
     response.on('close', end)
   }
 
+  /** Notes a socket that carries no requests: it is ended when it stalls, and at once when the gateway drains. */
+  watch(socket: Socket): void {
+    if (this.isDraining) socket.destroy()
+    else if (!this.connections.has(socket)) this.add(socket)
+  }
+
   private add(socket: Socket): (() => void)[] {
     const ends: (() => void)[] = []
     this.connections.set(socket, ends)

@@ -21,7 +21,16 @@ export async function startDev(
 ): Promise<{ readonly dev: Daemon; readonly port: number }> {
   const first = port ?? (await freePortsInRow(3))[0] ?? 0
   delete stage.environment['NITROSTATE_ENDPOINTS']
-  const dev = stage.start('dev', ['dev', '--port', String(first), '--data-dir', 'data', ...args])
+  const dev = stage.start('dev', [
+    'dev',
+    '--port',
+    String(first),
+    '--data-dir',
+    'data',
+    '--dashboard-port',
+    '0',
+    ...args,
+  ])
   await dev.wrote(/readyz/, 120_000)
   for (const [, name = '', value] of dev.err.matchAll(/^ {2}export (\w+)=(.*)$/gm)) stage.environment[name] = value
   return { dev, port: first }

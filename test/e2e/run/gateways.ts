@@ -16,7 +16,16 @@ export interface StagedGateway {
 
 /** Starts a gateway on a free port, and waits until it listens. */
 export async function gatewayOn(stage: RunStage, args: readonly string[] = []): Promise<StagedGateway> {
-  const daemon = stage.start('gateway', ['gateway', 'http', '--listen', '127.0.0.1:0', '--exit-with-parent', ...args])
+  const daemon = stage.start('gateway', [
+    'gateway',
+    'http',
+    '--listen',
+    '127.0.0.1:0',
+    '--dashboard-listen',
+    '127.0.0.1:0',
+    '--exit-with-parent',
+    ...args,
+  ])
   const [line] = await daemon.wrote(/^.*"msg":"listening".*$/m)
   const { address, metrics = '' } = JSON.parse(line)
   return { daemon, address, metrics }

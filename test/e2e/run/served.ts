@@ -13,7 +13,8 @@ export async function served(report: Report, cluster: Cluster, directory: string
 async function lineOf(stage: RunStage, gatewayPort: number): Promise<string> {
   delete stage.environment['NITROSTATE_ENDPOINTS']
   const [port] = await freePorts(1)
-  return `server --data-dir n1 --listen 127.0.0.1:${port} --exit-with-parent --services --services-listen 127.0.0.1:${gatewayPort}`
+  const ports = `--listen 127.0.0.1:${port} --services-listen 127.0.0.1:${gatewayPort} --dashboard-listen 127.0.0.1:0`
+  return `server --data-dir n1 --exit-with-parent --services ${ports}`
 }
 
 async function encrypted(report: Report, stage: RunStage, isShort: boolean): Promise<void> {

@@ -16,7 +16,7 @@ import { hasBody, requestHeaders } from './headers.ts'
 import { Relays } from './relays.ts'
 import { send } from './sending.ts'
 import type { Outcome, Sending } from './sending.ts'
-import { refuse } from './visit.ts'
+import { isNavigation, refuse } from './visit.ts'
 import type { Visit } from './visit.ts'
 import { Way } from './way.ts'
 import type { WayOptions } from './way.ts'
@@ -68,7 +68,7 @@ export class Sites {
     const { path, query } = pathAndQuery(request.url ?? '/')
     const search = request.url?.includes('?') === true ? `?${query}` : ''
     // A page that is shown at `/site` would take its relative links for other services.
-    if (path === prefix && isNavigation(visit))
+    if (path === prefix && isNavigation(request))
       return void response.writeHead(307, { location: `${path}/${search}` }).end()
     const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
     await this.pass(namespace, service, {
@@ -140,16 +140,10 @@ export class Sites {
   }
 }
 
-/** Whether a browser opens the page itself, as for a link. */
-function isNavigation({ request }: Visit): boolean {
-  const { 'sec-fetch-mode': mode, 'sec-fetch-dest': destination = 'document' } = request.headers
-  return request.method === 'GET' && mode === 'navigate' && destination === 'document'
-}
-
 function mustNotBeForeign(pages: PageRules, visit: Visit): void {
   const { request } = visit
   const verdict = judgePage(pages, { header: (name) => headerOf(request, name), isEncrypted: isEncrypted(request) })
-  if (verdict.passes || (verdict.rule === 'Sec-Fetch-Site' && isNavigation(visit))) return
+  if (verdict.passes || (verdict.rule === 'Sec-Fetch-Site' && isNavigation(request))) return
   throw new NitroError('PermissionDenied', verdict.message)
 }
 

@@ -1,6 +1,8 @@
 /** One request for a website. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import type { NitroError } from '../../../../base/index.ts'
+import { nodeHttp } from '../../../../net/node-http.ts'
 import { Http1Exchange, defaultLimits, sendError } from '../../../service/gateway.ts'
 
 export interface Visit {
@@ -17,4 +19,20 @@ export function refuse({ request, response }: Pick<Visit, 'request' | 'response'
   if (response.headersSent) return void response.destroy()
   const exchange = new Http1Exchange(request, response, { creditBytes: defaultLimits.creditBytes, isLast: () => false })
   sendError(exchange, { 'x-content-type-options': 'nosniff' }, error)
+}
+
+/** Whether a browser opens the page itself, as for a link. */
+export function isNavigation(request: IncomingMessage): boolean {
+  const { 'sec-fetch-mode': mode, 'sec-fetch-dest': destination = 'document' } = request.headers
+  return request.method === 'GET' && mode === 'navigate' && destination === 'document'
+}
+
+/** An answer on a connection that Node's server has given away, and which ends with it. */
+export function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
+  const response = new nodeHttp.ServerResponse(request)
+  response.shouldKeepAlive = false
+  response.assignSocket(socket)
+  response.on('finish', () => socket.destroySoon())
+  socket.on('drain', () => response.emit('drain'))
+  return response
 }

@@ -1,0 +1,50 @@
+/** The files of the page, and the policy under which browsers run it. */
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+
+/** On every answer of the port. Scripts come from files of the gateway alone, and no text can become markup. */
+export const policy: Readonly<Record<string, string>> = {
+  'content-security-policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
+    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'same-origin',
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+}
+
+const types: ReadonlyMap<string, string> = new Map([
+  ['html', 'text/html; charset=utf-8'],
+  ['js', 'text/javascript; charset=utf-8'],
+  ['css', 'text/css; charset=utf-8'],
+  ['svg', 'image/svg+xml'],
+  ['png', 'image/png'],
+  ['ico', 'image/x-icon'],
+])
+
+/** Sends the file of a path, if `folder` itself has one. Nothing is kept in memory; browsers ask each time whether theirs is still good. */
+export async function sendFile(
+  folder: string,
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<boolean> {
+  const [, name = '', ending = ''] = /^\/([\w-]{1,64}\.([a-z]+))$/.exec(path === '/' ? '/index.html' : path) ?? []
+  const type = types.get(ending)
+  const file = join(folder, name)
+  const facts = type === undefined ? undefined : await stat(file).catch(() => undefined)
+  if (facts?.isFile() !== true) return false
+  // npm gives the files of all releases one time of modification, but not of installation.
+  const etag = `"${facts.size.toString(36)}-${Math.round(facts.ctimeMs).toString(36)}"`
+  const fields = { etag, 'cache-control': 'no-cache' }
+  if (request.headers['if-none-match'] === etag) response.writeHead(304, fields).end()
+  else {
+    response.writeHead(200, { ...fields, 'content-type': type, 'content-length': facts.size })
+    if (request.method === 'HEAD') response.end()
+    else await pipeline(createReadStream(file), response)
+  }
+  return true
+}

@@ -1,0 +1,142 @@
+/** Passes the links of pages on to members. The gateway does not look into them: the node decides who the page is, and what it may. */
+import type { IncomingMessage } from 'node:http'
+import { isIP } from 'node:net'
+import type { Socket } from 'node:net'
+import { NitroError, asNitroError } from '../../../../base/index.ts'
+import type { Timer } from '../../../../base/index.ts'
+import { isLoopback } from '../../../../net/index.ts'
+import type { Encryption } from '../../../../net/index.ts'
+import { askForLink, joinLink, refuseLink, webSocketKey } from '../../../../net/ws-pass.ts'
+import type { PassOnOptions } from '../../../../net/ws-pass.ts'
+import { HttpError, headerOf, pathAndQuery } from '../../../service/gateway.ts'
+import type { GatewayPorts } from '../known/ports.ts'
+import { Members } from './members.ts'
+
+export interface LinksOptions extends GatewayPorts {
+  /** That of the gateway's identity. */
+  readonly encryption: Encryption | undefined
+  readonly linksMax: number
+  readonly isReadOnly: boolean
+  readonly isBehindProxy: boolean
+  /** Ends a socket that takes nothing for long, and all at the gateway's end. */
+  readonly watch: (socket: Socket) => void
+  /** Is told `ok`, or the code of an error. */
+  readonly counted: (outcome: string) => void
+}
+
+/** Below the two seconds after which a page gives up, so that it hears the reason. */
+const dialMs = 1_500
+/** How long a member may be silent before the next one is tried beside it. */
+const staggerMs = 250
+const keepAliveMs = 30_000
+
+export class Links {
+  /** Links that are open, or being opened. */
+  count = 0
+  private readonly options: LinksOptions
+  private readonly members: Members
+
+  constructor(options: LinksOptions) {
+    this.options = options
+    this.members = new Members(options)
+  }
+
+  /** Rejects with what is to be answered in HTTP; other refusals are told on the link, where pages can read them. */
+  async take(request: IncomingMessage, page: Socket, head: Buffer): Promise<void> {
+    const { scheduler, counted } = this.options
+    try {
+      const key = webSocketKey(request)
+      if (key === undefined) throw new NitroError('InvalidArgument', 'a link is a WebSocket of version 13, by GET')
+      const name = new URLSearchParams(pathAndQuery(request.url ?? '').query).get('member') ?? undefined
+      const addresses = await this.members.addressesOf(name)
+      if (addresses?.length === 0) throw noMember(name ?? '')
+      const refusal = await this.join({ request, page, head, key }, addresses).catch(asNitroError)
+      counted(refusal?.code ?? 'ok')
+      if (refusal !== undefined && !page.destroyed) refuseLink(page, key, refusal, scheduler)
+    } catch (error) {
+      counted(asNitroError(error).code)
+      throw error
+    }
+  }
+
+  private async join(
+    { request, page, head, key }: Asked,
+    addresses: readonly string[] | undefined,
+  ): Promise<undefined> {
+    const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch } = this.options
+    if (page.destroyed) throw gone()
+    if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
+    if (this.count >= linksMax) throw new NitroError('Overloaded', `the gateway passes ${linksMax} links on already`)
+    const from = addressOf(request, isBehindProxy)
+    const passed = { from, isReadOnly, isPublic: !isLoopback(from) }
+    this.count++
+    let node: Socket
+    try {
+      node = await firstOf(addresses, { scheduler, encryption, key, passed, timeoutMs: dialMs })
+    } catch (error) {
+      this.count--
+      throw error
+    }
+    node.once('close', () => this.count--)
+    if (page.destroyed) {
+      node.destroy()
+      throw gone()
+    }
+    // The two ends look after each other. This is for the day on which both vanish.
+    for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
+    joinLink(page, node, key, head)
+    return undefined
+  }
+}
+
+interface Asked {
+  readonly request: IncomingMessage
+  readonly page: Socket
+  readonly head: Buffer
+  readonly key: string
+}
+
+/** The page's IP address. A proxy adds the address of its caller last; what stands before that, the caller has written. */
+function addressOf(request: IncomingMessage, isBehindProxy: boolean): string {
+  const said = isBehindProxy ? headerOf(request, 'x-forwarded-for')?.split(',').at(-1)?.trim() : undefined
+  const address = said === undefined ? request.socket.remoteAddress : isIP(said) === 0 ? undefined : said
+  return address?.replace(/%.*/, '') ?? '0.0.0.0'
+}
+
+/** The link of the member that agrees first. Throws why the best one did not. */
+function firstOf(addresses: readonly string[], options: PassOnOptions): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const race = new AbortController()
+    const errors: unknown[] = []
+    let [started, failed] = [0, 0]
+    let stagger: Timer | undefined
+    const won = (socket: Socket): void => {
+      if (race.signal.aborted) return void socket.destroy()
+      stagger?.cancel()
+      race.abort()
+      resolve(socket)
+    }
+    const next = (): void => {
+      stagger?.cancel()
+      const address = addresses[started]
+      if (address === undefined || race.signal.aborted) return
+      const at = started++
+      if (started < addresses.length) stagger = options.scheduler.after(staggerMs, next)
+      askForLink(address, { ...options, signal: race.signal }).then(won, (error: unknown) => {
+        errors[at] = error
+        if (++failed === addresses.length) reject(errors[0])
+        else next()
+      })
+    }
+    next()
+  })
+}
+
+function noMember(name: string): NitroError {
+  const message = `there is no member ${JSON.stringify(name.slice(0, 100))}`
+  return new HttpError('MemberUnknown', { code: 'notFound', status: 404 }, message)
+}
+
+function gone(): NitroError {
+  return new NitroError('Cancelled', 'the page has left')
+}

@@ -1,0 +1,145 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { silentLogger } from '../../../base/index.ts'
+import { connect } from '../../../src/client/index.ts'
+import type { Client } from '../../../src/client/index.ts'
+import type { GatewayOptions } from '../../../src/gateway/http/index.ts'
+import { service } from '../../../src/service/index.ts'
+import { GatewayWorld, ask, inDefault, later } from './world.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'dashboard-'))
+const folder = join(directory, 'public')
+const world = new GatewayWorld()
+const clients: Client[] = []
+const upgrade = {
+  ...{ connection: 'upgrade', upgrade: 'websocket' },
+  ...{ 'sec-websocket-version': '13', 'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==' },
+}
+
+async function dashboard(more: Partial<GatewayOptions> = {}, isReadOnly = false): Promise<{ address: string }> {
+  const gateway = await world.gateway({ dashboard: { listen: '127.0.0.1:0', folder, isReadOnly }, ...more })
+  return { address: gateway.dashboardAddress ?? '' }
+}
+
+async function page({ address }: { address: string }, query = ''): Promise<Client> {
+  const client = await connect({ endpoints: [`ws://${address}/v1/link${query}`], connectTimeoutMs: 2_000 })
+  clients.push(client)
+  return client
+}
+
+let at: { address: string }
+let changes = 0
+
+beforeAll(async () => {
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'index.html'), '<title>page</title>')
+  writeFileSync(join(directory, 'outside.js'), 'secret')
+  await world.open()
+  const app = await world.app('counter')
+  await app
+    .handle(service('counter', { get: { reads: true }, add: {} }), {
+      get: () => ({ changes }),
+      add: () => ({ changes: ++changes }),
+    })
+    .start()
+  await world.want(inDefault('site'), 'port', { domain: 'shop.example' })
+  const { address } = await world.program((_, response) => response.end('<script></script>'))
+  await world.report(inDefault('site'), 1, 'm1', { address })
+  at = await dashboard({ host: 'm1', allowOrigin: ['https://app.example'] })
+})
+
+afterAll(async () => {
+  await Promise.all(clients.map((one) => one.close()))
+  await world.close()
+  rmSync(directory, { recursive: true })
+})
+
+describe("the dashboard's port", () => {
+  test('serves the files of its folder under the policy, and no others', async () => {
+    const { status, headers, text } = await ask(at, '/')
+    expect([status, text]).toEqual([200, '<title>page</title>'])
+    expect(headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';.*trusted-types 'none'$/)
+    expect((await ask(at, '/', { headers: { 'if-none-match': headers.etag ?? '' } })).status).toBe(304)
+    for (const path of ['/../outside.js', '/%2e%2e%2foutside.js', '/app.js', '/counter/get'])
+      expect((await ask(at, path)).status, path).toBe(404)
+    expect((await ask(at, '/', { body: '' })).status).toBe(405)
+  })
+
+  test('tells the page its settings', async () => {
+    expect((await ask(at, '/settings.json')).json).toEqual({
+      ...{ version: '1.2.3', readOnly: false, namespace: 'default' },
+      services: { port: expect.any(Number), isLoopback: true, isEncrypted: false },
+    })
+  })
+
+  test('calls apps below /call/, and gives no website its origin', async () => {
+    const called = await ask(at, '/call/counter/add', { body: '' })
+    expect(called.json).toEqual({ changes })
+    expect(called.headers['content-security-policy']).toContain("default-src 'none'")
+    expect((await ask(at, '/call/site/')).json.message).toContain('is a website')
+    expect((await ask(at, '/', { headers: { host: 'shop.example' } })).status).toBe(403)
+  })
+
+  test('refuses foreign pages, also those that may call services, but lets a link open the page', async () => {
+    const origin = { origin: 'https://app.example' }
+    expect((await ask(at, '/v1/link', { headers: { ...upgrade, ...origin } })).json.message).toContain(
+      'own pages alone',
+    )
+    expect((await ask(at, '/call/counter/get', { headers: origin })).status).toBe(403)
+    const linked = { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'document' }
+    expect((await ask(at, '/', { headers: linked })).status).toBe(200)
+    expect((await ask(at, '/call/counter/get', { headers: linked })).status).toBe(403)
+  })
+
+  test('is not opened beyond loopback by a gateway without an identity', async () => {
+    const refused = world.gateway({ dashboard: { listen: '0.0.0.0:0', folder }, isBehindProxy: true })
+    await expect(refused).rejects.toMatchObject({ code: 'InsecureAddress' })
+  })
+
+  test('is waited for while it is in use, and calls are served meanwhile', async () => {
+    const { server, address } = await world.program(() => undefined)
+    const listens = later()
+    const logger = { ...silentLogger, info: () => listens.resolve() }
+    const gateway = await world.gateway({ logger, dashboard: { listen: address, ifInUse: 'wait', folder } })
+    expect([gateway.dashboardAddress, (await ask(gateway, '/livez')).status]).toEqual([undefined, 200])
+    server.close()
+    await listens.promise
+    expect((await ask({ address }, '/')).text).toContain('page')
+  })
+})
+
+describe('links', () => {
+  test('carry large values both ways, to any member or to a named one', async () => {
+    const { name } = await world.node.admin.status()
+    const value = 'x'.repeat(900_000)
+    await (await page(at)).store.put('large', value)
+    const named = await page(at, `?member=${name}`)
+    expect((await named.store.get('large'))?.text() === value).toBe(true)
+  })
+
+  test('go to members only', async () => {
+    const { address } = await world.node.admin.status()
+    for (const member of ['n9', '', address]) {
+      const { status, json } = await ask(at, `/v1/link?member=${member}`, { headers: upgrade })
+      expect([status, json.message]).toEqual([404, `there is no member "${member}"`])
+    }
+  })
+
+  test('change nothing through a dashboard that is read-only, whatever the page asks for', async () => {
+    const readOnly = await dashboard({}, true)
+    const { store, auth, admin, leases } = await page(readOnly, '?from=127.0.0.1')
+    await world.node.store.put('mode', 'blue')
+    const refusal = { code: 'PermissionDenied', details: { readOnly: true } }
+    await expect(store.put('mode', 'red')).rejects.toMatchObject(refusal)
+    await expect(leases.grant({ ttl: 5_000 })).rejects.toMatchObject(refusal)
+    await expect(auth.roleAdd('mine')).rejects.toMatchObject(refusal)
+    await expect(admin.transferLeadership()).rejects.toMatchObject(refusal)
+    expect((await store.get('mode'))?.text()).toBe('blue')
+    expect(await admin.members()).toHaveLength(1)
+    const before = changes
+    expect((await ask(readOnly, '/call/counter/add', { body: '' })).status).toBe(403)
+    expect((await ask(readOnly, '/call/counter/get', { body: '' })).json).toEqual({ changes: before })
+  })
+})
