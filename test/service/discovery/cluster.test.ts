@@ -133,17 +133,19 @@ describe('the registry in the cluster', () => {
   test('misses no entry when a session is given up that the cluster still knows', async () => {
     const { node, registry } = await begin()
     const losses: AbortController[] = []
+    let closed!: () => void
+    const isClosed = new Promise<void>((resolve) => (closed = resolve))
     const session: ClusterState['session'] = async (options) => {
       const real = await node.session(options)
       losses.push(new AbortController())
-      return { lease: real.lease, signal: losses.at(-1)!.signal, close: () => real.close() } as typeof real
+      return { lease: real.lease, signal: losses.at(-1)!.signal, close: () => real.close().then(closed) } as typeof real
     }
     await registry.source({ store: node.store, session }).register!([greeter])
     const entries = async () => (await node.store.range({ prefix: servicePrefix('default', 'greeter') })).entries
     const [before] = await entries()
     losses[0]!.abort()
-    await registry.until(() => losses.length === 2)
-    await expect.poll(() => node.leases.list()).not.toContain(before!.lease)
+    await isClosed
+    expect(await node.leases.list()).not.toContain(before!.lease)
     expect(await entries()).toMatchObject([{ createRevision: before!.createRevision, version: 2 }])
   })
 
