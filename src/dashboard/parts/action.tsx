@@ -5,9 +5,19 @@ import { Dialog } from './dialog.tsx'
 import { Failure } from './notice.tsx'
 import { commandLine } from './words.ts'
 
-/** A command line to copy. `words` begin with the program, and are quoted here. */
-export function Command({ words }: { readonly words: readonly string[] }): VNode {
-  const line = commandLine(words)
+export interface CommandProps {
+  /** They begin with the program, and are quoted here. */
+  readonly words: readonly string[]
+  /** What it reads from standard input. */
+  readonly input?: string | undefined
+}
+
+/** Of a longer line the middle is left out; it is copied whole. */
+const shownLengthMax = 1200
+
+/** A command line to copy. */
+export function Command({ words, input }: CommandProps): VNode {
+  const line = `${input === undefined ? '' : `${commandLine(['printf', '%s', input])} | `}${commandLine(words)}`
   const [copied, setCopied] = useState('')
   const copy = (): void => {
     navigator.clipboard.writeText(line).then(
@@ -18,7 +28,7 @@ export function Command({ words }: { readonly words: readonly string[] }): VNode
   // Browsers give the clipboard only to pages that came over https, or from their own machine.
   return (
     <div class="command">
-      <code>{line}</code>
+      <code>{line.length > shownLengthMax ? `${line.slice(0, 300)} … ${line.slice(-60)}` : line}</code>
       {isSecureContext && (
         <button type="button" class="quiet small" onClick={copy}>
           {copied === line ? 'Copied' : 'Copy'}
@@ -54,12 +64,20 @@ export function useAttempt(): Attempt {
 export interface ActionProps {
   /** Without the right there is no button. */
   readonly may: boolean
-  /** Of the button, and of the one that confirms. */
+  /** Of the button. */
   readonly label: string
+  /** Of the button that confirms. Default: the label. */
+  readonly confirm?: string | undefined
   /** Of the dialog. Default: the label. */
   readonly title?: string | undefined
-  /** The equal command line, beginning with `nitrostate`. */
-  readonly command: readonly string[]
+  /** The equal command line, beginning with `nitrostate`; undefined if there is none. */
+  readonly command: readonly string[] | undefined
+  /** What that command reads from standard input. */
+  readonly input?: string | undefined
+  /** Called before the dialog opens, to fill its fields. */
+  readonly onOpen?: (() => void) | undefined
+  /** Called when `run` has succeeded and the dialog has given the focus back. */
+  readonly onDone?: (() => void) | undefined
   /** The dialog closes when this resolves, and shows what it throws. */
   readonly run: () => Promise<unknown>
   readonly look?: 'primary' | 'danger' | undefined
@@ -71,9 +89,13 @@ export interface ActionProps {
 export function Action(props: ActionProps): VNode | null {
   const [isOpen, setOpen] = useState(false)
   if (!props.may) return null
+  const open = (): void => {
+    props.onOpen?.()
+    setOpen(true)
+  }
   return (
     <>
-      <button type="button" class={props.look} onClick={() => setOpen(true)}>
+      <button type="button" class={props.look} onClick={open}>
         {props.label}
       </button>
       {isOpen && <Asking {...props} onClose={() => setOpen(false)} />}
@@ -81,27 +103,36 @@ export function Action(props: ActionProps): VNode | null {
   )
 }
 
-function Asking({ label, title, command, run, look, children, onClose }: ActionProps & { onClose: () => void }): VNode {
+function Asking(props: ActionProps & { onClose: () => void }): VNode {
+  const { label, confirm, title, command, input, run, look, children, onClose, onDone } = props
   const { isBusy, error, start } = useAttempt()
   const submit = (event: Event): void => {
     event.preventDefault()
-    start(() => run().then(onClose))
+    const dialog = (event.currentTarget as HTMLFormElement).closest('dialog')
+    start(async () => {
+      await run()
+      dialog?.close()
+      onClose()
+      onDone?.()
+    })
   }
   return (
     <Dialog title={title ?? label} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
         {children}
-        <div class="field">
-          <span class="hint">The same on the command line</span>
-          <Command words={command} />
-        </div>
+        {command !== undefined && (
+          <div class="field">
+            <span class="hint">The same on the command line</span>
+            <Command words={command} input={input} />
+          </div>
+        )}
         <Failure error={error} />
         <div class="row end">
           <button type="button" onClick={onClose}>
             Cancel
           </button>
           <button type="submit" class={look === 'danger' ? 'primary danger' : 'primary'} aria-busy={isBusy}>
-            {label}
+            {confirm ?? label}
           </button>
         </div>
       </form>
