@@ -96,6 +96,34 @@ export interface HashInfo {
   readonly hash: string
 }
 
+/** One open watch. */
+export interface WatchInfo {
+  /** The client's `name`; empty for watches of the node's own process, which those of etcd's API are, too. */
+  readonly client: string
+  /** The client's IP address; empty if `client` is. */
+  readonly address: string
+  /** Empty for the owner, and for whoever has not logged in. */
+  readonly user: string
+  /** Whether `start` and `end` are keys, or names of documents. */
+  readonly of: 'keys' | 'documents'
+  /** The first key, and the first one past the range, which is empty if the range has no end. Both are cut after 512 bytes. */
+  readonly start: Uint8Array
+  readonly end: Uint8Array
+  /** Revisions that the node has and the watch has not come to, whether they touch its range or not. What was sent counts as read. */
+  readonly behind: number
+  /** Whether the node waits for the reader to take what it was sent. */
+  readonly slow: boolean
+}
+
+/** The watches of one node. */
+export interface WatchList {
+  /** How many are open, and how many of those are slow. */
+  readonly count: number
+  readonly slow: number
+  /** At most 200, those first that are furthest behind. */
+  readonly watches: readonly WatchInfo[]
+}
+
 /** What an operator signs of a node that is to be a member of a BFT cluster, and of the cluster. */
 export interface NodeCard {
   readonly name: string
@@ -134,6 +162,8 @@ export interface Admin {
   /** Hands leadership to `to`, by default to the connected voter whose log is furthest. Resolves with the new leader's name. */
   transferLeadership(to?: string, options?: RequestOptions): Promise<string>
   hash(options?: RequestOptions): Promise<HashInfo>
+  /** The watches that are open at the answering node; it needs no majority. For root only. Older releases throw `UnknownMethod`. */
+  watches(options?: RequestOptions): Promise<WatchList>
   /** The answering node's state as a stream of snapshot chunks. */
   snapshot(options?: RequestOptions): AsyncIterable<Uint8Array>
 }

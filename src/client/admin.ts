@@ -1,6 +1,6 @@
 /** The Admin interface over calls. The answers of nodes are checked, since a client may be older or newer than the node. */
 import { NitroError } from '../../base/index.ts'
-import type { Admin, HashInfo, MemberInfo, NodeCard, NodeStatus, RequestOptions } from '../api/index.ts'
+import type { Admin, HashInfo, MemberInfo, NodeCard, NodeStatus, RequestOptions, WatchList } from '../api/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { Calls } from './calls.ts'
 
@@ -11,8 +11,6 @@ export type OpenStream = (
 ) => AsyncIterable<Uint8Array>
 
 export function createAdmin(calls: Calls, openStream: OpenStream): Admin {
-  const change = async (method: string, params: CallParams, options: RequestOptions | undefined): Promise<CallValue> =>
-    calls.change(method, params, options)
   return {
     async status(options) {
       return checked<NodeStatus>(await calls.read('status', {}, options), statusFields)
@@ -29,34 +27,37 @@ export function createAdmin(calls: Calls, openStream: OpenStream): Admin {
       return { clusterId, epoch, incarnation, keys, name } as NodeCard
     },
     async changeMembers(signed, options) {
-      await change('changeMembers', { signed }, options)
+      await calls.change('changeMembers', { signed }, options)
     },
     async addMember(name, address, options) {
-      await change(
+      await calls.change(
         'addMember',
-        options?.learner === true ? { name, address, target: 'learner' } : { name, address },
+        { name, address, ...(options?.learner === true && { target: 'learner' }) },
         options,
       )
     },
     async promoteMember(name, options) {
-      await change('promoteMember', { name }, options)
+      await calls.change('promoteMember', { name }, options)
     },
     async updateMember(name, address, options) {
-      await change('updateMember', { name, address }, options)
+      await calls.change('updateMember', { name, address }, options)
     },
     async removeMember(name, options) {
-      await change('removeMember', { name }, options)
+      await calls.change('removeMember', { name }, options)
     },
     async replaceMember(name, address, options) {
-      await change('replaceMember', address === undefined ? { name } : { name, address }, options)
+      await calls.change('replaceMember', address === undefined ? { name } : { name, address }, options)
     },
     async transferLeadership(to, options) {
-      const leader = await change('transferLeadership', to === undefined ? {} : { to }, options)
+      const leader = await calls.change('transferLeadership', to === undefined ? {} : { to }, options)
       if (typeof leader !== 'string') throw malformed('transferLeadership')
       return leader
     },
     async hash(options) {
       return checked<HashInfo>(await calls.read('hash', {}, options), hashFields)
+    },
+    async watches(options) {
+      return checked<WatchList>(await calls.read('watches', {}, options), { watches: 'object' })
     },
     snapshot: (options) => openStream('snapshot', {}, options),
   }
@@ -107,9 +108,11 @@ const memberFields: Fields<Omit<MemberInfo, 'match'>> = {
 }
 
 function memberOf(value: CallValue): MemberInfo {
-  const { match } = checked<MemberInfo & { match?: CallValue }>(value, memberFields)
-  if (match !== null && match !== undefined && typeof match !== 'number') throw malformed('match')
-  return { ...checked<MemberInfo>(value, memberFields), match: match ?? undefined }
+  const member = checked<MemberInfo>(value, memberFields)
+  // Undefined fields arrive as null.
+  const match = member.match ?? undefined
+  if (match !== undefined && typeof match !== 'number') throw malformed('match')
+  return { ...member, match }
 }
 
 function checked<T>(value: CallValue, fields: { readonly [key: string]: FieldType }): T {

@@ -6,7 +6,7 @@
 import { NitroError, emptyBytes, hashText, hex, isNitroError } from '../../base/index.ts'
 import { emptyProgramSet, flagsUpTo, lacking, namesOf } from '../../execution/index.ts'
 import type { OtherEnd } from '../../net/index.ts'
-import type { HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role } from '../api/index.ts'
+import type { HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role, WatchList } from '../api/index.ts'
 import {
   backup,
   callOnce,
@@ -27,6 +27,7 @@ import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text } from './params.ts'
 import { version } from './version.ts'
+import { watchList } from './watch-list.ts'
 
 const changeTimeoutMs = 10_000
 const changePauseMs = 100
@@ -74,6 +75,10 @@ export class AdminService {
         return { ...(await this.hash()) }
       case 'card':
         return { ...this.card() }
+      case 'watches': {
+        const list = this.watches()
+        return { ...list, watches: list.watches.map((one) => ({ ...one })) }
+      }
       case 'changeMembers':
         return this.changeMembers(params)
       case 'addMember':
@@ -276,6 +281,10 @@ export class AdminService {
       leader: member.id === group.leaderId,
       match: member.id === group.parts.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
     }))
+  }
+
+  watches(): WatchList {
+    return watchList(this.group.watches.list())
   }
 
   /** The current state hash, taken between two entries. */

@@ -138,6 +138,7 @@ export class ClientPort {
       hub: () => options.replica.group?.watches,
       scheduler: options.scheduler,
       caller: () => this.login.caller,
+      client: () => ({ name: session.remote.name, address: this.login.actor.address }),
       send: (kind, payload) => this.send(kind, payload),
       unsentBytes: () => session.bufferedBytes,
     })

@@ -19,6 +19,7 @@ export function localAdmin(service: AdminService, during: During = untold): Admi
     members: () => settle(() => service.members()),
     card: () => settle(() => service.card()),
     changeMembers: async (signed, options) => void (await change('changeMembers', { signed }, options)),
+    watches: () => settle(() => service.watches()),
     hash: () => service.hash(),
     addMember: async (name, address, options) => {
       const target = options?.learner === true ? 'learner' : 'voter'

@@ -22,6 +22,7 @@ export interface RemoteOutletOptions {
   readonly scheduler: Scheduler
   /** The principal of the client. */
   readonly caller: () => Caller
+  readonly client?: () => WatchOutlet['client']
   /** Sends one message without checking any bound: the outlet does that. */
   readonly send: (kind: number, payload: Uint8Array) => void
   readonly unsentBytes: () => number
@@ -67,6 +68,10 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
   /** For {@link readWatchAsks}. */
   credit(id: number, bytes: number): void {
     this.options.hub()?.credit(this, id, bytes)
+  }
+
+  get client(): WatchOutlet['client'] {
+    return this.options.client?.()
   }
 
   get hasRoom(): boolean {

@@ -45,6 +45,7 @@ export function guardedAdmin(admin: Admin, check: (needed: Needed) => void): Adm
     replaceMember: (...args) => guarded(() => admin.replaceMember(...args)),
     transferLeadership: (...args) => guarded(() => admin.transferLeadership(...args)),
     hash: (options) => guarded(() => admin.hash(options)),
+    watches: (options) => guarded(() => admin.watches(options)),
     async *snapshot(options) {
       check('root')
       yield* admin.snapshot(options)

@@ -5,6 +5,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Passed } from '../../../net/index.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
+import type { LocalAuth } from './node-auth.ts'
 
 /** The holder of the only certificate whose word about others is believed. */
 export const gatewayHolder = 'user/nitro/gateway'
@@ -28,8 +29,12 @@ export function passedPage({ from, isReadOnly, isPublic }: Passed, by: Certified
 }
 
 /** The refusal of a page from another machine while everybody may do everything. */
-export function unguarded({ isPublic }: PassedPage, auth: { readonly enabled: boolean }): NitroError | undefined {
+export function unguarded(
+  { isPublic }: PassedPage,
+  auth: Pick<LocalAuth, 'enabled' | 'hasState'>,
+): NitroError | undefined {
   if (!isPublic || auth.enabled) return undefined
+  if (!auth.hasState) return new NitroError('Unavailable', 'this node has no state at present')
   const message = 'the dashboard serves other machines only while permissions are in force: "nitrostate auth enable"'
   return new NitroError('AuthNotEnabled', message)
 }

@@ -13,7 +13,7 @@ import type { BarrierWaiter } from '../commands/reads.ts'
 import { Cohort, Watcher } from './cohort.ts'
 import type { PassEvents, PassSizes } from './cohort.ts'
 import { Matcher } from './matcher.ts'
-import type { EventBuffer, EventSource, WatchGate, Watching, WatchOutlet, WatchSpec } from './types.ts'
+import type { EventBuffer, EventSource, OpenWatch, WatchGate, Watching, WatchOutlet, WatchSpec } from './types.ts'
 import { WaitingCohorts } from './waiting.ts'
 
 export interface WatchHubOptions {
@@ -151,6 +151,15 @@ export class WatchHub implements PassEvents, Watching {
   /** Every watcher, including those that open while this runs. */
   private *all(): Generator<Watcher, undefined> {
     for (const known of this.outlets.values()) yield* known.values()
+  }
+
+  *list(): Generator<OpenWatch, undefined> {
+    const next = (this.options.source()?.revision ?? 0) + 1
+    for (const { outlet, caller, group, cohort, revision } of this.all()) {
+      // Until a watch has begun it has no place.
+      const behind = revision === 0 ? 0 : Math.max(0, next - (cohort?.revision ?? revision))
+      yield { outlet, caller, spec: group.spec, behind, isSlow: cohort === undefined && revision > 0 }
+    }
   }
 
   /** Lets a watcher go on from its place. */

@@ -49,6 +49,8 @@ export interface EventBuffer {
 
 /** The way to the watchers of one connection. All calls are about watches that are open on that connection. */
 export interface WatchOutlet {
+  /** Who is at its other end, for operators; undefined in the node's own process. */
+  readonly client?: { readonly name: string; readonly address: string } | undefined
   /** Whether more events can be taken; if not, {@link Watching.roomAgain} tells when they can. */
   readonly hasRoom: boolean
   /** The watch is open: it gets the events after `revision`, and no others. */
@@ -61,6 +63,17 @@ export interface WatchOutlet {
   ended(id: number, error: NitroError): void
   /** A turn of the hub is over: the events handed over may be sent. */
   flush(): void
+}
+
+/** An open watch, for operators. */
+export interface OpenWatch {
+  readonly outlet: WatchOutlet
+  readonly caller: Caller
+  readonly spec: WatchSpec
+  /** Revisions that it has not been handed whole. */
+  readonly behind: number
+  /** It was left behind, and waits until its reader can take more. */
+  readonly isSlow: boolean
 }
 
 /** What the watchers of one node ask for. */

@@ -7,7 +7,7 @@ import { documentsBounds } from '../../../execution/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import { WatchHub } from './hub.ts'
 import type { WatchHubOptions } from './hub.ts'
-import type { EventSource, Watching, WatchOutlet, WatchSpec } from './types.ts'
+import type { EventSource, OpenWatch, Watching, WatchOutlet, WatchSpec } from './types.ts'
 
 export interface WatchesOptions extends WatchHubOptions {
   /** The history of documents; undefined while there is no machine. */
@@ -43,6 +43,11 @@ export class Watches implements Watching {
   /** How often a watch was left behind. */
   get timesLeft(): number {
     return this.keys.timesLeft + (this.documents?.timesLeft ?? 0)
+  }
+
+  *list(): Generator<OpenWatch, undefined> {
+    yield* this.keys.list()
+    yield* this.documents?.list() ?? []
   }
 
   open(
