@@ -38,7 +38,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
   'src/runner': 'base net src/api src/store src/sync src/client src/entry src/service prom-client node:',
-  'src/gateway/http': 'base net src/api src/client src/service types:src/runner node:',
+  'src/gateway/http': 'base net src/api src/client src/service src/runner node:',
   'src/dashboard': 'base crdt types:execution src/api src/store src/client src/runner preact',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
@@ -70,7 +70,7 @@ const besides = new Set([
     'src/service/gateway.ts',
     'src/node/trust/operator.ts',
   ],
-  ...['src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
+  ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['net/node-http.ts', 'net/ws-pass.ts', 'src/server/process.ts'],
   ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[

@@ -11,3 +11,38 @@ export interface DashboardSettings {
   /** The port for calls, for `curl` lines: at the host of the page, unless it is on loopback only. Absent until it is open. */
   readonly services?: { readonly port: number; readonly isLoopback: boolean; readonly isEncrypted: boolean }
 }
+
+/** A runner that gave no answer. */
+export interface DashboardSilence {
+  readonly host: string
+  readonly message: string
+}
+
+/** A line that an instance has written, or with `runner` what its runner says of it. */
+export interface DashboardLogLine {
+  readonly at: number
+  readonly host: string
+  readonly instance: number
+  readonly stream: 'out' | 'err' | 'runner'
+  readonly text: string
+}
+
+/**
+ * One line of JSON of `GET /v1/logs?namespace=default&name=helloworld`, which also takes `tail`, `since`, `instance` and `follow`. The
+ * login is `Authorization: Bearer TOKEN`. Lists of lines may be empty; an error is the last item.
+ */
+export type DashboardLogs =
+  | { readonly lines: readonly DashboardLogLine[] }
+  | { readonly silent: DashboardSilence }
+  | { readonly error: { readonly code: string; readonly message: string } }
+
+/** `GET /v1/stats?namespace=default&name=helloworld`, for whoever may read its logs. `cpuMs` counts from the start of the process. */
+export interface DashboardStats {
+  readonly stats: readonly {
+    readonly host: string
+    readonly instance: number
+    readonly memoryMb: number
+    readonly cpuMs: number
+  }[]
+  readonly silent: readonly DashboardSilence[]
+}

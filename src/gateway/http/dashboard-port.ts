@@ -10,6 +10,7 @@ import type { Calls } from './calls.ts'
 import { DashboardFront } from './dashboard/front.ts'
 import { Links } from './dashboard/links.ts'
 import { readsOnly } from './dashboard/reads-only.ts'
+import type { Runners } from './dashboard/runners.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { encryptionOf, listenOn } from './listening.ts'
 import type { Certificate, IfInUse } from './listening.ts'
@@ -54,6 +55,7 @@ export class DashboardPort {
   private readonly ending = new AbortController()
   private listener: Listener | undefined
   private port: OpenPort | undefined
+  private runners: Promise<Runners> | undefined
   private waiting: Promise<void> | undefined
 
   constructor(options: DashboardOptions, shared: Shared) {
@@ -80,6 +82,10 @@ export class DashboardPort {
     })
     this.front = new DashboardFront({
       ...{ pages, folder, links: this.links, door: this.door },
+      runners: () =>
+        (this.runners ??= import('./dashboard/runners.ts').then(
+          ({ Runners }) => new Runners(shared, this.ending.signal),
+        )),
       settings: () => ({ ...shared.settings(), readOnly: isReadOnly }),
       begin: (request, response) => traffic.begin(request, response),
     })
@@ -128,5 +134,6 @@ export class DashboardPort {
     await this.waiting
     await this.listener?.close()
     this.door.close()
+    await (await this.runners)?.close()
   }
 }

@@ -1,4 +1,4 @@
-/** Sends each request at the dashboard's port on its way: to a file, to a member, or to a service. */
+/** Sends each request at the dashboard's port on its way: to a file, to a member, to the runners, or to a service. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import { judgePage, linkPath } from '../../../../net/index.ts'
@@ -10,6 +10,7 @@ import type { HttpDoor } from '../../../service/gateway.ts'
 import { isNavigation, refuse, responseOn } from '../sites/visit.ts'
 import { policy, sendFile } from './files.ts'
 import type { Links } from './links.ts'
+import type { Runners } from './runners.ts'
 
 export interface DashboardFrontOptions {
   readonly pages: PageRules
@@ -17,6 +18,7 @@ export interface DashboardFrontOptions {
   readonly folder: string
   readonly settings: () => DashboardSettings
   readonly links: Links
+  readonly runners: () => Promise<Runners>
   /** Calls apps only. A website here would have the origin of the page, and could read its login. */
   readonly door: Pick<HttpDoor, 'http'>
   /** Notes a request until its answer is over. */
@@ -39,7 +41,7 @@ export class DashboardFront {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { door, folder, settings } = this.options
+    const { door, folder, settings, runners } = this.options
     const { path } = pathAndQuery(request.url ?? '/')
     // A link from elsewhere, as in an alert, may open the page. What it shows, the other page can't see.
     this.mustNotBeForeign(request, path === '/' && isNavigation(request))
@@ -50,6 +52,8 @@ export class DashboardFront {
     }
     request.resume()
     if (path === linkPath) throw new NitroError('InvalidArgument', 'a link is a WebSocket: does a proxy drop Upgrade?')
+    if (path === '/v1/logs') return (await runners()).answer('logs', request, response)
+    if (path === '/v1/stats') return (await runners()).answer('stats', request, response)
     if (path === '/settings.json') {
       response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
       response.end(`${JSON.stringify(settings())}\n`)

@@ -14,33 +14,42 @@ import { createApp } from '../../../service/gateway.ts'
 import type { App, Instance } from '../../../service/gateway.ts'
 import { Listing } from '../known/listing.ts'
 import { Mirror } from '../known/mirror.ts'
+import { within } from '../known/ports.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 
 export class Relays {
   private readonly ports: GatewayPorts
   private readonly app: App
-  private readonly runners = new Map<string, Instance>()
+  private readonly first: Promise<void>
+  private readonly known = new Map<string, Instance>()
   private readonly stop = new AbortController()
 
   constructor(ports: GatewayPorts) {
     const { client, clock, scheduler, random, logger } = ports
     // Without a revision, a call to a runner that is gone fails at once, and its request can go to another host.
-    const listing = new Listing(() => ({ instances: [...this.runners.values()], revision: 0 }))
+    const listing = new Listing(() => ({ instances: [...this.known.values()], revision: 0 }))
     const user = client.identity === undefined ? undefined : `${ownNamespace}/${service}`
     const hosts: Mirror<string> = new Mirror(ports, {
       ...{ prefix: hostsPrefix, signal: this.stop.signal, read: ({ value }) => readHost(value).address },
       changed: (id) => {
         const address = hosts.of(id).get('')
-        if (address === undefined) this.runners.delete(id)
-        else this.runners.set(id, { id, service, address, user, version: '', metadata: {} })
+        if (address === undefined) this.known.delete(id)
+        else this.known.set(id, { id, service, address, user, version: '', metadata: {} })
         listing.changed(service)
       },
     })
     this.ports = ports
+    this.first = hosts.first
     this.app = createApp({
       ...{ cluster: client, namespace: ownNamespace, discovery: listing, logger },
       ports: { clock, scheduler, random },
     })
+  }
+
+  /** Resolves with an app that calls runners, once it knows them. Throws `Unavailable`. */
+  async runners(timeoutMs: number): Promise<App> {
+    if (await within(this.ports.scheduler, timeoutMs, this.first)) return this.app
+    throw new NitroError('Unavailable', 'the cluster does not tell the gateway which runners there are')
   }
 
   /** Resolves when the program has accepted. Nothing was sent to it if this rejects. */

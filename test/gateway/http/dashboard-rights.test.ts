@@ -1,0 +1,152 @@
+/** The dashboard's port of a cluster that encrypts, where permissions are in force. */
+import { once } from 'node:events'
+import { connect as connectSocket, createServer } from 'node:net'
+import type { AddressInfo, Server } from 'node:net'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { systemScheduler, text, utf8 } from '../../../base/index.ts'
+import { clientHello, connectSession, parseAddress, wsTransport } from '../../../net/node.ts'
+import { connect } from '../../../src/client/index.ts'
+import type { Client, ConnectOptions, Identity } from '../../../src/client/index.ts'
+import { answersOf, askedEndpoints } from '../../../src/runner/answering.ts'
+import { bytesOf, hostsPrefix } from '../../../src/runner/codec.ts'
+import { addNamespace, developerRole } from '../../../src/runner/deploy/index.ts'
+import type { DeployPorts } from '../../../src/runner/deploy/index.ts'
+import { service } from '../../../src/service/index.ts'
+import { GatewayWorld, ask } from './world.ts'
+
+const world = new GatewayWorld()
+const clients: Client[] = []
+const proxies: Server[] = []
+const ada = { user: 'ada', password: 'secret' }
+const line = { at: 1, instance: 1, stream: 'out', text: 'hello' } as const
+let identity: Identity
+let at: { address: string }
+
+async function page(url: string, more: Partial<ConnectOptions> = {}): Promise<Client> {
+  const client = await connect({ endpoints: [url], connectTimeoutMs: 2_000, ...more })
+  clients.push(client)
+  return client
+}
+
+/** The URL of a proxy before the dashboard that says this of its callers. */
+async function behind(forwardedFor: string): Promise<string> {
+  const proxy = createServer((socket) =>
+    socket.once('data', (head) => {
+      const gateway = connectSocket(parseAddress(at.address))
+      gateway.write(head.toString().replace('\r\n', `\r\nX-Forwarded-For: ${forwardedFor}\r\n`))
+      for (const one of [socket, gateway]) one.on('error', () => undefined)
+      socket.pipe(gateway).pipe(socket)
+    }),
+  )
+  proxies.push(proxy)
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  return `ws://127.0.0.1:${(proxy.address() as AddressInfo).port}`
+}
+
+/** The address under which the node knows a client of ada. */
+async function addressAt(url: string, more: Partial<ConnectOptions> = {}): Promise<string | undefined> {
+  const name = `page ${clients.length}`
+  const client = await page(url, { ...ada, name, ...more })
+  await client.store.watch({ key: 'shop/a' }).opened
+  return (await world.node.admin.watches()).watches.find((one) => one.client === name)?.address
+}
+
+beforeAll(async () => {
+  const { node, trust } = await world.open(true)
+  const { auth } = node
+  await addNamespace({ client: node } as unknown as DeployPorts, 'shop')
+  for (const user of ['ada', 'eve']) await auth.userAdd(user, { password: 'secret' })
+  await auth.roleGrantPermission(developerRole('shop'), { access: 'read', key: utf8('shop/a'), rangeEnd: utf8('') })
+  await auth.userGrantRole('ada', developerRole('shop'))
+  identity = await trust.identity(node, { service: 'nitro/gateway' })
+  const { dashboardAddress = '' } = await world.gateway({
+    ...{ client: await trust.client(node, identity), isBehindProxy: true },
+    dashboard: { listen: '127.0.0.1:0', folder: '.', encryption: identity.encryption },
+  })
+  at = { address: dashboardAddress }
+})
+
+afterAll(async () => {
+  await Promise.all(clients.map((one) => one.close()))
+  for (const one of proxies) one.close()
+  await world.close()
+})
+
+test("a link is nobody's, not the gateway's, until the page logs in", async () => {
+  const gateway = await world.trust.client(world.node, identity)
+  await gateway.store.range({ prefix: hostsPrefix })
+  const stranger = await page(`ws://${at.address}`)
+  await expect(stranger.store.range({ prefix: hostsPrefix })).rejects.toMatchObject({ code: 'UserEmpty' })
+  await expect(stranger.admin.members()).rejects.toMatchObject({ code: 'UserEmpty' })
+  const known = await page(`ws://${at.address}`, ada)
+  expect(await known.store.get('shop/a')).toBeUndefined()
+  await expect(known.store.get('other')).rejects.toMatchObject({ code: 'PermissionDenied' })
+})
+
+test("the page's address is believed of the gateway alone, which believes only its proxy's word", async () => {
+  const direct = `wss://${world.node.address}/v1/link?from=192.0.2.1`
+  const other = await world.trust.identity(world.node, { service: 'shop/billing' })
+  expect(await addressAt(await behind('192.0.2.1, 192.0.2.7'))).toBe('192.0.2.7')
+  expect(await addressAt(`ws://${at.address}/v1/link?from=192.0.2.1`)).toBe('127.0.0.1')
+  expect(await addressAt(direct, { encryption: identity.encryption })).toBe('192.0.2.1')
+  expect(await addressAt(direct, { encryption: other.encryption })).toBe('127.0.0.1')
+})
+
+test('only root lists the watches, with their client, user and range', async () => {
+  const client = await page(`ws://${at.address}`, { ...ada, name: 'lister' })
+  await client.store.watch({ key: 'shop/a' }).opened
+  await expect(client.admin.watches()).rejects.toMatchObject({ code: 'PermissionDenied' })
+  const root = await world.trust.client(world.node, await world.trust.identity(world.node, { user: 'root' }))
+  const listed = (await root.admin.watches()).watches.filter((one) => one.client === 'lister')
+  expect(listed.map(({ user, of, start, end, slow }) => [user, of, text(start), text(end), slow])).toEqual([
+    ['ada', 'keys', 'shop/a', 'shop/a\0', false],
+  ])
+})
+
+test('runners tell logs and figures to who may read them, and not to the gateway', async () => {
+  const { node } = world
+  const runner = await world.app('runner', { namespace: 'nitro' })
+  const answers = answersOf({
+    ...{
+      auth: node.auth,
+      monotonicMs: () => 0,
+      host: { stats: () => [{ instance: 1, memoryMb: 2, cpuMs: 3 }] },
+    },
+    machine: {
+      async *readLogs() {
+        yield [line]
+      },
+    },
+  })
+  await runner.handle(service('runner', askedEndpoints), answers).start()
+  await node.store.put(
+    `${hostsPrefix}m1`,
+    bytesOf({ memoryMb: 1, labels: {}, node: '', address: runner.address ?? '' }),
+  )
+  const by = async (user: string) => ({
+    authorization: `Bearer ${(await node.auth.authenticate(user, 'secret')).token}`,
+  })
+  const callers = [await by('ada'), await by('eve'), {}]
+  const all = (path: string) => Promise.all(callers.map((headers) => ask(at, path, { headers })))
+  const [logs, stats] = [
+    await all('/v1/logs?namespace=shop&name=cart'),
+    await all('/v1/stats?namespace=shop&name=cart'),
+  ]
+  expect([...logs, ...stats].map(({ status }) => status)).toEqual([200, 403, 401, 200, 403, 401])
+  expect(JSON.parse(logs[0]?.text ?? '')).toEqual({ lines: [{ ...line, host: 'm1' }] })
+  expect(stats[0]?.json).toEqual({ stats: [{ host: 'm1', instance: 1, memoryMb: 2, cpuMs: 3 }], silent: [] })
+  expect((await all('/v1/logs?namespace=bank&name=cart'))[0]?.status).toBe(403)
+  expect((await all('/v1/logs?namespace=shop&name=cart&tail=1001'))[0]?.json.message).toContain('from 0 to 1000')
+})
+
+test('pages of other machines are served only while permissions are in force', async () => {
+  const url = await behind('192.0.2.10')
+  const open = await page(url)
+  await world.node.auth.disable()
+  await expect(open.auth.roleAdd('mine')).rejects.toThrow(/only while permissions are in force/)
+  const options = { scheduler: systemScheduler, timeoutMs: 5_000, verify: () => undefined }
+  const link = await wsTransport(options).dial(`${url}/v1/link`, options)
+  const hello = clientHello('page', new Uint8Array(16))
+  await expect(connectSession(link, hello, options)).rejects.toMatchObject({ code: 'AuthNotEnabled' })
+  expect(await (await page(`ws://${at.address}`)).auth.roleList()).not.toContain('mine')
+})
