@@ -8,7 +8,8 @@
  *     Old checks of health send none, but every browser does.
  *  2. `Origin` is absent, the server's own, or a listed one.
  *  3. `Sec-Fetch-Site` is absent, `none` or `same-origin`, unless the origin is listed.
- *  4. On loopback, whoever calls itself Mozilla and names languages also sends `Sec-Fetch-Site`. Browsers from before 2023 do not.
+ *  4. On loopback, whoever calls itself Mozilla and names languages also sends `Sec-Fetch-Site` or `Origin`. Browsers from before
+ *     2023 send neither for images and links; Chromium sends only `Origin` for WebSockets.
  *
  * All of this holds for HTTP/1, HTTP/2 and requests for WebSockets, with and without a login.
  */
@@ -77,6 +78,7 @@ export function judgePage(rules: PageRules, request: PageRequest): PageVerdict {
   }
   const isOldBrowser =
     site === undefined &&
+    origin === undefined &&
     isLocal(name) &&
     header('accept-language') !== undefined &&
     (header('user-agent') ?? '').startsWith('Mozilla/')

@@ -36,6 +36,10 @@ describe('requests that come from no page, or from one of the server itself, pas
       'its own page at the usual port',
       { ...browser, host: 'localhost:80', origin: 'http://localhost', 'sec-fetch-site': 'same-origin' },
     ],
+    [
+      'a WebSocket of its own page in Chromium',
+      { ...browser, host: 'localhost:8080', origin: 'http://localhost:8080' },
+    ],
     // Browsers send Sec-Fetch-Site only where nobody in between could read the request.
     ['a browser by an address of the network', { ...browser, host: '192.168.1.5:8080' }],
   ])('%s', (_who, headers) => {
