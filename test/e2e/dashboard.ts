@@ -6,9 +6,13 @@
  * screenshots of every page that is audited.
  */
 import { checks } from './dashboard/checks.ts'
+import { closedLinks } from './dashboard/closed-links.ts'
+import { links } from './dashboard/links.ts'
 import { runOnStage } from './dashboard/stage.ts'
 
 await runOnStage({
   // One part on each line.
   checks,
+  links,
+  'closed-links': closedLinks,
 })
