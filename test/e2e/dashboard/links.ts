@@ -211,6 +211,5 @@ async function underStrain(report: Report, stage: Stage): Promise<void> {
       const told = await refusalOf(linkTo(one, 'n1'))
       expect(/^Unavailable: .*ECONNREFUSED/.test(told), told)
     }
-    return memory()
   })
 }

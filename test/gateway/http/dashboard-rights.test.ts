@@ -5,6 +5,8 @@ import type { AddressInfo, Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemScheduler, text, utf8 } from '../../../base/index.ts'
 import { clientHello, connectSession, parseAddress, wsTransport } from '../../../net/node.ts'
+import { callOnce } from '../../../src/client/client.ts'
+import { nodePlatform } from '../../../src/client/node-client.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions, Identity } from '../../../src/client/index.ts'
 import { answersOf, askedEndpoints } from '../../../src/runner/answering.ts'
@@ -12,6 +14,8 @@ import { bytesOf, hostsPrefix } from '../../../src/runner/codec.ts'
 import { addNamespace, developerRole } from '../../../src/runner/deploy/index.ts'
 import type { DeployPorts } from '../../../src/runner/deploy/index.ts'
 import { service } from '../../../src/service/index.ts'
+import { startIssuer } from '../../support/issuer.ts'
+import type { Issuer } from '../../support/issuer.ts'
 import { GatewayWorld, ask } from './world.ts'
 
 const world = new GatewayWorld()
@@ -19,11 +23,12 @@ const clients: Client[] = []
 const proxies: Server[] = []
 const ada = { user: 'ada', password: 'secret' }
 const line = { at: 1, instance: 1, stream: 'out', text: 'hello' } as const
+let issuer: Issuer
 let identity: Identity
 let at: { address: string }
 
 async function page(url: string, more: Partial<ConnectOptions> = {}): Promise<Client> {
-  const client = await connect({ endpoints: [url], connectTimeoutMs: 2_000, ...more })
+  const client = await connect({ endpoints: [url], ...more })
   clients.push(client)
   return client
 }
@@ -52,7 +57,8 @@ async function addressAt(url: string, more: Partial<ConnectOptions> = {}): Promi
 }
 
 beforeAll(async () => {
-  const { node, trust } = await world.open(true)
+  issuer = await startIssuer()
+  const { node, trust } = await world.open(true, { companyLogins: { issuer: issuer.url, audience: 'nitro' } })
   const { auth } = node
   await addNamespace({ client: node } as unknown as DeployPorts, 'shop')
   for (const user of ['ada', 'eve']) await auth.userAdd(user, { password: 'secret' })
@@ -70,6 +76,7 @@ afterAll(async () => {
   await Promise.all(clients.map((one) => one.close()))
   for (const one of proxies) one.close()
   await world.close()
+  await issuer.stop()
 })
 
 test("a link is nobody's, not the gateway's, until the page logs in", async () => {
@@ -81,6 +88,13 @@ test("a link is nobody's, not the gateway's, until the page logs in", async () =
   const known = await page(`ws://${at.address}`, ada)
   expect(await known.store.get('shop/a')).toBeUndefined()
   await expect(known.store.get('other')).rejects.toMatchObject({ code: 'PermissionDenied' })
+})
+
+test("a company's token logs in on a link, and a page can't make a machine join", async () => {
+  const known = await page(`ws://${at.address}`, { token: await issuer.token('ada') })
+  expect(await known.store.get('shop/a')).toBeUndefined()
+  const joining = callOnce(nodePlatform, { endpoints: [`ws://${at.address}`] }, 'join', {})
+  await expect(joining).rejects.toThrow('no machine joins through the dashboard')
 })
 
 test("the page's address is believed of the gateway alone, which believes only its proxy's word", async () => {

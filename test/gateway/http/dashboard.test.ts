@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { silentLogger } from '../../../base/index.ts'
+import { silentLogger, systemScheduler } from '../../../base/index.ts'
+import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import type { GatewayOptions } from '../../../src/gateway/http/index.ts'
@@ -24,7 +25,7 @@ async function dashboard(more: Partial<GatewayOptions> = {}, isReadOnly = false)
 }
 
 async function page({ address }: { address: string }, query = ''): Promise<Client> {
-  const client = await connect({ endpoints: [`ws://${address}/v1/link${query}`], connectTimeoutMs: 2_000 })
+  const client = await connect({ endpoints: [`ws://${address}/v1/link${query}`] })
   clients.push(client)
   return client
 }
@@ -127,6 +128,17 @@ describe('links', () => {
     }
   })
 
+  test('beyond the limit are told so, until one ends', async () => {
+    const { address } = await dashboard({ limits: { linksMax: 2 } })
+    const [first] = [await page({ address }), await page({ address })]
+    const options = { scheduler: systemScheduler, timeoutMs: 5_000, verify: () => undefined }
+    const link = await wsTransport(options).dial(address, options)
+    const hello = clientHello('page', new Uint8Array(16))
+    await expect(connectSession(link, hello, options)).rejects.toMatchObject({ code: 'Overloaded' })
+    await first?.close()
+    expect((await (await page({ address })).admin.status()).name).toBe('n1')
+  })
+
   test('change nothing through a dashboard that is read-only, whatever the page asks for', async () => {
     const readOnly = await dashboard({}, true)
     const { store, auth, admin, leases } = await page(readOnly, '?from=127.0.0.1')
@@ -138,6 +150,7 @@ describe('links', () => {
     await expect(admin.transferLeadership()).rejects.toMatchObject(refusal)
     expect((await store.get('mode'))?.text()).toBe('blue')
     expect(await admin.members()).toHaveLength(1)
+    await expect(admin.snapshot()[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal)
     const before = changes
     expect((await ask(readOnly, '/call/counter/add', { body: '' })).status).toBe(403)
     expect((await ask(readOnly, '/call/counter/get', { body: '' })).json).toEqual({ changes: before })

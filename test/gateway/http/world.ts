@@ -6,7 +6,7 @@ import { silentLogger, systemClock, systemRandom, systemScheduler } from '../../
 import type { Client } from '../../../src/client/index.ts'
 import { startGateway } from '../../../src/gateway/http/index.ts'
 import type { Gateway, GatewayOptions } from '../../../src/gateway/http/index.ts'
-import type { Node } from '../../../src/node/index.ts'
+import type { Node, NodeOptions } from '../../../src/node/index.ts'
 import { bytesOf, hostsPrefix, releaseKey, reportKey, runsInKey, wantedKey } from '../../../src/runner/codec.ts'
 import type { Release, Report, ServicePlace, Wanted } from '../../../src/runner/codec.ts'
 import { relayEndpoint, relayTo } from '../../../src/runner/relay/relay.ts'
@@ -37,9 +37,9 @@ export class GatewayWorld {
   /** What each runner knows, whatever the cluster says. */
   readonly reports = new Map<string, Report>()
 
-  async open(isEncrypted = false): Promise<this> {
+  async open(isEncrypted = false, options: NodeOptions = {}): Promise<this> {
     this.isEncrypted = isEncrypted
-    this.node = await (isEncrypted ? this.trust.node() : this.trust.bareNode())
+    this.node = await (isEncrypted ? this.trust.node(options) : this.trust.bareNode(options))
     return this
   }
 
