@@ -170,6 +170,10 @@ function readServices(given: GivenSettings): ServicesOptions {
   if (readChoice(given.consensus, protocols) === 'bft') {
     throw invalid(given.services, 'a cluster with --consensus bft runs no services: leave --services out, or use raft')
   }
+  if (!isOff && isSamePort(servicesListen, dashboardListen)) {
+    const why = 'calls and the dashboard need a port each: give --dashboard-listen another one, or off'
+    throw invalid(given.dashboardListen ?? given.servicesListen, why)
+  }
   if (given.certFile !== undefined || readBoolean(given.insecure) === true) return read
   for (const name of ['servicesListen', 'dashboardListen'] as const) {
     if (read[name] === 'off' || isLoopback(splitAddress(read[name]).host)) continue
@@ -179,6 +183,11 @@ function readServices(given: GivenSettings): ServicesOptions {
     )
   }
   return read
+}
+
+function isSamePort(one: string, other: string): boolean {
+  const { port } = splitAddress(one)
+  return port !== 0 && port === splitAddress(other).port
 }
 
 function homePathOf(path: string | undefined): string | undefined {

@@ -133,6 +133,7 @@ export class DashboardPort {
   async close(): Promise<void> {
     await this.waiting
     await this.listener?.close()
+    this.links.close()
     this.door.close()
     await (await this.runners)?.close()
   }

@@ -1,6 +1,6 @@
 /** A gateway from its start to its end. */
 import { NitroError, readOrigin } from '../../../base/index.ts'
-import { isLoopback, parseAddress } from '../../../net/index.ts'
+import { formatAddress, isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Listener, PageRules } from '../../../net/index.ts'
 import { wsTransport } from '../../../net/node.ts'
 import type { OpenPort } from '../../../net/node.ts'
@@ -94,9 +94,10 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   }
   const guards = { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined }
   mustBeGuarded(listen, guards)
-  if (options.dashboard !== undefined) mustBeGuarded(options.dashboard.listen, guards)
+  const dashboard = options.dashboard && apartFrom(listen, options.dashboard)
+  if (dashboard !== undefined) mustBeGuarded(dashboard.listen, guards)
   const allowOrigin = new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, '--allow-origin')))
-  const gateway = new RunningGateway({ ...options, namespace }, allowOrigin)
+  const gateway = new RunningGateway({ ...options, namespace, dashboard }, allowOrigin)
   try {
     await gateway.open()
   } catch (error) {
@@ -104,6 +105,15 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     throw error
   }
   return gateway
+}
+
+/** The dashboard's port is opened first, and must not take that of calls. Throws `InvalidArgument`. */
+function apartFrom(listen: string, dashboard: DashboardOptions): DashboardOptions {
+  const { host, port } = parseAddress(dashboard.listen)
+  if (port === 0 || port !== parseAddress(listen).port) return dashboard
+  if (dashboard.ifInUse === 'other') return { ...dashboard, listen: formatAddress(host, 0) }
+  const message = `calls and the dashboard can't both have port ${port}: give --dashboard-listen another one, or off`
+  throw new NitroError('InvalidArgument', message)
 }
 
 class RunningGateway implements Gateway {

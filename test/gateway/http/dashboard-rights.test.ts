@@ -140,7 +140,7 @@ test('runners tell logs and figures to who may read them, and not to the gateway
   const by = async (user: string) => ({
     authorization: `Bearer ${(await node.auth.authenticate(user, 'secret')).token}`,
   })
-  const callers = [await by('ada'), await by('eve'), {}]
+  const callers = [{ ...(await by('ada')), 'x-forwarded-for': '192.0.2.10' }, await by('eve'), {}]
   const all = (path: string) => Promise.all(callers.map((headers) => ask(at, path, { headers })))
   const [logs, stats] = [
     await all('/v1/logs?namespace=shop&name=cart'),
@@ -163,4 +163,6 @@ test('pages of other machines are served only while permissions are in force', a
   const hello = clientHello('page', new Uint8Array(16))
   await expect(connectSession(link, hello, options)).rejects.toMatchObject({ code: 'AuthNotEnabled' })
   expect(await (await page(`ws://${at.address}`)).auth.roleList()).not.toContain('mine')
+  const logs = await ask(at, '/v1/logs?namespace=shop&name=cart', { headers: { 'x-forwarded-for': '192.0.2.10' } })
+  expect(logs.json.message).toContain('only while permissions are in force')
 })

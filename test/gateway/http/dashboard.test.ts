@@ -1,4 +1,5 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -6,6 +7,7 @@ import { silentLogger, systemScheduler } from '../../../base/index.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
+import { visitorOf } from '../../../src/gateway/http/dashboard/visitor.ts'
 import type { GatewayOptions } from '../../../src/gateway/http/index.ts'
 import { service } from '../../../src/service/index.ts'
 import { GatewayWorld, ask, inDefault, later } from './world.ts'
@@ -97,6 +99,24 @@ describe("the dashboard's port", () => {
   test('is not opened beyond loopback by a gateway without an identity', async () => {
     const refused = world.gateway({ dashboard: { listen: '0.0.0.0:0', folder }, isBehindProxy: true })
     await expect(refused).rejects.toMatchObject({ code: 'InsecureAddress' })
+  })
+
+  test('is not that of calls', async () => {
+    const refused = world.gateway({ listen: at.address, dashboard: { listen: at.address, folder } })
+    await expect(refused).rejects.toThrow("calls and the dashboard can't both have port")
+  })
+
+  test('takes a page for one of this machine only if both its socket and any proxy say so', () => {
+    const visitor = (remoteAddress: string, said: string | undefined, isBehindProxy: boolean): string => {
+      const request = { socket: { remoteAddress }, headers: { 'x-forwarded-for': said } } as unknown as IncomingMessage
+      const { from, isPublic } = visitorOf(request, isBehindProxy)
+      return `${from} ${isPublic ? 'elsewhere' : 'here'}`
+    }
+    expect(visitor('::1', undefined, true)).toBe('::1 here')
+    expect(visitor('fe80::1%eth0', undefined, false)).toBe('fe80::1 elsewhere')
+    expect(visitor('192.0.2.1', '127.0.0.1', true)).toBe('127.0.0.1 elsewhere')
+    expect(visitor('127.0.0.1', '192.0.2.1', false)).toBe('127.0.0.1 elsewhere')
+    expect(visitor('127.0.0.1', '1 HTTP/1.1', true)).toBe('0.0.0.0 elsewhere')
   })
 
   test('is waited for while it is in use, and calls are served meanwhile', async () => {

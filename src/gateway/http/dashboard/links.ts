@@ -1,16 +1,15 @@
 /** Passes the links of pages on to members. The gateway does not look into them: the node decides who the page is, and what it may. */
 import type { IncomingMessage } from 'node:http'
-import { isIP } from 'node:net'
 import type { Socket } from 'node:net'
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
-import { isLoopback } from '../../../../net/index.ts'
 import type { Encryption } from '../../../../net/index.ts'
 import { askForLink, joinLink, refuseLink, webSocketKey } from '../../../../net/ws-pass.ts'
 import type { PassOnOptions } from '../../../../net/ws-pass.ts'
-import { HttpError, headerOf, pathAndQuery } from '../../../service/gateway.ts'
+import { HttpError, pathAndQuery } from '../../../service/gateway.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 import { Members } from './members.ts'
+import { visitorOf } from './visitor.ts'
 
 export interface LinksOptions extends GatewayPorts {
   /** That of the gateway's identity. */
@@ -31,14 +30,24 @@ const staggerMs = 250
 const keepAliveMs = 30_000
 
 export class Links {
-  /** Links that are open, or being opened. */
-  count = 0
   private readonly options: LinksOptions
   private readonly members: Members
+  /** The sockets to members, and how many more are being opened. */
+  private readonly open = new Set<Socket>()
+  private opening = 0
 
   constructor(options: LinksOptions) {
     this.options = options
     this.members = new Members(options)
+  }
+
+  get count(): number {
+    return this.open.size + this.opening
+  }
+
+  /** A member that hangs would keep its sockets open. */
+  close(): void {
+    for (const socket of this.open) socket.destroy()
   }
 
   /** Rejects with what is to be answered in HTTP; other refusals are told on the link, where pages can read them. */
@@ -67,17 +76,15 @@ export class Links {
     if (page.destroyed) throw gone()
     if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
     if (this.count >= linksMax) throw new NitroError('Overloaded', `the gateway passes ${linksMax} links on already`)
-    const from = addressOf(request, isBehindProxy)
-    const passed = { from, isReadOnly, isPublic: !isLoopback(from) }
-    this.count++
+    const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
+    this.opening++
     let node: Socket
     try {
       node = await firstOf(addresses, { scheduler, encryption, key, passed, timeoutMs: dialMs })
-    } catch (error) {
-      this.count--
-      throw error
+    } finally {
+      this.opening--
     }
-    node.once('close', () => this.count--)
+    this.open.add(node.once('close', () => this.open.delete(node)))
     if (page.destroyed) {
       node.destroy()
       throw gone()
@@ -94,13 +101,6 @@ interface Asked {
   readonly page: Socket
   readonly head: Buffer
   readonly key: string
-}
-
-/** The page's IP address. A proxy adds the address of its caller last; what stands before that, the caller has written. */
-function addressOf(request: IncomingMessage, isBehindProxy: boolean): string {
-  const said = isBehindProxy ? headerOf(request, 'x-forwarded-for')?.split(',').at(-1)?.trim() : undefined
-  const address = said === undefined ? request.socket.remoteAddress : isIP(said) === 0 ? undefined : said
-  return address?.replace(/%.*/, '') ?? '0.0.0.0'
 }
 
 /** The link of the member that agrees first. Throws why the best one did not. */

@@ -5,12 +5,14 @@ import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { DashboardLogs, DashboardSilence, DashboardStats } from '../../../api/index.ts'
 import { askLogs, askStats } from '../../../runner/asking.ts'
 import type { Asker, Silence } from '../../../runner/asking.ts'
+import { logsKey } from '../../../runner/codec.ts'
 import type { LogsQuestion, ServicePlace } from '../../../runner/codec.ts'
 import { headerOf, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import { withLoginAsked } from '../known/callers.ts'
 import { isName } from '../known/namespace.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 import { Relays } from '../sites/relays.ts'
+import { visitorOf } from './visitor.ts'
 
 const timeoutMs = 3_000
 const tailUsual = 100
@@ -41,6 +43,7 @@ export class Runners {
     }
     this.questions++
     try {
+      if (visitorOf(request, false).isPublic) await this.mustBeGuarded(place)
       const asker = await this.askerFor(tokenOf(headerOf(request, 'authorization')))
       await (what === 'logs' ? this.logs(asker, questionOf(place, query), response) : stats(asker, place, response))
     } catch (error) {
@@ -48,6 +51,12 @@ export class Runners {
     } finally {
       this.questions--
     }
+  }
+
+  /** As members do for links. Whoever is nobody may read logs only while everybody may do everything. */
+  private async mustBeGuarded(place: ServicePlace): Promise<void> {
+    if (!(await this.ports.client.auth.allows('', 'read', logsKey(place), { timeoutMs }))) return
+    throw new NitroError('PermissionDenied', 'the dashboard serves other machines only while permissions are in force')
   }
 
   /** The runners decide who may ask. As with every call, that is the login or `public`, never the gateway. */
