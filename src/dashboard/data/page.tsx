@@ -1,7 +1,21 @@
-/** The page Data. */
+/** The page Data: keys, documents, locks, leases and watches, as far as the user may see them. */
 import type { VNode } from 'preact'
 import { PageHead } from '../parts/layout.tsx'
+import { useSession } from '../session/session.ts'
+import { KeyBrowser } from './browser.tsx'
+import { Parts } from './controls.tsx'
+import { Documents } from './documents.tsx'
+import { Leases } from './leases.tsx'
+import { Locks } from './locks.tsx'
+
+const forAll = { Keys: KeyBrowser, Documents, Locks }
+const forRoot = { ...forAll, Leases }
 
 export function DataPage(): VNode {
-  return <PageHead title="Data" />
+  return (
+    <>
+      <PageHead title="Data" />
+      <Parts page="data" label="Parts of Data" views={useSession().isRoot ? forRoot : forAll} />
+    </>
+  )
 }
