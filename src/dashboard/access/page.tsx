@@ -1,7 +1,57 @@
-/** The page Access. */
+/** The page Access. Root sees and changes users, roles and invites; everybody else sees their own roles. */
 import type { VNode } from 'preact'
-import { PageHead } from '../parts/layout.tsx'
+import { Parts } from '../data/controls.tsx'
+import { Command } from '../parts/action.tsx'
+import { Card, PageHead } from '../parts/layout.tsx'
+import { Loaded, Notice } from '../parts/notice.tsx'
+import { useSession } from '../session/session.ts'
+import { Asking } from './asking.tsx'
+import { Invites } from './invites.tsx'
+import { RoleSummary } from './permissions.tsx'
+import { rolesOf, useAccess } from './reading.ts'
+import { Roles } from './roles.tsx'
+import { Users } from './users.tsx'
+
+const parts = { Users, Roles, Invites }
 
 export function AccessPage(): VNode {
-  return <PageHead title="Access" />
+  const { isRoot, user } = useSession()
+  return (
+    <>
+      <PageHead title="Access" />
+      {user === '' && (
+        <Notice>
+          <div class="field">
+            <p>
+              <strong>Permissions are not in force:</strong> whoever reaches the cluster may do everything. Make a user
+              root with the role root, then put them in force:
+            </p>
+            <Command words={['nitrostate', 'auth', 'enable']} />
+          </div>
+        </Notice>
+      )}
+      {isRoot ? <Parts page="access" label="Parts of Access" views={parts} /> : <Own />}
+    </>
+  )
+}
+
+function Own(): VNode {
+  const { user } = useSession()
+  const [live] = useAccess((users) => rolesOf(users, user), [user])
+  return (
+    <>
+      <Card title={`The roles of ${user}`}>
+        <Loaded live={live}>
+          {(roles) =>
+            roles.length === 0 ? (
+              <p class="empty">You have no role. Root can give you one.</p>
+            ) : (
+              roles.map((role) => <RoleSummary key={role.name} role={role} />)
+            )
+          }
+        </Loaded>
+      </Card>
+      <Asking />
+    </>
+  )
 }
