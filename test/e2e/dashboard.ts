@@ -8,6 +8,9 @@
 import { checks } from './dashboard/checks.ts'
 import { closedLinks } from './dashboard/closed-links.ts'
 import { links } from './dashboard/links.ts'
+import { documents } from './dashboard/documents.ts'
+import { held } from './dashboard/held.ts'
+import { keys } from './dashboard/keys.ts'
 import { runOnStage } from './dashboard/stage.ts'
 
 await runOnStage({
@@ -15,4 +18,7 @@ await runOnStage({
   checks,
   links,
   'closed-links': closedLinks,
+  keys,
+  documents,
+  held,
 })
