@@ -2,7 +2,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { JsonSchema } from '../../service/index.ts'
 import { nearestName, valueOfFields } from '../../service/tools.ts'
-import { fieldsOf, isSwitch, shapeOf, type Shape } from './fields.ts'
+import { fieldsOf, isSwitch, shapeOf, type Shape } from '../../service/codec.ts'
 
 /** What the words say. */
 export interface Flags {

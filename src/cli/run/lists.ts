@@ -1,7 +1,16 @@
 /** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
 import { isNitroError } from '../../../base/index.ts'
-import type { End, Source, Wanted } from '../../runner/codec.ts'
-import { noSuchService, readReleases, readService, readServices } from '../../runner/deploy/index.ts'
+import type { Wanted } from '../../runner/codec.ts'
+import {
+  causeOf,
+  conditionOf,
+  noSuchService,
+  readReleases,
+  readService,
+  readServices,
+  readyOf,
+  sourceText,
+} from '../../runner/deploy/index.ts'
 import type { ServiceState } from '../../runner/deploy/index.ts'
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -36,7 +45,7 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
   }
   const run = new Set(services.map(({ name }) => name))
   const rows = [
-    ...services.map((one) => rowOf(one.name, stateOf(one), readyOf(one), one)),
+    ...services.map((one) => rowOf(one.name, conditionOf(one), readyOf(one), one)),
     ...[...registered].filter(([name]) => !run.has(name)).map(([name, all]) => rowOf(name, 'by itself', all.length)),
   ].sort((a, b) => (String(a['name']) < String(b['name']) ? -1 : 1))
   await printRows(context, output, rows, 'name')
@@ -47,21 +56,6 @@ function settingsRow(wanted: Wanted | undefined): Row {
   if (wanted === undefined) return {}
   const { single, memoryMb, domain, on } = wanted
   return { single, memoryMb, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
-}
-
-function readyOf({ instances }: ServiceState): number {
-  return instances.filter(({ state }) => state === 'ready').length
-}
-
-function stateOf(service: ServiceState): string {
-  const { wanted, progress, revision, instances } = service
-  if (progress?.revision !== revision) return 'waiting'
-  if (progress.state === 'failed' || wanted === undefined) return 'failed'
-  if (!wanted.running || wanted.instances === 0) return instances.length === 0 ? 'stopped' : 'stopping'
-  if (progress.state === 'moving') return progress.good === 0 ? 'starting' : 'updating'
-  const ready = readyOf(service)
-  if (ready === 0) return 'down'
-  return ready < (wanted.instances === 'each host' ? instances.length : wanted.instances) ? 'degraded' : 'running'
 }
 
 function problemOf({ progress, revision, instances }: ServiceState): string | undefined {
@@ -95,7 +89,7 @@ export async function printInstances(context: CliContext, site: Site, name: stri
   await printRows(context, output, rows, 'instance')
   if (output !== 'table' || service.revision === 0) return
   const problem = problemOf(service)
-  if (problem === undefined && rows.length === 0) await note(context, `${name} is ${stateOf(service)}.`)
+  if (problem === undefined && rows.length === 0) await note(context, `${name} is ${conditionOf(service)}.`)
   const lines = service.progress?.failure?.lines ?? service.instances.find((one) => one.lines !== undefined)?.lines
   if (problem !== undefined) await context.stderr.write(`${name}: ${escapeText(problem)}\n${lastLines(lines)}`)
 }
@@ -116,19 +110,13 @@ export async function printReleases(context: CliContext, site: Site, name: strin
       wanted: release === service.wanted?.release,
       instances,
       kind,
-      source: sourceOf(source),
+      source: sourceText(source),
       by,
     }
     if (output !== 'table') return [{ ...own, at, health, command, env }]
     return [{ ...own, made: `${spanOf(nowMs - at)} ago`, command: command && shellLine(command), env: env.join(' ') }]
   })
   await printRows(context, output, rows, 'release')
-}
-
-function sourceOf(source: Source): string {
-  if ('folder' in source) return `folder ${source.folder.slice(0, 12)}`
-  if ('npm' in source) return `npm:${source.npm}`
-  return `${source.git}#${source.commit.slice(0, 12)}${source.path === '' ? '' : `:${source.path}`}`
 }
 
 /** The entries of the registry, by their services. Those of topics are no services. */
@@ -147,10 +135,6 @@ async function appsOf({ client, namespace }: Site, part = ''): Promise<ReadonlyM
     }
   }
   return apps
-}
-
-function causeOf({ code, signal }: End): string {
-  return signal ?? (code === null ? 'an unknown code' : `exit code ${code}`)
 }
 
 /** In its largest unit. The clocks of two machines may differ, so nothing lies ahead. */

@@ -1,5 +1,6 @@
 /** The machines that run services. */
 import { NitroError } from '../../../base/index.ts'
+import type { Entry } from '../../api/index.ts'
 import {
   drainedPrefix,
   hostsPrefix,
@@ -29,6 +30,15 @@ export interface HostState {
 export async function readHosts({ client: { store } }: DeployPorts): Promise<readonly HostState[]> {
   const all = (prefix: string): ReturnType<typeof below> => below(store, prefix)
   const [hosts, drained, placements] = await Promise.all([all(hostsPrefix), all(drainedPrefix), all(placedPrefix())])
+  return hostsIn({ hosts, drained, placements })
+}
+
+/** The hosts that these entries tell of. Each map is as {@link below} gives it. */
+export function hostsIn({
+  hosts,
+  drained,
+  placements,
+}: Readonly<Record<'hosts' | 'drained' | 'placements', ReadonlyMap<string, Entry>>>): readonly HostState[] {
   const placed = [...placements.values()].flatMap((entry) => placedAt(entry.keyText()) ?? [])
   const names = new Set([...hosts.keys(), ...drained.keys(), ...placed.map(({ host }) => host)])
   return [...names].sort().map((name) => ({

@@ -65,6 +65,14 @@ export async function readServices(
     all(progressPrefix(namespace)),
     all(reportsPrefix(namespace)),
   ])
+  return servicesIn(namespace, { wanted, progress, reports })
+}
+
+/** The services that the entries of a namespace tell of. Each map is as {@link below} gives it. */
+export function servicesIn(
+  namespace: string,
+  { wanted, progress, reports }: Readonly<Record<'wanted' | 'progress' | 'reports', ReadonlyMap<string, Entry>>>,
+): readonly ServiceState[] {
   const instances = new Map([...wanted.keys()].map((name) => [name, [] as Instance[]]))
   for (const instance of instancesOf(reports.values())) instances.get(instance.name)?.push(instance)
   return [...instances].map(([name, own]) => stateOf({ namespace, name }, wanted.get(name), progress.get(name), own))

@@ -4,6 +4,7 @@
  * path.
  */
 import type { JsonSchema } from '../definition/describe.ts'
+import { referred } from '../definition/shape.ts'
 import { invalid } from './errors.ts'
 
 /** A name and a text, decoded. */
@@ -159,17 +160,6 @@ function shapeOf(schema: JsonSchema, root: JsonSchema): Shape {
 function typesOfValues({ enum: values, const: value }: JsonSchema): readonly string[] {
   const all: readonly unknown[] = Array.isArray(values) ? values : value === undefined ? [] : [value]
   return all.map((one) => (one === null ? 'null' : typeof one))
-}
-
-/** Follows a reference within the schema, such as `#/$defs/Address`. */
-export function referred(root: JsonSchema, reference: string): unknown {
-  if (!reference.startsWith('#')) return undefined
-  let at: unknown = root
-  for (const word of reference.slice(1).split('/').filter(Boolean)) {
-    const key = decodeURIComponent(word).replaceAll('~1', '/').replaceAll('~0', '~')
-    at = isSchema(at) && Object.hasOwn(at, key) ? at[key] : undefined
-  }
-  return at
 }
 
 function isSchema(value: unknown): value is JsonSchema {

@@ -1,6 +1,5 @@
 /** The fields of an input, as its JSON Schema tells them. Schemas come from services, so nothing in them is trusted to have its type. */
-import type { JsonSchema } from '../../service/index.ts'
-import { referred } from '../../service/tools.ts'
+import type { JsonSchema } from './describe.ts'
 
 /** What a schema says of one value, with its references and alternatives put together. */
 export interface Shape {
@@ -19,10 +18,11 @@ export interface Shape {
   item(): Shape
 }
 
-/** A value that one flag gives. */
+/** A value that one flag, or one field of a form, gives. */
 export interface Field {
   /** As in `address.city`. */
   readonly name: string
+  readonly path: readonly string[]
   readonly shape: Shape
   readonly isRequired: boolean
 }
@@ -72,16 +72,27 @@ export function fieldsOf(shape: Shape): readonly Field[] {
       const member = object.member(name)
       const isRequired = isNeeded && object.required.has(name)
       if (member.names.length > 0 && path.length + 1 < depthMax) visit(member, [...path, name], isRequired)
-      else fields.push({ name: [...path, name].join('.'), shape: member, isRequired })
+      else fields.push({ name: [...path, name].join('.'), path: [...path, name], shape: member, isRequired })
     }
   }
   visit(shape, [], true)
   return fields
 }
 
-/** Whether its flag needs no value. */
+/** Whether it is yes or no, so that its flag needs no value. */
 export function isSwitch({ types }: Shape): boolean {
   return types.has('boolean') && [...types].every((type) => type === 'boolean' || type === 'null')
+}
+
+/** Follows a reference within the schema, such as `#/$defs/Address`. */
+export function referred(root: JsonSchema, reference: string): unknown {
+  if (!reference.startsWith('#')) return undefined
+  let at: unknown = root
+  for (const word of reference.slice(1).split('/').filter(Boolean)) {
+    const key = decodeURIComponent(word).replaceAll('~1', '/').replaceAll('~0', '~')
+    at = isSchema(at) && Object.hasOwn(at, key) ? at[key] : undefined
+  }
+  return at
 }
 
 function isSchema(value: unknown): value is JsonSchema {

@@ -1,0 +1,40 @@
+/** The words in which the command line and the dashboard tell of services. */
+import type { End, Source } from '../state/model.ts'
+import type { ServiceState } from './reading.ts'
+
+/** `waiting`: no runner has taken up the last change. */
+export type Condition =
+  | 'waiting'
+  | 'failed'
+  | 'stopped'
+  | 'stopping'
+  | 'starting'
+  | 'updating'
+  | 'down'
+  | 'degraded'
+  | 'running'
+
+export function readyOf({ instances }: ServiceState): number {
+  return instances.filter(({ state }) => state === 'ready').length
+}
+
+export function conditionOf(service: ServiceState): Condition {
+  const { wanted, progress, revision, instances } = service
+  if (progress?.revision !== revision) return 'waiting'
+  if (progress.state === 'failed' || wanted === undefined) return 'failed'
+  if (!wanted.running || wanted.instances === 0) return instances.length === 0 ? 'stopped' : 'stopping'
+  if (progress.state === 'moving') return progress.good === 0 ? 'starting' : 'updating'
+  const ready = readyOf(service)
+  if (ready === 0) return 'down'
+  return ready < (wanted.instances === 'each host' ? instances.length : wanted.instances) ? 'degraded' : 'running'
+}
+
+export function sourceText(source: Source): string {
+  if ('folder' in source) return `folder ${source.folder.slice(0, 12)}`
+  if ('npm' in source) return `npm:${source.npm}`
+  return `${source.git}#${source.commit.slice(0, 12)}${source.path === '' ? '' : `:${source.path}`}`
+}
+
+export function causeOf({ code, signal }: End): string {
+  return signal ?? (code === null ? 'an unknown code' : `exit code ${code}`)
+}
