@@ -67,6 +67,8 @@ export interface NodeStatus {
   readonly ready: boolean
   /** What the node waits for while it is not ready; empty when it is ready. */
   readonly waiting: string
+  /** When the first of the certificates ends that the node shows, in milliseconds since 1970. Undefined if it shows none. */
+  readonly certificateEndMs?: number
   /** On BFT clusters: which members are proven to have lied. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
 }

@@ -66,7 +66,7 @@ export function createAdmin(calls: Calls, openStream: OpenStream): Admin {
 type FieldType = 'string' | 'number' | 'boolean' | 'object'
 type Fields<T> = { readonly [K in keyof T]-?: FieldType }
 
-const statusFields: Fields<Omit<NodeStatus, 'heldBack' | 'evidence'>> = {
+const statusFields: Fields<Omit<NodeStatus, 'heldBack' | 'evidence' | 'certificateEndMs'>> = {
   name: 'string',
   id: 'number',
   role: 'string',

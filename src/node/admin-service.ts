@@ -46,6 +46,9 @@ export class AdminService {
   /** Uses an invite for a machine; set by the node that this service belongs to. Throws `InviteInvalid`. */
   admitted: UseInvite = () => Promise.reject(new NitroError('InviteInvalid', 'this node knows no invites'))
 
+  /** When the first of the node's certificates ends; set by the node, too. */
+  certificateEndMs: () => number | undefined = () => undefined
+
   /** `memberToken` gives the token that proves to another member that this member has checked the caller. */
   constructor(replica: Replica, memberToken: () => string | undefined) {
     this.replica = replica
@@ -223,6 +226,7 @@ export class AdminService {
     const machine = group?.applier.machine
     const offer = decodeOffer(replica.own.bytes)
     const evidence = group?.ordering.evidence
+    const certificateEndMs = this.certificateEndMs()
     return {
       name: options.name,
       id: identity.raftId ?? 0,
@@ -252,6 +256,7 @@ export class AdminService {
       uptimeMs: Math.round(replica.ports.clock.monotonicMs() - replica.startedMs),
       ready: replica.ready,
       waiting: replica.waitingFor,
+      ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
     }
   }

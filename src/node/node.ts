@@ -254,6 +254,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       ofCertificate: (certificate) => this.trusted.authority.userOfCertificate(certificate),
       secret: () => this.trusted.authority.secret(),
     })
+    this.service.certificateEndMs = () => encryption.endMs
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
     this.trusted = new NodeTrust({

@@ -55,6 +55,8 @@ test('a node counts them, and logins that fail', async () => {
   await world.client(node, identity)
   await until(node, () => (seen.get('nitrostate_trust_handshakes_total') ?? 0) > 1)
   expect(seen.get('nitrostate_trust_certificate_expiry_seconds')).toBeGreaterThan(29 * 86_400)
+  const { certificateEndMs = 0 } = await node.admin.status()
+  expect(certificateEndMs).toBeGreaterThan(1000 * (seen.get('nitrostate_trust_certificate_expiry_seconds') ?? Infinity))
   expect(seen.get('nitrostate_trust_plain_connections')).toBe(0)
   expect(seen.get('nitrostate_trust_login_failures_total')).toBe(undefined)
   await node.auth.userAdd('eve', { password: 'right' })
