@@ -46,3 +46,10 @@ export interface DashboardStats {
   }[]
   readonly silent: readonly DashboardSilence[]
 }
+
+/** `GET /v1/traffic?namespace=default`: all requests so far at the port for calls, of the services that the login may see. */
+export interface DashboardTraffic {
+  readonly boundsMs: readonly number[]
+  /** Each count is of requests that took at most the bound at its place, and longer than the one before. The last has no bound. */
+  readonly services: readonly { readonly name: string; readonly counts: readonly number[] }[]
+}

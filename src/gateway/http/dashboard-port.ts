@@ -11,6 +11,8 @@ import { DashboardFront } from './dashboard/front.ts'
 import { Links } from './dashboard/links.ts'
 import { readsOnly } from './dashboard/reads-only.ts'
 import type { Runners } from './dashboard/runners.ts'
+import { insightOf } from './insight.ts'
+import type { Namespaces } from './known/namespaces.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { encryptionOf, listenOn } from './listening.ts'
 import type { Certificate, IfInUse } from './listening.ts'
@@ -36,6 +38,7 @@ export interface Shared extends GatewayPorts {
   readonly certificate: (() => Certificate) | undefined
   readonly isBehindProxy: boolean
   readonly linksMax: number
+  readonly namespaces: Namespaces
   readonly calls: Calls
   readonly paths: ReadonlyMap<string, OwnPath>
   readonly traffic: Traffic
@@ -81,7 +84,7 @@ export class DashboardPort {
       ...{ targets: isReadOnly ? readsOnly(calls) : calls, take: calls.take },
     })
     this.front = new DashboardFront({
-      ...{ pages, folder, links: this.links, door: this.door },
+      ...{ pages, folder, links: this.links, door: this.door, insight: insightOf(shared) },
       runners: () =>
         (this.runners ??= import('./dashboard/runners.ts').then(
           ({ Runners }) => new Runners(shared, this.ending.signal),

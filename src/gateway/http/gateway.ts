@@ -139,7 +139,7 @@ class RunningGateway implements Gateway {
     const limits = { ...usualLimits, ...options.limits }
     const names = new Set(options.names?.map((name) => name.toLowerCase()))
     const open = { connections: () => this.port?.connections() ?? 0, links: () => this.dashboard?.links.count ?? 0 }
-    const metrics = options.metricsListen === undefined ? undefined : new GatewayMetrics(open)
+    const metrics = (options.metricsListen ?? options.dashboard) === undefined ? undefined : new GatewayMetrics(open)
     const namespaces = new Namespaces(ports, { ...limits, names, home: options.namespace ?? defaultNamespace })
     const traffic = new Traffic(scheduler, limits.patienceMs)
     const isDraining = (): boolean => traffic.isDraining
@@ -163,7 +163,18 @@ class RunningGateway implements Gateway {
     })
     this.front = new Front({ clock, namespaces, pages, paths, door: this.door, sites: this.sites, traffic, metrics })
     this.shared = {
-      ...{ ...ports, names, certificate, isBehindProxy, linksMax: limits.linksMax, calls, paths, traffic, metrics },
+      ...{
+        ...ports,
+        names,
+        certificate,
+        isBehindProxy,
+        linksMax: limits.linksMax,
+        namespaces,
+        calls,
+        paths,
+        traffic,
+        metrics,
+      },
       settings: () => ({ version, namespace: namespaces.home.name, ...this.servicesPlace() }),
     }
   }

@@ -10,7 +10,7 @@ import type { PageRules } from '../../../net/index.ts'
 import type { ServicePlace } from '../../runner/codec.ts'
 import { headerOf, pathAndQuery } from '../../service/gateway.ts'
 
-const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, Infinity]
+export const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, Infinity]
 const unknown: ServicePlace = { namespace: '', name: '' }
 /** Collectors call by any name that their network gives to the machine. */
 const pages: PageRules = { allowOrigin: new Set(), hosts: 'any' }
@@ -46,6 +46,12 @@ export class GatewayMetrics {
     const at = buckets.findIndex((seconds) => tookMs <= seconds * 1000)
     durations.counts[at] = (durations.counts[at] ?? 0) + 1
     durations.seconds += tookMs / 1000
+  }
+
+  /** How many requests for a service fell into each of `buckets`; undefined if there was none. */
+  countsOf({ namespace, name }: ServicePlace): readonly number[] | undefined {
+    const durations = this.durations.get(labelsOf(namespace, name))
+    return durations && buckets.map((_, at) => durations.counts[at] ?? 0)
   }
 
   /** `outcome` is `ok`, or the code of an error. */

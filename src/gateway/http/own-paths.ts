@@ -61,7 +61,7 @@ function summaryOf({ name, kind, instances, listening }: KnownService): object {
 }
 
 /** The endpoints that a caller may call; undefined if the service does not answer. */
-async function callable(
+export async function callable(
   { descriptions, callers }: Namespace,
   name: string,
   token: string | undefined,
@@ -76,7 +76,7 @@ async function callable(
 }
 
 /** Maps a few at a time, and leaves out what becomes undefined. */
-async function mapped<T, U>(list: readonly T[], map: (one: T) => Promise<U | undefined>): Promise<U[]> {
+export async function mapped<T, U>(list: readonly T[], map: (one: T) => Promise<U | undefined>): Promise<U[]> {
   const results: U[] = []
   for (let at = 0; at < list.length; at += atOnce) {
     for (const one of await Promise.all(list.slice(at, at + atOnce).map(map))) if (one !== undefined) results.push(one)

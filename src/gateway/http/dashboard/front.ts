@@ -5,12 +5,19 @@ import { judgePage, linkPath } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
 import type { UpgradeHandler } from '../../../../net/node.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
-import { HttpError, headerOf, isEncrypted, pathAndQuery } from '../../../service/gateway.ts'
+import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import type { HttpDoor } from '../../../service/gateway.ts'
 import { isNavigation, refuse, responseOn } from '../sites/visit.ts'
 import { policy, sendFile } from './files.ts'
 import type { Links } from './links.ts'
 import type { Runners } from './runners.ts'
+
+/** What the gateway itself knows of services, for JSON. Rejects with the refusal. */
+export type Insight = (
+  what: 'endpoints' | 'traffic',
+  query: URLSearchParams,
+  token: string | undefined,
+) => Promise<object>
 
 export interface DashboardFrontOptions {
   readonly pages: PageRules
@@ -18,6 +25,7 @@ export interface DashboardFrontOptions {
   readonly folder: string
   readonly settings: () => DashboardSettings
   readonly links: Links
+  readonly insight: Insight
   readonly runners: () => Promise<Runners>
   /** Calls apps only. A website here would have the origin of the page, and could read its login. */
   readonly door: Pick<HttpDoor, 'http'>
@@ -41,8 +49,8 @@ export class DashboardFront {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { door, folder, settings, runners } = this.options
-    const { path } = pathAndQuery(request.url ?? '/')
+    const { door, folder, settings, runners, insight } = this.options
+    const { path, query } = pathAndQuery(request.url ?? '/')
     // A link from elsewhere, as in an alert, may open the page. What it shows, the other page can't see.
     this.mustNotBeForeign(request, path === '/' && isNavigation(request))
     if (takeCallPrefix(request)) return door.http(request, response)
@@ -54,10 +62,12 @@ export class DashboardFront {
     if (path === linkPath) throw new NitroError('InvalidArgument', 'a link is a WebSocket: does a proxy drop Upgrade?')
     if (path === '/v1/logs') return (await runners()).answer('logs', request, response)
     if (path === '/v1/stats') return (await runners()).answer('stats', request, response)
-    if (path === '/settings.json') {
-      response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
-      response.end(`${JSON.stringify(settings())}\n`)
-    } else if (!(await sendFile(folder, path, request, response))) throw notFound(path)
+    const ask = (what: Parameters<Insight>[0]): ReturnType<Insight> =>
+      insight(what, new URLSearchParams(query), tokenOf(headerOf(request, 'authorization')))
+    if (path === '/v1/endpoints') sendJson(response, await ask('endpoints'))
+    else if (path === '/v1/traffic') sendJson(response, await ask('traffic'))
+    else if (path === '/settings.json') sendJson(response, settings())
+    else if (!(await sendFile(folder, path, request, response))) throw notFound(path)
   }
 
   readonly upgrade: UpgradeHandler = (request, socket, head, next) => {
@@ -79,6 +89,11 @@ export class DashboardFront {
     if (verdict.passes || (mayBeLinked && verdict.rule === 'Sec-Fetch-Site')) return
     throw new NitroError('PermissionDenied', verdict.message)
   }
+}
+
+function sendJson(response: ServerResponse, value: object): void {
+  response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' })
+  response.end(`${JSON.stringify(value)}\n`)
 }
 
 /** Whether a request is a call. If so, it gets the path that it would have at the port for services. */
