@@ -17,7 +17,7 @@ import { Asking } from './asking.tsx'
 import { RoleField, RoleSummary, roleHref } from './permissions.tsx'
 import { readRole, readSome, useAccess } from './reading.ts'
 
-const userHref = (user?: string): string => hrefOf('access', [], { user })
+export const userHref = (user?: string): string => hrefOf('access', [], { user })
 const rolesShownMax = 5
 
 export function Users(): VNode {

@@ -1,50 +1,72 @@
-/** Connects, and shows the page that the URL names. */
+/** From the first connection, over the login if one is needed, to the pages. */
 import type { VNode } from 'preact'
-import { connect } from '../../client/web.ts'
-import { AccessPage } from '../access/page.tsx'
-import { DataPage } from '../data/page.tsx'
-import { OverviewPage } from '../overview/page.tsx'
-import { Tabs } from '../parts/layout.tsx'
-import { useLive } from '../parts/live.ts'
-import { Loaded } from '../parts/notice.tsx'
-import { hrefOf, pages, useRoute } from '../parts/route.ts'
-import { ServicesPage } from '../services/page.tsx'
-import { rightsOf } from '../session/rights.ts'
-import { SessionContext } from '../session/session.ts'
-import type { Session } from '../session/session.ts'
-import { userReading, whoIs } from '../session/who.ts'
+import { useEffect, useState } from 'preact/hooks'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import type { DashboardSettings } from '../../api/index.ts'
+import { pause } from '../parts/live.ts'
+import { Failure } from '../parts/notice.tsx'
+import { forgetLogin, isRefusal, keptLogin } from '../session/login.ts'
+import type { Who } from '../session/rights.ts'
+import { enter, loggedOut, stay } from '../session/visit.ts'
+import type { Visit } from '../session/visit.ts'
+import { Gate, LoginForm } from './login.tsx'
+import { Shell } from './shell.tsx'
 
-const views = { overview: OverviewPage, data: DataPage, services: ServicesPage, access: AccessPage }
-const titles = { overview: 'Overview', data: 'Data', services: 'Services', access: 'Access' }
+type State =
+  | { readonly at: 'start'; readonly error?: unknown }
+  | { readonly at: 'login'; readonly settings: DashboardSettings; readonly hasEnded: boolean }
+  | { readonly at: 'pages'; readonly settings: DashboardSettings; readonly visit: Visit; readonly who: Who }
+
+type Show = (state: State) => void
 
 export function App(): VNode {
-  const { page } = useRoute()
-  const live = useLive<Session>(async ({ show }) => {
-    const { readOnly } = (await (await fetch('settings.json')).json()) as { readOnly: boolean }
-    const client = await connect({ endpoints: [new URL('v1/link', location.href).href], name: 'dashboard' })
-    const rights = rightsOf(await whoIs(client), readOnly)
-    show(() => ({ ...rights, client, users: userReading(client), readOnly, namespace: 'default' }))
-  }, [])
-  const View = views[page]
-  const tabs = pages.map((one) => ({ title: titles[one], href: hrefOf(one), isCurrent: one === page }))
-  return (
-    <>
-      <header class="top">
-        <a class="brand" href="#/overview">
-          <img src="icon.svg" alt="" width="26" height="26" />
-          NitroState
-        </a>
-        <Tabs label="Pages" tabs={tabs} />
-      </header>
-      <main class="stack">
-        <Loaded live={live}>
-          {(session) => (
-            <SessionContext.Provider value={session}>
-              <View />
-            </SessionContext.Provider>
-          )}
-        </Loaded>
-      </main>
-    </>
-  )
+  const [state, show] = useState<State>({ at: 'start' })
+  useEffect(() => void start(show), [])
+  if (state.at === 'start') {
+    return (
+      <Gate title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
+        <Failure error={state.error} />
+        {state.error !== undefined && <p class="muted">The page tries again by itself.</p>}
+      </Gate>
+    )
+  }
+  const { settings } = state
+  if (state.at === 'pages') {
+    const { client, ending } = state.visit
+    return <Shell settings={settings} client={client} who={state.who} logOut={() => ending.abort(loggedOut)} />
+  }
+  return <LoginForm hasEnded={state.hasEnded} logIn={async (login) => void run(show, settings, await enter(login))} />
+}
+
+/** Comes in with the login that the browser has kept, if any. */
+async function start(show: Show): Promise<void> {
+  const never = new AbortController().signal
+  for (;;) {
+    const login = keptLogin()
+    let settings: DashboardSettings | undefined
+    try {
+      const answer = await fetch('settings.json')
+      if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
+      settings = (await answer.json()) as DashboardSettings
+      return void run(show, settings, await enter(login))
+    } catch (error) {
+      if (settings !== undefined && isRefusal(error)) {
+        forgetLogin(login)
+        return show({ at: 'login', settings, hasEnded: login.kind !== 'none' })
+      }
+      show({ at: 'start', error })
+      await pause(isNitroError(error) ? 1000 : 3000, never)
+    }
+  }
+}
+
+async function run(show: Show, settings: DashboardSettings, visit: Visit): Promise<void> {
+  const { login, ending } = visit
+  const showPages = (who: Who): void => show({ at: 'pages', settings, visit, who })
+  ending.signal.addEventListener('abort', () => {
+    forgetLogin(login)
+    show({ at: 'login', settings, hasEnded: login.kind !== 'none' && ending.signal.reason !== loggedOut })
+  })
+  showPages(visit.who)
+  await stay(visit, showPages)
 }

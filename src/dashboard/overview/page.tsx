@@ -1,7 +1,180 @@
-/** The page Overview. */
+/** The page Overview: what is wrong, the members, and how busy they are. */
 import type { VNode } from 'preact'
-import { PageHead } from '../parts/layout.tsx'
+import { useState } from 'preact/hooks'
+import { logsKey } from '../../runner/codec.ts'
+import { Command } from '../parts/action.tsx'
+import { Age } from '../parts/age.tsx'
+import { Card, PageHead } from '../parts/layout.tsx'
+import { useNow } from '../parts/live.ts'
+import { Badge, Sign } from '../parts/notice.tsx'
+import { hrefOf } from '../parts/route.ts'
+import { Table } from '../parts/table.tsx'
+import type { Column } from '../parts/table.tsx'
+import { bytesText, countText, counted, spanText } from '../parts/words.ts'
+import { BackTo } from '../services/actions.tsx'
+import { useFleet } from '../services/fleet.tsx'
+import { useRates } from '../services/rates.tsx'
+import { useSession } from '../session/session.ts'
+import { Chart } from './chart.tsx'
+import { sparesOf } from './cluster-problems.ts'
+import { greatest, statusesOf } from './facts.ts'
+import type { Cluster, Member } from './facts.ts'
+import { useHealth } from './health.tsx'
+import { headline } from './problem.ts'
+import type { Problem } from './problem.ts'
+
+const problemsAtOnce = 10
 
 export function OverviewPage(): VNode {
-  return <PageHead title="Overview" />
+  const { cluster, problems } = useHealth()
+  const { services } = useFleet()
+  const calls = useRates().totals
+  const keys = cluster && greatest(statusesOf(cluster), (one) => one.keys)
+  const figures = [
+    cluster && counted(cluster.members.length, 'member'),
+    keys !== undefined && counted(keys, 'key'),
+    services && counted(services.length, 'service'),
+  ]
+  return (
+    <>
+      <PageHead title="Overview">
+        <span class="muted">{figures.filter(Boolean).join(' · ')}</span>
+      </PageHead>
+      {cluster === undefined ? (
+        <p class="empty">Asking the members…</p>
+      ) : (
+        <>
+          <p class="unseen" role="status">
+            {counted(problems.length, 'problem')}
+          </p>
+          {problems.length === 0 ? <AllWell cluster={cluster} /> : <Problems problems={problems} />}
+          <div class="columns">
+            <Chart
+              title="Writes"
+              unit="per second"
+              least={10}
+              points={cluster.samples.map(({ at, writesPerSecond: value }) => ({ at, value }))}
+            />
+            <Chart
+              title="Latest tick"
+              unit="ms late"
+              least={50}
+              points={cluster.samples.map(({ at, lateMs: value }) => ({ at, value }))}
+            />
+            <Chart title="Calls through this gateway" unit="per second" least={10} points={calls} />
+          </div>
+          <Members cluster={cluster} />
+        </>
+      )}
+    </>
+  )
+}
+
+function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {
+  const spare = sparesOf(cluster)
+  return (
+    <section class="card well">
+      <Sign tone="good" />
+      <div>
+        <h2>All is well</h2>
+        <p class="muted">
+          Every member answers, and {cluster.leader} leads.{' '}
+          {spare > 0
+            ? `Writes go on if ${counted(spare, 'voter')} ${spare === 1 ? 'is' : 'are'} lost.`
+            : 'The loss of one voter stops writes.'}
+        </p>
+      </div>
+    </section>
+  )
+}
+
+function Problems({ problems }: { readonly problems: readonly Problem[] }): VNode {
+  const [shown, setShown] = useState(problemsAtOnce)
+  const now = useNow()
+  return (
+    <Card title={counted(problems.length, 'problem')}>
+      <ul class="problems">
+        {problems.slice(0, shown).map((problem) => (
+          <OneProblem key={problem.id} problem={problem} now={now} />
+        ))}
+      </ul>
+      {problems.length > shown && (
+        <p class="row more">
+          {shown} of {countText(problems.length)}
+          <button type="button" onClick={() => setShown(shown + 5 * problemsAtOnce)}>
+            Show more
+          </button>
+        </p>
+      )}
+    </Card>
+  )
+}
+
+function OneProblem({ problem, now }: { readonly problem: Problem; readonly now: number }): VNode {
+  const { namespace, may } = useSession()
+  const { tone, follows, helps, command, service: name, goodRelease } = problem
+  return (
+    <li>
+      <Sign tone={tone} />
+      <div class="told">
+        <p>
+          <span class="unseen">{tone === 'bad' ? 'Error: ' : 'Warning: '}</span>
+          <strong>{headline(problem, now)}</strong> {follows}
+        </p>
+        <p class="muted">{helps}</p>
+        {command && <Command words={command} />}
+      </div>
+      {name !== undefined && (
+        <div class="row">
+          <a class="button" href={hrefOf('services', [name])} aria-label={`Open ${name}`}>
+            Open
+          </a>
+          {may('read', logsKey({ namespace, name })) && (
+            <a class="button" href={hrefOf('services', [name], { tab: 'log' })} aria-label={`Log of ${name}`}>
+              Log
+            </a>
+          )}
+          {goodRelease !== undefined && <BackTo name={name} release={goodRelease} />}
+        </div>
+      )}
+    </li>
+  )
+}
+
+function State({ answers, connected, said }: Member): VNode {
+  if (answers && said) return <Badge tone={said.status.ready ? 'good' : 'warn'}>{said.status.role}</Badge>
+  return (
+    <>
+      <Badge tone={connected ? 'warn' : 'bad'}>{connected ? 'silent' : 'away'}</Badge>
+      {said && [' last heard ', <Age at={said.at} />]}
+    </>
+  )
+}
+
+function Members({ cluster }: { readonly cluster: Cluster }): VNode {
+  const newest = greatest(statusesOf(cluster), (one) => one.commitIndex) ?? 0
+  const behind = ({ said }: Member): string | undefined =>
+    said && countText(Math.max(0, newest - said.status.appliedIndex))
+  const columns: readonly Column<Member>[] = [
+    { title: 'Member', cell: ({ name }) => <strong>{name}</strong> },
+    { title: 'State', cell: (member) => <State {...member} /> },
+    { title: 'Address', cell: ({ address }) => address },
+    { title: 'Release', cell: ({ said }) => said?.status.version },
+    { title: 'Up for', kind: 'number', cell: ({ said }) => said && spanText(said.status.uptimeMs) },
+    { title: 'Entries behind', kind: 'number', cell: behind },
+    { title: 'Log', kind: 'number', cell: ({ said }) => said && bytesText(said.status.logBytes) },
+    { title: 'Worst tick', kind: 'number', cell: ({ said }) => said && `${countText(said.status.worstLateMs)} ms` },
+  ]
+  return (
+    <Card title="Members">
+      <Table
+        label="Members"
+        columns={columns}
+        rows={cluster.members}
+        keyOf={({ id }) => id}
+        isOld={({ answers }) => !answers}
+        empty="No member has told who they are."
+      />
+    </Card>
+  )
 }

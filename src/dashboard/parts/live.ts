@@ -2,6 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { systemClock, systemScheduler } from '../../../base/index.ts'
 import type { Entry, Store } from '../../api/index.ts'
+import { pause as pauseOn } from '../../sync/index.ts'
 import { Painter } from './painter.ts'
 
 export interface Live<T> {
@@ -54,18 +55,7 @@ export function useLive<T>(source: (feed: Feed<T>) => Promise<void>, inputs: rea
 }
 
 /** Resolves after a while, or as soon as the signal is aborted. */
-export function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve()
-    const end = (): void => {
-      timer.cancel()
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = systemScheduler.after(ms, end)
-    signal.addEventListener('abort', end)
-  })
-}
+export const pause = (ms: number, signal: AbortSignal): Promise<void> => pauseOn(systemScheduler, ms, signal)
 
 /** Reads again and again, `everyMs` after each answer or error. */
 export function usePoll<T>(
@@ -81,27 +71,37 @@ export function usePoll<T>(
   }, inputs)
 }
 
-/** All entries below a prefix by the rest of their keys, also without a majority. For ranges of a bounded size; undefined follows none. */
-export function useFollow(store: Store, prefix: string | undefined): Live<ReadonlyMap<string, Entry>> {
+/**
+ * All entries below a prefix by the rest of their keys, also without a majority. For ranges of a bounded size. With `parts` only those
+ * whose rest begins with one of them; an undefined prefix follows none.
+ */
+export function useFollow(
+  store: Store,
+  prefix: string | undefined,
+  parts: readonly string[] = [''],
+): Live<ReadonlyMap<string, Entry>> {
   return useLive<ReadonlyMap<string, Entry>>(
     async ({ signal, show }) => {
       const entries = new Map<string, Entry>()
-      if (prefix === undefined) return show(() => entries)
+      if (prefix === undefined || parts.length === 0) return show(() => entries)
       const restOf = (one: { keyText(): string }): string => one.keyText().slice(prefix.length)
-      for await (const item of store.follow({ prefix }, { consistency: 'committed', signal })) {
-        if (item.type === 'reset') continue
-        if (item.type === 'state') {
-          entries.clear()
-          for (const entry of item.entries) entries.set(restOf(entry), entry)
+      const follow = async (part: string): Promise<void> => {
+        for await (const item of store.follow({ prefix: prefix + part }, { consistency: 'committed', signal })) {
+          if (item.type === 'reset') continue
+          if (item.type === 'state') {
+            for (const rest of entries.keys()) if (rest.startsWith(part)) entries.delete(rest)
+            for (const entry of item.entries) entries.set(restOf(entry), entry)
+          }
+          for (const event of item.type === 'events' ? item.events : []) {
+            if (event.type === 'delete') entries.delete(restOf(event))
+            else if (event.type === 'put' && event.entry !== undefined) entries.set(restOf(event), event.entry)
+          }
+          show(() => new Map(entries))
         }
-        for (const event of item.type === 'events' ? item.events : []) {
-          if (event.type === 'delete') entries.delete(restOf(event))
-          else if (event.type === 'put' && event.entry !== undefined) entries.set(restOf(event), event.entry)
-        }
-        show(() => new Map(entries))
       }
+      await Promise.all(parts.map(follow))
     },
-    [store, prefix],
+    [store, prefix, parts.join('\0')],
   )
 }
 

@@ -1,7 +1,41 @@
-/** The page Services. */
+/** The page Services: `#/services`, `#/services?tab=hosts` and `#/services/NAME`. */
 import type { VNode } from 'preact'
-import { PageHead } from '../parts/layout.tsx'
+import { PageHead, Tabs } from '../parts/layout.tsx'
+import { Failure } from '../parts/notice.tsx'
+import { hrefOf, useRoute } from '../parts/route.ts'
+import { useSession } from '../session/session.ts'
+import { useFleet } from './fleet.tsx'
+import { Hosts } from './hosts.tsx'
+import { ServiceList } from './list.tsx'
+import { OneService } from './service.tsx'
 
 export function ServicesPage(): VNode {
-  return <PageHead title="Services" />
+  const { namespace } = useSession()
+  const { services, hosts, error } = useFleet()
+  const { path, query } = useRoute()
+  const [name] = path
+  const service = services?.find((one) => one.name === name)
+  if (service !== undefined) return <OneService key={`${namespace}/${name}`} service={service} tab={query.get('tab')} />
+  const atHosts = hosts !== undefined && query.get('tab') === 'hosts'
+  const tabs = [
+    { title: 'Services', href: hrefOf('services'), isCurrent: !atHosts && name === undefined },
+    { title: 'Hosts', href: hrefOf('services', [], { tab: 'hosts' }), isCurrent: atHosts },
+  ]
+  const content = (): VNode | false => {
+    if (services === undefined) return error === undefined && <p class="empty">Loading…</p>
+    if (name === undefined) return atHosts ? <Hosts hosts={hosts} /> : <ServiceList services={services} />
+    return (
+      <p class="empty">
+        The namespace {namespace} has no service {name} that you may see.
+      </p>
+    )
+  }
+  return (
+    <>
+      <PageHead title="Services" />
+      {hosts !== undefined && <Tabs label="Services and hosts" tabs={tabs} />}
+      <Failure error={error} />
+      {content()}
+    </>
+  )
 }

@@ -1,5 +1,5 @@
 /** Asks a node who its client is. */
-import { AssertionError, isNitroError } from '../../../base/index.ts'
+import { AssertionError, NitroError, isNitroError } from '../../../base/index.ts'
 import type { ReadOptions, UserManagement } from '../../api/index.ts'
 import type { Client } from '../../client/web.ts'
 import { EngineAuth } from '../../store/index.ts'
@@ -26,7 +26,8 @@ export async function whoIs(client: Client): Promise<Who> {
     if (!isNitroError(error, 'PermissionDenied')) throw error
   })
   if (status?.enabled === false) return { user: '', roles: [], permissions: [] }
-  const { user } = await client.auth.who(client.token ?? '')
+  if (client.token === undefined) throw new NitroError('Unavailable', 'the login is being renewed')
+  const { user } = await client.auth.who(client.token)
   const { roles } = await users.userGet(user, committed)
   const own = roles.includes('root') ? [] : await Promise.all(roles.map((role) => users.roleGet(role, committed)))
   return { user, roles, permissions: own.flatMap((role) => role.permissions) }

@@ -1,0 +1,94 @@
+/** What stands before the pages. */
+import type { ComponentChildren, VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { useAttempt } from '../parts/action.tsx'
+import { Field } from '../parts/layout.tsx'
+import { Failure, Notice } from '../parts/notice.tsx'
+import type { Login } from '../session/login.ts'
+
+export function Gate({ title, children }: { readonly title: string; readonly children?: ComponentChildren }): VNode {
+  return (
+    <main class="gate">
+      <p class="brand">
+        <img src="icon.svg" alt="" width="32" height="32" />
+        NitroState
+      </p>
+      <div class="card">
+        <h1>{title}</h1>
+        {children}
+      </div>
+    </main>
+  )
+}
+
+const ways = { password: 'Password', device: 'Invite', token: 'Token' } as const
+type Way = keyof typeof ways
+
+export interface LoginFormProps {
+  /** Whether there was a login, which counts no more. */
+  readonly hasEnded: boolean
+  /** Throws the refusal. */
+  readonly logIn: (login: Login) => Promise<void>
+}
+
+export function LoginForm({ hasEnded, logIn }: LoginFormProps): VNode {
+  const [way, setWay] = useState<Way>('password')
+  return (
+    <Gate title="Log in">
+      {hasEnded && <Notice tone="warn">Your login has ended. Log in again to go on where you were.</Notice>}
+      <div class="ways" role="group" aria-label="Log in with">
+        {(Object.keys(ways) as Way[]).map((one) => (
+          <button type="button" aria-pressed={one === way} onClick={() => setWay(one)}>
+            {ways[one]}
+          </button>
+        ))}
+      </div>
+      <Asked key={way} way={way} logIn={logIn} />
+    </Gate>
+  )
+}
+
+function loginOf(way: Way, user: string, secret: string): Login {
+  if (way === 'password') return { kind: way, user, password: secret }
+  // People paste the whole line that they were given.
+  const word = secret.trim().split(/\s+/).at(-1) ?? ''
+  return way === 'token' ? { kind: way, token: word } : { kind: way, invite: /nsi1\S*/.exec(secret)?.[0] ?? word }
+}
+
+const hints: Readonly<Record<Way, ComponentChildren>> = {
+  password: undefined,
+  device: (
+    <>
+      <code>nitrostate invite --user NAME</code> makes one. This browser stays logged in until you log out.
+    </>
+  ),
+  token: "Of your company's login service, or of the cluster. It counts in this tab, until it ends.",
+}
+
+function Asked({ way, logIn }: { readonly way: Way; readonly logIn: LoginFormProps['logIn'] }): VNode {
+  const [user, setUser] = useState('')
+  const [secret, setSecret] = useState('')
+  const { isBusy, error, start } = useAttempt()
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    start(() => logIn(loginOf(way, user, secret)))
+  }
+  return (
+    <form class="stack" onSubmit={submit}>
+      {way === 'password' && <Field label="User" value={user} onInput={setUser} autocomplete="username" required />}
+      <Field
+        label={ways[way]}
+        type="password"
+        value={secret}
+        onInput={setSecret}
+        autocomplete={way === 'password' ? 'current-password' : 'off'}
+        hint={hints[way]}
+        required
+      />
+      <Failure error={error} />
+      <button type="submit" class="primary" aria-busy={isBusy}>
+        Log in
+      </button>
+    </form>
+  )
+}

@@ -1,0 +1,80 @@
+/** A line over the last minutes, with its values in a table below. */
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { clockText, countText, spanText } from '../parts/words.ts'
+
+export interface Point {
+  readonly at: number
+  /** Undefined is a gap in the line. */
+  readonly value: number | undefined
+}
+
+export interface ChartProps {
+  readonly title: string
+  readonly unit: string
+  /** Oldest first. */
+  readonly points: readonly Point[]
+  /** The chart reaches at least this value, so that noise does not look like a mountain. */
+  readonly least: number
+}
+
+const [width, height] = [300, 64]
+const spanMinMs = 20_000
+
+/** The stretches without gaps, each as its `x,y` pairs. */
+function stretchesOf(points: readonly Point[], spanMs: number, top: number): readonly (readonly [number, number][])[] {
+  const end = points.at(-1)?.at ?? 0
+  const stretches: [number, number][][] = [[]]
+  for (const { at, value } of points) {
+    if (value === undefined) stretches.push([])
+    else stretches.at(-1)?.push([width * (1 - (end - at) / spanMs), height * (1 - value / top)])
+  }
+  return stretches.filter((one) => one.length > 0)
+}
+
+export function Chart({ title, unit, points, least }: ChartProps): VNode {
+  const [isOpen, setOpen] = useState(false)
+  const textOf = (value: number | undefined): string => (value === undefined ? '–' : countText(value))
+  const most = Math.max(0, ...points.map(({ value }) => value ?? 0))
+  const first = points.find(({ value }) => value !== undefined)
+  const spanMs = Math.max(spanMinMs, (points.at(-1)?.at ?? 0) - (first?.at ?? Infinity))
+  const stretches = stretchesOf(points, spanMs, Math.max(least, most))
+  const line = (stretch: readonly [number, number][]): string => `M${stretch.join('L')}h0`
+  const summary = `at most ${textOf(most)} ${unit} in ${spanText(spanMs)}`
+  return (
+    <section class="card chart">
+      <h2>{title}</h2>
+      <p>
+        <strong>{textOf(points.at(-1)?.value)}</strong> <span class="muted">{unit}</span>
+      </p>
+      <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" role="img" aria-label={`${title}: ${summary}`}>
+        <path class="grid" d={`M0,0H${width}M0,${height / 2}H${width}M0,${height}H${width}`} />
+        <path class="area" d={stretches.map((one) => `${line(one)}V${height}H${one[0]?.[0]}Z`).join('')} />
+        <path class="line" d={stretches.map(line).join('')} />
+      </svg>
+      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary class="hint">Table: {summary}</summary>
+        <div class="values" tabIndex={0} role="group" aria-label={`${title}, newest first`}>
+          <table>
+            <thead>
+              <tr>
+                <th scope="col">Time</th>
+                <th scope="col" class="number">
+                  {unit}
+                </th>
+              </tr>
+            </thead>
+            <tbody>
+              {(isOpen ? points.toReversed() : []).map(({ at, value }) => (
+                <tr key={at}>
+                  <td>{clockText(at, 'seconds')}</td>
+                  <td class="number">{textOf(value)}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      </details>
+    </section>
+  )
+}

@@ -1,0 +1,125 @@
+/** What is wrong with the services of a namespace, and with their hosts. */
+import { causeOf } from '../../runner/deploy/index.ts'
+import type { HostState, Instance, ServiceState } from '../../runner/deploy/index.ts'
+import { counted, spanText } from '../parts/words.ts'
+import { commandIn } from '../services/model.ts'
+import type { Service } from '../services/model.ts'
+import type { Finding } from './problem.ts'
+
+export interface ServiceFacts {
+  readonly services: readonly Service[]
+  /** Undefined for who may not read them. */
+  readonly hosts: readonly HostState[] | undefined
+  /** The cluster is a restored backup, in which nothing starts. */
+  readonly standsStill: boolean
+  readonly now: number
+}
+
+/** For so long an instance that has ended by itself is told of, although it is ready again. */
+const recentMs = 60_000
+
+export function serviceProblems({ services, hosts, standsStill, now }: ServiceFacts): readonly Finding[] {
+  const wanted = services.filter(({ run }) => run?.wanted?.running === true && run.wanted.instances !== 0)
+  const waiting = `${counted(wanted.length, 'service')} should run here.`
+  // One cause is one sentence, however many services it holds up.
+  if (standsStill) {
+    return [
+      {
+        ...{ id: 'standstill', tone: 'warn', what: 'Services stand still' },
+        follows: `This cluster is a restored backup, which starts nothing by itself. ${waiting}`,
+        ...{ helps: 'If it is no copy for tests, let them run.', command: ['nitrostate', 'service', 'host', 'resume'] },
+      },
+    ]
+  }
+  if (wanted.length > 0 && hosts?.every(({ host }) => host === undefined) === true) {
+    return [
+      {
+        ...{ id: 'runners', tone: 'bad', what: 'No runner is there' },
+        follows: `${waiting} What runs already may go on, but nothing is started, or started again.`,
+        helps: 'Start a server with --services, or "nitrostate service runner" on the machine that is to run them.',
+      },
+    ]
+  }
+  return [...(hosts ?? []).flatMap(ofHost), ...wanted.flatMap((one) => (one.run ? ofService(one, one.run, now) : []))]
+}
+
+function ofHost({ name, host, placed }: HostState): readonly Finding[] {
+  if (host !== undefined || placed.length === 0) return []
+  return [
+    {
+      ...{ id: `host/${name}`, tone: 'warn', what: `The host ${name} is lost` },
+      follows: `It had ${counted(placed.length, 'instance')}. After 15 s, what another host has room for starts there.`,
+      ...{
+        helps: 'Start its runner again, which adopts what still runs.',
+        command: ['nitrostate', 'service', 'host', 'list'],
+      },
+    },
+  ]
+}
+
+/** Between two attempts it is `crashing`, and during one `starting`. */
+const isCrashing = ({ state, last }: Instance): boolean =>
+  state === 'crashing' || state === 'unbuilt' || (state === 'starting' && last !== undefined)
+
+function ofService({ name, ready, wanted, condition }: Service, run: ServiceState, now: number): readonly Finding[] {
+  const { namespace, progress, revision, instances } = run
+  const count = `${ready} of ${wanted} ${ready === 1 ? 'is' : 'are'} ready`
+  const good = progress?.good ?? 0
+  const tone: Finding['tone'] = ready === 0 ? 'bad' : 'warn'
+  const common = {
+    ...{ id: `service/${name}`, tone, service: name },
+    ...{
+      goodRelease: good > 0 && good !== run.wanted?.release ? good : undefined,
+      command: commandIn(namespace, 'logs', name),
+    },
+  }
+  const failure = progress?.revision === revision ? progress.failure : undefined
+  if (failure !== undefined) {
+    const hasNoRoom = failure.code === 'NoRoom'
+    const instead = common.goodRelease !== undefined && ready > 0 ? `Release ${good} runs in its place` : count
+    return [
+      {
+        ...{ ...common, at: progress?.since, follows: `Cause: ${failure.message.replace(/\.$/, '')}. ${instead}.` },
+        what: hasNoRoom ? `${name} found no room` : `Release ${run.wanted?.release} of ${name} failed`,
+        helps: hasNoRoom ? 'Add or resume a host, or ask for less.' : 'Its log says why. Mend that, and run it again.',
+        ...(hasNoRoom ? { command: ['nitrostate', 'service', 'host', 'list'] } : {}),
+      },
+    ]
+  }
+  const crashing = instances.find(isCrashing)
+  const helps = 'Its log says why. The runner starts it again by itself, after longer and longer pauses.'
+  if (crashing !== undefined) {
+    const { instance, last, restarts } = crashing
+    const end = last === undefined ? 'does not start' : `ended with ${causeOf(last)}, ${spanText(now - last.at)} ago`
+    const again = restarts > 0 ? `, after ${counted(restarts, 'restart')}` : ''
+    return [
+      { ...common, what: `${name} is crashing`, follows: `${count}: instance ${instance} ${end}${again}.`, helps },
+    ]
+  }
+  if (condition === 'down' || condition === 'degraded') {
+    const [what, follows] = [`${name} ${ready === 0 ? 'is down' : 'lacks instances'}`, `${count}.`]
+    return [
+      {
+        ...common,
+        what,
+        follows,
+        helps: 'See its instances and their hosts.',
+        command: commandIn(namespace, 'services', name),
+      },
+    ]
+  }
+  const { instance, last } =
+    instances.find((one) => one.state === 'ready' && now - (one.last?.at ?? -Infinity) < recentMs) ?? {}
+  if (last === undefined) return []
+  const what = `Instance ${instance} of ${name} ended with ${causeOf(last)}`
+  return [
+    {
+      ...common,
+      tone: 'warn',
+      what,
+      at: last.at,
+      follows: `It was started again, and ${count}.`,
+      helps: 'Its log says why.',
+    },
+  ]
+}

@@ -1,0 +1,223 @@
+import { describe, expect, test } from 'vitest'
+import type { MemberInfo, NodeStatus } from '../../src/api/index.ts'
+import { clusterProblems } from '../../src/dashboard/overview/cluster-problems.ts'
+import { clusterAfter } from '../../src/dashboard/overview/facts.ts'
+import type { Cluster } from '../../src/dashboard/overview/facts.ts'
+import { dated, headline } from '../../src/dashboard/overview/problem.ts'
+import type { Finding } from '../../src/dashboard/overview/problem.ts'
+import { serviceProblems } from '../../src/dashboard/overview/service-problems.ts'
+import type { ServiceFacts } from '../../src/dashboard/overview/service-problems.ts'
+import { clockText } from '../../src/dashboard/parts/words.ts'
+import { servicesOf } from '../../src/dashboard/services/model.ts'
+import type { Progress, Wanted } from '../../src/runner/codec.ts'
+import type { HostState, Instance, ServiceState } from '../../src/runner/deploy/index.ts'
+
+const now = 1_800_000_000_000
+const healthy: NodeStatus = {
+  ...{
+    name: '',
+    id: 0,
+    role: 'follower',
+    version: '1.0.0',
+    clusterId: 'c',
+    incarnation: 'i',
+    address: '',
+    term: 2,
+    leader: 'n1',
+  },
+  ...{ commitIndex: 200_000, appliedIndex: 200_000, durableAppliedIndex: 200_000, firstIndex: 1, lastIndex: 200_000 },
+  ...{ revision: 10, keys: 1, sessions: 1, active: [], offered: [], stateHash: 'a', logBytes: 0 },
+  ...{ lateMs: 1, worstLateMs: 5, uptimeMs: 1, ready: true, waiting: '' },
+}
+
+type Said = Partial<NodeStatus> | 'away' | 'silent'
+
+/** Members n1, n2 ... after one more round. */
+function round(all: readonly Said[], before?: Cluster, last: Partial<MemberInfo> = {}): Cluster {
+  const table = all.map((said, i): MemberInfo => ({
+    ...{ name: `n${i + 1}`, id: i + 1, address: `10.0.0.${i + 1}:7401`, incarnation: 'i', role: 'voter' },
+    ...{ connected: said !== 'away', leader: false, match: undefined, ...(i === all.length - 1 ? last : {}) },
+  }))
+  const statuses = new Map<string, NodeStatus>()
+  for (const [i, said] of all.entries()) {
+    if (typeof said === 'object') statuses.set(`n${i + 1}`, { ...healthy, name: `n${i + 1}`, ...said })
+  }
+  return clusterAfter(before, { at: before === undefined ? now : before.at + 2000, table, statuses })
+}
+
+const told = (findings: readonly Finding[]): string[] =>
+  findings.map(({ tone, what, follows }) => `${tone}: ${what}. ${follows}`)
+const whats = (...all: Said[]): string[] => clusterProblems(round(all)).map(({ what }) => what)
+
+describe('problems of the cluster', () => {
+  test('a healthy cluster has none, with one member or three', () => {
+    expect([...whats({}), ...whats({}, {}, {})]).toEqual([])
+  })
+
+  test('a member that is away says how many more losses the cluster bears', () => {
+    expect(told(clusterProblems(round([{}, 'away', {}])))).toEqual(['bad: n2 is away. One more loss stops writes.'])
+    expect(told(clusterProblems(round([{}, 'away', {}, {}, {}])))).toEqual([
+      'warn: n2 is away. The cluster bears 1 more loss.',
+    ])
+    expect(told(clusterProblems(round([{}, 'away'], undefined, { role: 'learner' })))).toEqual([
+      'warn: n2 is away. It has no vote, so writes go on.',
+    ])
+  })
+
+  test('without a majority it names whom to start, and never advises to replace a member', () => {
+    const findings = clusterProblems(round([{ leader: '' }, 'away', 'away']))
+    expect(findings[0]).toMatchObject({ what: 'The cluster has no majority', stopsAll: true })
+    expect(findings[0]?.follows).toContain('1 of 3 voters is there, and writes need 2')
+    expect(findings[0]?.helps).toContain('Start n2 and n3')
+    expect(findings.map(({ helps }) => helps).join()).not.toContain('replace')
+  })
+
+  test('a BFT cluster of seven bears two losses, where Raft bears three', () => {
+    const seven = (said: Said): Said[] => [said, said, said, said, 'away', 'away', 'away']
+    expect(whats(...seven({ evidence: [] }))).toContain('The cluster has no majority')
+    expect(whats(...seven({}))).not.toContain('The cluster has no majority')
+  })
+
+  test('members that only the page does not reach are no loss of the majority', () => {
+    expect(whats({}, 'silent', 'silent')).toEqual(['n2 does not answer this page', 'n3 does not answer this page'])
+  })
+
+  test('when nobody answers that is one problem, and what the members said last is kept with its time', () => {
+    const cluster = clusterAfter(round([{}, {}, {}]), { at: now + 2000, table: undefined, statuses: new Map() })
+    expect(clusterProblems(cluster).map(({ what }) => what)).toEqual(['No member answers this page'])
+    expect(cluster.members.map(({ said }) => said?.at)).toEqual([now, now, now])
+  })
+
+  test.each<[Partial<NodeStatus>, string]>([
+    [{ appliedIndex: 189_999 }, 'n2 is behind'],
+    [{ durableAppliedIndex: 99_999 }, 'n2 stores its state too slowly'],
+    [{ worstLateMs: 250 }, 'The ticks of n2 are late'],
+    [{ ready: false, waiting: 'state' }, 'n2 is not ready'],
+    [{ certificateEndMs: now + 3_600_000 }, 'A certificate of n2 is about to end'],
+    [{ certificateEndMs: now - 1 }, 'A certificate of n2 is out of date'],
+    [{ stateHash: 'b' }, 'The states of n1, n2 and n3 are not all the same'],
+    [{ sessions: 9001 }, 'The sessions of clients are near their limit'],
+    [{ version: '1.1.0' }, 'The members run different releases'],
+    [{ evidence: [{ member: 'n3', view: 1, votes: ['a', 'b'] }] }, 'n3 is proven to lie'],
+  ])('%j is told as "%s"', (status, what) => {
+    expect(whats({}, status, {})).toEqual([what])
+  })
+
+  test('hashes of different places in the log are not compared, and a certificate for two days is no problem', () => {
+    expect(whats({}, { stateHash: 'b', appliedIndex: 199_999, certificateEndMs: now + 2 * 86_400_000 }, {})).toEqual([])
+  })
+
+  test('no leader is a problem, and so are four changes of it', () => {
+    expect(whats({ leader: '' }, { leader: '' }, { leader: '' })).toEqual(['The cluster has no leader'])
+    const after = (leaders: string[]): readonly Finding[] =>
+      clusterProblems(leaders.reduce((before, leader) => round([{ leader }, { leader }], before), round([{}, {}])))
+    expect(after(['n2', 'n1', 'n2', 'n2'])).toEqual([])
+    expect(after(['n2', 'n1', 'n2', 'n1']).map(({ what }) => what)).toEqual(['The leader keeps changing'])
+  })
+
+  test('writes per second come from the newest revision, and have a gap where it goes back', () => {
+    const second = round([{ revision: 30 }, { revision: 50 }], round([{}, {}]))
+    const third = round([{ revision: 30 }, 'away'], second)
+    expect(third.samples.map(({ writesPerSecond }) => writesPerSecond)).toEqual([undefined, 20, undefined])
+  })
+})
+
+const host: HostState = {
+  name: 'm1',
+  host: { memoryMb: 1, labels: {}, node: '24', address: '' },
+  isDrained: false,
+  placed: [],
+}
+const place = { namespace: 'shop', name: 'mailer' }
+const ended = { code: 1, signal: null, at: now - 3000 }
+
+function mailer(
+  instances: readonly Partial<Instance>[],
+  progress: Partial<Progress> = {},
+  wanted: Partial<Wanted> = {},
+): ServiceState {
+  const ready = {
+    host: 'm1',
+    state: 'ready',
+    since: 0,
+    release: 3,
+    pid: 1,
+    address: '',
+    restarts: 0,
+    adopted: false,
+  } as const
+  return {
+    ...{ ...place, revision: 7, progress: { revision: 7, state: 'done', good: 3, since: now, ...progress } },
+    wanted: { release: 3, instances: 2, running: true, single: false, on: {}, memoryMb: 0, ...wanted },
+    instances: instances.map((one, i) => ({ ...place, ...ready, instance: i + 1, ...one })),
+  }
+}
+
+const findingsOf = (run: readonly ServiceState[], facts: Partial<ServiceFacts> = {}): readonly Finding[] =>
+  serviceProblems({ services: servicesOf(run, new Map()), hosts: [host], standsStill: false, now, ...facts })
+
+describe('problems of services', () => {
+  test('one that runs, starts or was stopped has none', () => {
+    const starting = mailer([{ state: 'starting' }], { state: 'moving', good: 0 })
+    expect(
+      [mailer([{}, {}]), starting, mailer([], {}, { running: false })].flatMap((one) => findingsOf([one])),
+    ).toEqual([])
+  })
+
+  test('a crashing one is the same problem between its attempts and during them', () => {
+    for (const state of ['crashing', 'starting'] as const) {
+      const findings = findingsOf([mailer([{ state, last: ended, restarts: 4 }])])
+      expect(told(findings)).toEqual([
+        'bad: mailer is crashing. 0 of 2 are ready: instance 1 ended with exit code 1, 3 s ago, after 4 restarts.',
+      ])
+      expect(findings[0]?.command).toEqual(['nitrostate', 'logs', 'mailer', '--namespace', 'shop'])
+    }
+  })
+
+  test('a failed release offers the way back to the good one', () => {
+    const failure = { code: 'ReleaseFailed', message: 'it was not ready in time', lines: [] } as const
+    const [finding] = findingsOf([mailer([{}, {}], { state: 'failed', failure }, { release: 4 })])
+    expect(finding).toMatchObject({ tone: 'warn', what: 'Release 4 of mailer failed', goodRelease: 3, at: now })
+    expect(finding?.follows).toContain('Release 3 runs in its place')
+  })
+
+  test('an instance that ended by itself is told of for a minute', () => {
+    const run = [mailer([{ last: ended }, {}])]
+    expect(findingsOf(run).map(({ what }) => what)).toEqual(['Instance 1 of mailer ended with exit code 1'])
+    expect(findingsOf(run, { now: now + 60_000 })).toEqual([])
+  })
+
+  test('a lost host is told beside the instances that are missing', () => {
+    const lost = { ...host, name: 'm2', host: undefined, placed: [{ ...place, instance: 2, host: 'm2' }] }
+    expect(findingsOf([mailer([{}])], { hosts: [host, lost] }).map(({ what }) => what)).toEqual([
+      'The host m2 is lost',
+      'mailer lacks instances',
+    ])
+  })
+
+  test('one cause is one sentence, however many services it holds up', () => {
+    const many = Array.from({ length: 1000 }, (_, i) => ({ ...mailer([]), name: `s${i}` }))
+    expect(findingsOf(many, { hosts: [] }).map(({ what }) => what)).toEqual(['No runner is there'])
+    expect(findingsOf(many, { standsStill: true }).map(({ what }) => what)).toEqual(['Services stand still'])
+  })
+})
+
+describe('since when', () => {
+  const finding = (id: string, tone: Finding['tone']): Finding => ({
+    id,
+    tone,
+    what: `${id} is away`,
+    follows: '',
+    helps: '',
+  })
+
+  test('a problem keeps the time at which it was first seen, and one of the first look may be older', () => {
+    const first = dated([finding('a', 'warn')], undefined, now)
+    const both = [finding('a', 'warn'), finding('b', 'bad')]
+    const last = dated(both, dated(both, first, now + 60_000), now + 180_000)
+    expect(last.map((one) => headline(one, now + 180_000))).toEqual([
+      `b is away since ${clockText(now + 60_000)} (2 min).`,
+      `a is away since ${clockText(now)} or earlier.`,
+    ])
+  })
+})
