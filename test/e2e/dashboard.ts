@@ -11,6 +11,10 @@ import { links } from './dashboard/links.ts'
 import { documents } from './dashboard/documents.ts'
 import { held } from './dashboard/held.ts'
 import { keys } from './dashboard/keys.ts'
+import { incident } from './dashboard/incident.ts'
+import { logins } from './dashboard/logins.ts'
+import { services } from './dashboard/services.ts'
+import { sizes } from './dashboard/sizes.ts'
 import { runOnStage } from './dashboard/stage.ts'
 
 await runOnStage({
@@ -21,4 +25,8 @@ await runOnStage({
   keys,
   documents,
   held,
+  incident,
+  services,
+  logins,
+  sizes,
 })

@@ -34,7 +34,7 @@ export async function startDev(directory: string): Promise<Site> {
   return siteOf(await commandsOn(cluster, directory), { services, dashboard }, dev)
 }
 
-export async function startClosed(directory: string): Promise<Site> {
+export async function startClosed(directory: string, flags = ''): Promise<Site> {
   const dataDir = join(directory, 'n1')
   const entering = async (): Promise<{ owner: Awaited<ReturnType<typeof ownerOf>> }> => ({
     owner: await ownerOf(dataDir),
@@ -42,7 +42,10 @@ export async function startClosed(directory: string): Promise<Site> {
   const cluster = await Cluster.make({ directory, founders: ['n1'], entering })
   const [services = 0, dashboard = 0] = await freePorts(2)
   const listen = `--listen ${cluster.at('n1').address} --services-listen 127.0.0.1:${services} --dashboard-listen 127.0.0.1:${dashboard}`
-  const server = daemon(directory, `server --name n1 --data-dir n1 --tls on --exit-with-parent --services ${listen}`)
+  const server = daemon(
+    directory,
+    `server --name n1 --data-dir n1 --tls on --exit-with-parent --services ${listen} ${flags}`.trim(),
+  )
   await server.wrote(/the runner is ready/)
   const commands = await commandsOn(cluster, directory)
   await commands.ok(['login', (await commands.client.trust.invite({ user: 'root' })).invite])

@@ -1,0 +1,118 @@
+/** What goes wrong is told in sentences, and the pages open while there is no majority. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { mailer, markup } from './programs.ts'
+import type { Stage } from './stage.ts'
+
+const withinMs = 5_000
+
+export async function incident(report: Report, stage: Stage): Promise<void> {
+  report.section('an incident')
+  const site = await stage.servers('incident')
+  const { cluster, client, commands } = site
+  const broken = join(commands.directory, 'broken')
+  await commands.runner('m1')
+  await commands.ok([
+    'run',
+    commands.folder('mailer', mailer),
+    '--kind',
+    'worker',
+    '--env',
+    `BROKEN=${broken}`,
+    '--no-wait',
+  ])
+  await client.store.put('kept', 'through the outage')
+  await client.auth.userAdd('ada', { noPassword: true })
+  const tab = await stage.open(site)
+  const audit = async (name: string): Promise<void> => (stage.isShort ? tab.expectQuiet() : tab.audit(name, true))
+  const sentence = async (cause: () => unknown, wanted: RegExp): Promise<string> => {
+    expect(!wanted.test(await tab.text()), 'the sentence is there before its cause')
+    const beganMs = performance.now()
+    await cause()
+    await tab.shows(wanted)
+    const tookMs = Math.round(performance.now() - beganMs)
+    expect(tookMs <= withinMs, `after ${tookMs} ms`)
+    return `after ${tookMs} ms`
+  }
+
+  await report.check('the overview has the three members, and no problem but those of a busy machine', async () => {
+    await commands.ready('mailer')
+    await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
+    const problems = await tab.page.locator('.problems strong').allInnerTexts()
+    expect(
+      problems.every((one) => /ticks|does not answer this page/.test(one)),
+      problems.join('\n'),
+    )
+    await audit('overview')
+  })
+
+  await report.check('a crashing service is a sentence within 5 s', () =>
+    sentence(
+      () => writeFileSync(broken, ''),
+      /mailer is crashing since \d\d:\d\d \(\d+ s\)\. 0 of 1 are ready: .*exit code 1/,
+    ),
+  )
+
+  // The page's own link goes to the leader.
+  const first = await cluster.whole(cluster.running)
+  const [second = '', last = ''] = cluster.running.filter((name) => name !== first)
+  await report.check('so is a killed leader, whose last facts stay with their age', async () => {
+    const wanted = new RegExp(String.raw`${first} is away since \d\d:\d\d \(\d+ s\)\. One more loss stops writes\.`)
+    const took = await sentence(() => cluster.server(first).kill(), wanted)
+    await tab.shows(new RegExp(String.raw`${first}\s+away last heard \d+ s ago`))
+    await audit('overview with problems')
+    return took
+  })
+
+  await report.check("the sentence leads to the service's log, where markup stays text", async () => {
+    await tab.page.getByRole('link', { name: 'Log of mailer' }).click()
+    await tab.page.locator('.log').getByText(`no mail server ${markup}`).first().waitFor()
+    expect((await tab.page.locator('main img').count()) === 0, 'there is an image')
+    await audit('log of a crashing service')
+  })
+
+  const pages = {
+    overview: new RegExp(
+      `The cluster has no majority since[^]*1 of 3 voters is there[^]*${last}\\s+(?:follower|candidate|leader)`,
+    ),
+    data: /no majority[^]*kept/,
+    services: /no majority[^]*mailer\s+(?:down|failed|running)/,
+    'services/mailer?tab=releases': /1 wanted/,
+    access: /no majority[^]*ada/,
+  }
+  const openAll = async (): Promise<void> => {
+    for (const [page, wanted] of Object.entries(pages)) {
+      await tab.go(`#/${page}`)
+      await tab.shows(wanted)
+    }
+    tab.expectQuiet()
+  }
+  await report.check('all pages open while two of three nodes are stopped', async () => {
+    await cluster.server(second).kill()
+    await openAll()
+  })
+  await report.check('also after a reload', async () => {
+    await tab.page.reload()
+    await openAll()
+    await tab.go('#/overview')
+    await tab.shows(new RegExp(String.raw`${second} is away since \d\d:\d\d or earlier`))
+    await audit('overview without a majority')
+  })
+  if (stage.isShort) return
+
+  await report.check(
+    'without any node the page says so, also after a reload, and comes back with the nodes',
+    async () => {
+      await cluster.server(last).kill()
+      await tab.shows('No member answers this page')
+      await tab.page.reload()
+      await tab.shows('The cluster does not answer')
+      await audit('no cluster')
+      await cluster.startWhole([first, second, last])
+      await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
+      expect(!/is away|no majority/.test(await tab.text()), 'a member is still said to be away')
+    },
+  )
+}
