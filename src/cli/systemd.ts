@@ -29,5 +29,6 @@ export function takeSystemd({ stderr }: CliContext): Notify | undefined {
     sent = sent
       .then(() => send(lines))
       .catch((error: Error) => stderr.write(`cannot tell systemd ${lines[0]}: ${error.message}\n`))
+    return sent
   }
 }

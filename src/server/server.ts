@@ -87,6 +87,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
   } finally {
     etcd.close()
     metrics.close()
+    await supervisor.told
   }
 }
 

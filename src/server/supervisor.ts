@@ -1,8 +1,8 @@
 /** What a process tells the supervisor that has started it, in the words of `sd_notify(3)`. */
 import type { Scheduler, Timer } from '../../base/index.ts'
 
-/** Sends one message, made of lines such as `READY=1`. Never throws. */
-export type Notify = (lines: readonly string[]) => void
+/** Sends one message, made of lines such as `READY=1`. Resolves when it and all before it are delivered or given up. */
+export type Notify = (lines: readonly string[]) => Promise<void>
 
 /**
  * A process that waits this long for other machines counts as started. Else the start of a cluster's first founder would block whoever
@@ -11,6 +11,8 @@ export type Notify = (lines: readonly string[]) => void
 const patienceMs = 5_000
 
 export class Supervisor {
+  /** To be awaited before the process ends: a message that came later would count for the next process. */
+  told: Promise<void> | undefined
   private readonly notify: Notify | undefined
   private readonly scheduler: Scheduler
   private timer: Timer | undefined
@@ -47,6 +49,6 @@ export class Supervisor {
   /** A status may hold what other machines have said, and a second line of it would be a second assignment. */
   private tell(state: string, status: string): void {
     this.timer?.cancel()
-    this.notify?.([state, `STATUS=${status.replaceAll(/\p{Cc}+/gu, ' ').slice(0, 500)}`])
+    this.told = this.notify?.([state, `STATUS=${status.replaceAll(/\p{Cc}+/gu, ' ').slice(0, 500)}`])
   }
 }

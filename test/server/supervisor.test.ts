@@ -6,7 +6,7 @@ import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
 function supervised() {
   const scheduler = new ManualScheduler()
   const told: string[] = []
-  const notify = (lines: readonly string[]): void => void told.push(lines.join('\n'))
+  const notify = async (lines: readonly string[]): Promise<void> => void told.push(lines.join('\n'))
   return { scheduler, told, notify, supervisor: new Supervisor(notify, scheduler) }
 }
 

@@ -70,6 +70,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
   } finally {
     stop.cancel()
     await client?.close()
+    await supervisor.told
   }
 }
 

@@ -70,6 +70,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
     if (!signal.aborted) throw error
   } finally {
     for (const step of undo.reverse()) await step()
+    await supervisor.told
   }
 }
 
