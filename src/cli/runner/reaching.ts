@@ -19,7 +19,7 @@ import type { CliContext } from '../context.ts'
 export interface ReachFlags {
   readonly endpoints?: readonly string[]
   readonly identity?: string
-  readonly invite?: string
+  readonly invite?: string | undefined
 }
 
 interface Reaching {
@@ -59,15 +59,31 @@ export async function reach(context: CliContext, flags: ReachFlags, reaching: Re
   }
 }
 
-async function reachOnce(
+/** An identity ends while its machine is switched off for a week. Then the invite makes another, as it has made the first. */
+async function reachOnce(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
+  const invite = flags.invite ?? (context.environment['NITROSTATE_INVITE'] || undefined)
+  try {
+    return await reachAs(context, { ...flags, invite }, reaching, 'kept')
+  } catch (error) {
+    const isVoid = isNitroError(error, 'CertificateInvalid') || isNitroError(error, 'CertificateRevoked')
+    if (!isVoid || invite === undefined) throw error
+    reaching.logger.warn(
+      { reason: messageOf(error) },
+      `the identity is refused, so the ${reaching.who} uses its invite`,
+    )
+    return reachAs(context, { ...flags, invite }, reaching, 'new')
+  }
+}
+
+async function reachAs(
   context: CliContext,
-  flags: ReachFlags,
+  { invite, ...flags }: ReachFlags,
   { who, directory, logger, signal }: Reaching,
+  which: 'kept' | 'new',
 ): Promise<Reached> {
   const named = flags.identity ?? (context.environment['NITROSTATE_IDENTITY'] || undefined)
-  const invite = flags.invite ?? (context.environment['NITROSTATE_INVITE'] || undefined)
   const path = named === undefined ? directory && join(directory, 'identity.json') : homePath(named)
-  let content = path === undefined ? undefined : await readIdentityFile(path)
+  let content = path === undefined || which === 'new' ? undefined : await readIdentityFile(path)
   if (content === undefined && invite !== undefined) {
     content = await enter(decodeInvite(await textOf(invite)), nodeCertificates)
     if (path !== undefined) await writeIdentityFile(path, content)
