@@ -46,6 +46,7 @@ export const metricTable = {
   nitrostate_snapshots_received_total: ['counter', 'Snapshots received and installed.'],
   nitrostate_network_peer_sent_bytes_total: ['counter', 'Bytes sent to peers.'],
   nitrostate_network_peer_received_bytes_total: ['counter', 'Bytes received from peers.'],
+  nitrostate_network_peers: ['gauge', 'Other members that this node knows of.'],
   nitrostate_network_peers_connected: ['gauge', 'Peers with both links up.'],
   nitrostate_bft_views_total: ['counter', 'Views that have ended.'],
   nitrostate_bft_views_given_up_total: ['counter', 'Views that ended without a block.'],

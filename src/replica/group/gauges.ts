@@ -47,6 +47,7 @@ export function setGauges(parts: MeasuredParts, metrics: Metrics, told: ToldTota
   told.sentBytes = links.sentBytes
   told.receivedBytes = links.receivedBytes
   metrics.set('nitrostate_server_proposals_pending', proposals.pending + ordering.forwarded)
+  metrics.set('nitrostate_network_peers', links.wantedCount)
   metrics.set('nitrostate_network_peers_connected', links.connectedCount)
   metrics.set('nitrostate_server_proposals_committed_index', ordering.commitIndex)
   const { machine } = applier

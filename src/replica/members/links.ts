@@ -257,6 +257,11 @@ export class Links {
     return peer?.up === true ? peer.end?.hello : undefined
   }
 
+  /** Peers that links are wanted with. */
+  get wantedCount(): number {
+    return this.peers.size
+  }
+
   /** Peers with both links up. */
   get connectedCount(): number {
     let count = 0
