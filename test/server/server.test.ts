@@ -173,8 +173,8 @@ test('only what was given is passed to the node', async () => {
   await code
 })
 
-test('the systemd unit of the manual starts a server again after every end that another start can mend', () => {
-  const unit = readFileSync(new URL('../../docs/operating/running.md', import.meta.url), 'utf8')
+test('the systemd unit of a node starts a server again after every end that another start can mend', () => {
+  const unit = readFileSync(new URL('../../docs/deploy/systemd/nitrostate-node.service', import.meta.url), 'utf8')
   const { usage, final } = serverExit
   expect(/^RestartPreventExitStatus=(.*)$/m.exec(unit)?.[1]).toBe(`${usage} ${final}`)
   expect(unit).toMatch(/^StartLimitIntervalSec=0$/m)

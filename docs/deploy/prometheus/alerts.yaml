@@ -1,0 +1,159 @@
+# docs/operating/monitoring.md says what to do about each alert. Jobs and the label `cluster` are those of prometheus.yaml.
+groups:
+  - name: nitrostate-nodes
+    rules:
+      - alert: NitroStateDown
+        expr: up{job=~"nitrostate-(node|gateway|runner)"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} of {{ $labels.job }} does not answer.'
+      - alert: NitroStateNoLeader
+        expr: nitrostate_server_has_leader{job="nitrostate-node"} == 0
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} knows no leader, so it takes no writes.'
+      - alert: NitroStateLeadershipMoves
+        expr: increase(nitrostate_server_leader_changes_total{job="nitrostate-node"}[15m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has seen more than 3 changes of the leader in 15 minutes.'
+      - alert: NitroStateMemberAway
+        expr: |
+          nitrostate_network_peers_connected{job="nitrostate-node"}
+          < nitrostate_network_peers{job="nitrostate-node"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} does not reach all other members.'
+      - alert: NitroStateFallingBehind
+        expr: |
+          nitrostate_server_proposals_committed_index{job="nitrostate-node"}
+          - nitrostate_server_proposals_applied_index{job="nitrostate-node"} > 10000
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not apply entries as fast as they are committed.'
+      - alert: NitroStateNotFlushed
+        expr: |
+          nitrostate_server_proposals_applied_index{job="nitrostate-node"}
+          - nitrostate_disk_durable_applied_index{job="nitrostate-node"} > 100000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The state database of {{ $labels.instance }} does not keep up.'
+      - alert: NitroStateCommandsPileUp
+        expr: nitrostate_server_proposals_pending{job="nitrostate-node"} > 10000
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'More than 10,000 commands wait at {{ $labels.instance }}.'
+      - alert: NitroStateSlowDisk
+        expr: |
+          histogram_quantile(0.99, rate(nitrostate_disk_wal_fsync_duration_seconds_bucket{job="nitrostate-node"}[5m]))
+          > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Writes to the log of {{ $labels.instance }} take more than 100 ms.'
+      - alert: NitroStateSlowWatchers
+        expr: nitrostate_watch_left_behind{job="nitrostate-node"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Watches at {{ $labels.instance }} wait for their readers.'
+      - alert: NitroStateNothingIsFolded
+        expr: |
+          max by (cluster) (nitrostate_documents_updates{job="nitrostate-node"}) > 1000
+          and sum by (cluster) (increase(nitrostate_documents_folds_total{job="nitrostate-node"}[15m])) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Documents of the cluster {{ $labels.cluster }} are not folded.'
+      - alert: NitroStateWrongFold
+        expr: increase(nitrostate_documents_folds_refused_total{job="nitrostate-node"}[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has folded a document wrongly, and has not kept the result.'
+      - alert: NitroStateMemberLies
+        expr: nitrostate_bft_members_accused{job="nitrostate-node"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has proof that a member has lied.'
+      - alert: NitroStateCertificateEnds
+        expr: nitrostate_trust_certificate_expiry_seconds{job="nitrostate-node"} < 86400 != 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} ends within a day.'
+      - alert: NitroStateBlockedLoop
+        expr: |
+          histogram_quantile(0.99, rate(nitrostate_event_loop_lateness_seconds_bucket{job="nitrostate-node"}[5m]))
+          > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Ticks of {{ $labels.instance }} are more than 100 ms late.'
+      - alert: NitroStateMemory
+        # Four fifths of 2 GiB. Put in what your nodes may take.
+        expr: process_resident_memory_bytes{job="nitrostate-node"} > 0.8 * 2 * 1024 ^ 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is near the limit of its memory.'
+      - alert: NitroStateSnapshotsAgain
+        expr: increase(nitrostate_snapshots_sent_total{job="nitrostate-node"}[1h]) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has sent more than 5 snapshots in an hour.'
+      - alert: NitroStateSessionsNearLimit
+        expr: nitrostate_store_sessions{job="nitrostate-node"} > 9000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has more than 9,000 of 10,000 sessions.'
+      - alert: NitroStateLeasesNearLimit
+        expr: nitrostate_store_leases{job="nitrostate-node"} > 90000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has more than 90,000 of 100,000 leases.'
+  - name: nitrostate-services
+    rules:
+      - alert: NitroStateServicesNotReady
+        expr: |
+          nitrostate_runner_instances_ready{job="nitrostate-runner"}
+          < nitrostate_runner_instances{job="nitrostate-runner"}
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Instances of services under the runner {{ $labels.instance }} are not ready.'
+      - alert: NitroStateServicesCrash
+        expr: increase(nitrostate_runner_crashes_total{job="nitrostate-runner"}[15m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: 'Services under the runner {{ $labels.instance }} end again and again.'
+      - alert: NitroStateServicesFailed
+        expr: sum by (cluster) (nitrostate_runner_services_failed{job="nitrostate-runner"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Services of the cluster {{ $labels.cluster }} are not as they are wanted.'
+      - alert: NitroStateNoPlanner
+        expr: sum by (cluster) (nitrostate_runner_is_planner{job="nitrostate-runner"}) == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'No runner of the cluster {{ $labels.cluster }} plans.'
+      - alert: NitroStateCallsFail
+        expr: |
+          sum by (cluster, namespace, service) (
+            rate(nitrostate_gateway_requests_total{job="nitrostate-gateway", status=~"5.."}[5m])
+          ) / sum by (cluster, namespace, service) (
+            rate(nitrostate_gateway_requests_total{job="nitrostate-gateway"}[5m])
+          ) > 0.05
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'More than 5 % of the requests for {{ $labels.namespace }}/{{ $labels.service }} fail.'
