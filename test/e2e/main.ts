@@ -28,6 +28,7 @@ const scripts: Readonly<Record<string, string>> = {
   notes: 'the example notes in two browsers, with and without its server; needs chromium',
   volume: 'a million puts, then all servers die at once',
   trust: 'encrypted links, invites, certificates, and those who have to stay out; needs etcdctl',
+  deploy: 'the files for systemd, Docker, Kubernetes and Prometheus; needs the tools of all but Docker',
   liar: 'one of four members of a BFT cluster lies, while the others are killed',
   service: 'apps call each other while they restart, die, and have no servers; clients of gRPC and Connect',
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',

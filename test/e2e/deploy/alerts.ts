@@ -1,0 +1,56 @@
+/** The alerts under `promtool test rules`: an hour of a healthy cluster, and for each alert that hour with one thing wrong. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parse, stringify } from 'yaml'
+import { expect, root } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { healthy, troubles } from './hours.ts'
+import type { Hour } from './hours.ts'
+import type { Image } from './image.ts'
+import { deployed, output } from './programs.ts'
+
+export interface Rule {
+  readonly alert: string
+  readonly expr: string
+  readonly annotations: { readonly summary: string }
+}
+
+const file = deployed('prometheus/alerts.yaml')
+const { groups } = parse(readFileSync(file, 'utf8')) as {
+  readonly groups: readonly { readonly rules: readonly Rule[] }[]
+}
+export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
+
+/** Runs the part. */
+export async function alerts(report: Report, { directory }: Image): Promise<void> {
+  report.section('Prometheus: the alerts in promtool')
+  /** Fails unless exactly these alerts have fired at any time of the hour. */
+  const test = async (name: string, hour: Hour, fired: readonly string[]): Promise<void> => {
+    const expr = 'group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[61m]))'
+    const samples = fired.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 }))
+    const one = {
+      interval: '1m',
+      input_series: Object.entries(hour).map(([series, values]) => ({ series, values })),
+      promql_expr_test: [{ expr, eval_time: '60m', exp_samples: samples }],
+    }
+    const path = join(directory, `${name}.yaml`)
+    writeFileSync(path, stringify({ rule_files: [file], evaluation_interval: '1m', tests: [one] }))
+    await output({ words: ['promtool', 'test', 'rules', path] })
+  }
+
+  await report.check('they are those of the table in monitoring.md', () => {
+    const page = readFileSync(join(root, 'docs/operating/monitoring.md'), 'utf8')
+    const rows = (page.match(/(?<=^\| `)[A-Z]\w+(?=` \|)/gm) ?? []).map((name) => `NitroState${name}`)
+    expect(String(rows) === String(rules.map(({ alert }) => alert)), `the table has ${rows.join(', ')}`)
+  })
+  await report.check('none fires in a healthy hour, with an update of a node and of a service', () =>
+    test('healthy', healthy, []),
+  )
+  for (const { alert } of rules) {
+    await report.check(`${alert} fires, and no other`, () => {
+      const trouble = troubles[alert.replace('NitroState', '')]
+      expect(trouble !== undefined, 'hours.ts has no trouble for it')
+      return test(alert, { ...healthy, ...trouble }, [alert])
+    })
+  }
+}

@@ -1,0 +1,96 @@
+/** Series of an hour, a sample a minute, in promtool's notation: `5+2x3` is 5 7 9 11, and `5x3` is four times 5. */
+
+export type Hour = Readonly<Record<string, string>>
+
+const of =
+  (job: string, instance: string) =>
+  (name: string, more = ''): string =>
+    `${/^(?:up|process_)/.test(name) ? '' : 'nitrostate_'}${name}{job="nitrostate-${job}",instance="${instance}",cluster="main"${more}}`
+const [n1, n2, gateway] = [of('node', 'n1'), of('node', 'n2'), of('gateway', 'g1')]
+const [m1, m2] = [of('runner', 'm1'), of('runner', 'm2')]
+
+/** One value for half of the hour, and then another. */
+const turns = (before: number, after: number): string => `${before}x29 ${after}x30`
+/** Another value for some minutes. */
+const dips = (usual: number, other: number, minutes = 1): string =>
+  `${usual}x19 ${`${other} `.repeat(minutes)}${usual}x${40 - minutes}`
+
+/** Of 1,000 observations a minute, `slow` take 100 to 250 ms. */
+const histogram = (name: string, slow: number): Hour => ({
+  [n1(`${name}_seconds_bucket`, ',le="0.1"')]: `0+${1000 - slow}x60`,
+  [n1(`${name}_seconds_bucket`, ',le="0.25"')]: '0+1000x60',
+  [n1(`${name}_seconds_bucket`, ',le="+Inf"')]: '0+1000x60',
+})
+const requests = (status: number): string =>
+  gateway('gateway_requests_total', `,namespace="shop",service="billing",status="${status}"`)
+
+/** A busy cluster. In minute 20 a node is restarted, a service is updated, and much else is wrong for a moment. */
+export const healthy: Hour = {
+  [n1('up')]: '1x60',
+  [n2('up')]: dips(1, 0),
+  [gateway('up')]: '1x60',
+  [m1('up')]: '1x60',
+  [n1('server_has_leader')]: dips(1, 0),
+  [n1('server_leader_changes_total')]: '1x19 3x40',
+  [n1('network_peers')]: '4x60',
+  [n1('network_peers_connected')]: dips(4, 3),
+  [n1('server_proposals_committed_index')]: '209000+600000x60',
+  [n1('server_proposals_applied_index')]: '200000+600000x60',
+  [n1('disk_durable_applied_index')]: '110000+600000x60',
+  [n1('server_proposals_pending')]: dips(9000, 20_000),
+  ...histogram('disk_wal_fsync_duration', 5),
+  ...histogram('event_loop_lateness', 5),
+  [n1('watch_left_behind')]: dips(0, 3, 4),
+  // Only the leader folds.
+  [n1('documents_updates')]: '1500x60',
+  [n2('documents_updates')]: '1500x60',
+  [n1('documents_folds_total')]: '0+3x60',
+  [n2('documents_folds_total')]: '0x60',
+  [n1('documents_folds_refused_total')]: '1x60',
+  [n1('bft_members_accused')]: '0x60',
+  [n1('trust_certificate_expiry_seconds')]: '1300000-60x60',
+  // A node in plain text.
+  [n2('trust_certificate_expiry_seconds')]: '0x60',
+  [n1('process_resident_memory_bytes')]: '1600000000x60',
+  [n1('snapshots_sent_total')]: '7x19 9x40',
+  [n1('store_sessions')]: '8900x60',
+  [n1('store_leases')]: '89000x60',
+  // Nodes show the metrics of runners, too.
+  [n1('runner_is_planner')]: '0x60',
+  [m1('runner_instances')]: dips(3, 4, 4),
+  [m1('runner_instances_ready')]: '3x60',
+  [m1('runner_crashes_total')]: '9x19 11x40',
+  [m1('runner_services_failed')]: dips(0, 1, 2),
+  [m1('runner_is_planner')]: dips(1, 0),
+  [m2('runner_is_planner')]: '0x60',
+  [requests(200)]: '0+600x60',
+  [requests(404)]: '0+300x60',
+  [requests(503)]: '0+30x60',
+}
+
+/** By the alert that is to fire: the series that differ from the healthy hour. */
+export const troubles: Readonly<Partial<Record<string, Hour>>> = {
+  Down: { [m1('up')]: turns(1, 0) },
+  NoLeader: { [n1('server_has_leader')]: dips(1, 0, 2) },
+  LeadershipMoves: { [n1('server_leader_changes_total')]: turns(1, 5) },
+  MemberAway: { [n1('network_peers_connected')]: dips(4, 3, 2) },
+  FallingBehind: { [n1('server_proposals_committed_index')]: '209000+600100x60' },
+  NotFlushed: { [n1('disk_durable_applied_index')]: '110000+599000x60' },
+  CommandsPileUp: { [n1('server_proposals_pending')]: turns(9000, 11_000) },
+  SlowDisk: histogram('disk_wal_fsync_duration', 20),
+  SlowWatchers: { [n1('watch_left_behind')]: turns(0, 1) },
+  NothingIsFolded: { [n1('documents_folds_total')]: '0+3x29 90x30' },
+  WrongFold: { [n1('documents_folds_refused_total')]: turns(0, 1) },
+  MemberLies: { [n1('bft_members_accused')]: turns(0, 1) },
+  CertificateEnds: { [n1('trust_certificate_expiry_seconds')]: '88000-60x60' },
+  BlockedLoop: histogram('event_loop_lateness', 20),
+  Memory: { [n1('process_resident_memory_bytes')]: turns(1_600_000_000, 1_800_000_000) },
+  SnapshotsAgain: { [n1('snapshots_sent_total')]: turns(7, 13) },
+  SessionsNearLimit: { [n1('store_sessions')]: '8900+5x60' },
+  LeasesNearLimit: { [n1('store_leases')]: '89000+50x60' },
+  ServicesNotReady: { [m1('runner_instances_ready')]: turns(3, 2) },
+  ServicesCrash: { [m1('runner_crashes_total')]: turns(9, 13) },
+  ServicesFailed: { [m1('runner_services_failed')]: turns(0, 1) },
+  NoPlanner: { [m1('runner_is_planner')]: turns(1, 0) },
+  CallsFail: { [requests(503)]: '0+60x60' },
+}

@@ -1,0 +1,76 @@
+/**
+ * What the Dockerfile makes, as a folder: `layout.sh` has filled it, and Node lies beside that. Its programs can't write to it. Under root
+ * they run as the Dockerfile's user.
+ */
+import { execFileSync } from 'node:child_process'
+import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { atExit, expect, root } from '../harness/index.ts'
+import { deployed, output } from './programs.ts'
+import type { Environment, Launch } from './programs.ts'
+
+const isRoot = process.getuid?.() === 0
+const dockerfile = readFileSync(deployed('docker/Dockerfile'), 'utf8')
+
+/** What follows the last instruction of this name. */
+export function instruction(name: string): string {
+  const [, rest] = [...dockerfile.matchAll(new RegExp(`^${name} (.*)$`, 'gm'))].at(-1) ?? []
+  expect(rest !== undefined, `the Dockerfile has no ${name}`)
+  return rest
+}
+
+export const [uid = 0, gid = 0]: readonly number[] = instruction('USER').split(':').map(Number)
+export const entrypoint = JSON.parse(instruction('ENTRYPOINT')) as readonly string[]
+
+export class Image {
+  /** That of the script. */
+  readonly directory: string
+  readonly root: string
+
+  private constructor(directory: string) {
+    this.directory = directory
+    this.root = join(directory, 'image')
+  }
+
+  /** The script gets only those files of the package that `docker build` would send. */
+  static async layOut(directory: string): Promise<Image> {
+    const image = new Image(directory)
+    const context = join(directory, 'package')
+    mkdirSync(context)
+    chmodSync(directory, 0o755)
+    const sent = readFileSync(deployed('docker/Dockerfile.dockerignore'), 'utf8').match(/(?<=^!).*/gm) ?? []
+    await output({ words: ['cp', '-R', '--parents', ...sent, context], cwd: root })
+    const [, line = ''] = /^RUN (.*layout\.sh.*)$/m.exec(dockerfile) ?? []
+    const env = Object.fromEntries(
+      Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(?:cache|registry)$)/.test(name)),
+    )
+    await output({ words: line.split(' ').map((word) => (word.startsWith('/') ? directory + word : word)), env })
+    copyFileSync(process.execPath, join(image.root, 'usr/local/bin/node'))
+    await output({ words: ['chmod', '-R', 'a+rX,a-w', image.root] })
+    atExit(() => void execFileSync('chmod', ['-R', 'u+w', image.root]))
+    return image
+  }
+
+  /** A folder that programs of the image may write to. */
+  volume(name: string): string {
+    const path = join(this.directory, name)
+    mkdirSync(path, { recursive: true })
+    if (isRoot) chownSync(path, uid, gid)
+    return path
+  }
+
+  /** Neither its home nor its place for temporary files can be written. */
+  launch(words: readonly string[], env: Environment = {}): Launch {
+    const user = ['--reuid', String(uid), '--regid', String(gid), '--clear-groups']
+    return {
+      words: ['setpriv', '--no-new-privs', ...(isRoot ? user : []), ...words],
+      env: { PATH: `${this.root}/usr/local/bin:/usr/bin:/bin`, HOME: this.root, TMPDIR: this.root, ...env },
+      cwd: this.root,
+    }
+  }
+
+  /** The output of `nitrostate LINE`, which must succeed. No word has a space in it. */
+  ok(line: string, env?: Environment): Promise<string> {
+    return output(this.launch(['nitrostate', ...line.split(' ')], env))
+  }
+}
