@@ -7,6 +7,7 @@
  */
 import { scriptArgs } from '../../bench/harness/usage.ts'
 import { alerts } from './deploy/alerts.ts'
+import { aside } from './deploy/aside.ts'
 import { docker } from './deploy/docker.ts'
 import { Image } from './deploy/image.ts'
 import { kubernetes } from './deploy/kubernetes.ts'
@@ -14,7 +15,7 @@ import { scraping } from './deploy/scraping.ts'
 import { systemd } from './deploy/systemd.ts'
 import { main } from './harness/index.ts'
 
-const parts = { docker, systemd, kubernetes, alerts, scraping }
+const parts = { docker, systemd, alerts, scraping, kubernetes }
 
 const { only = Object.keys(parts) } = scriptArgs('test/e2e/deploy.ts', {
   options: { only: { type: 'string', multiple: true } },
@@ -27,5 +28,9 @@ if (unknown !== undefined) {
 
 await main('deploy', async ({ report, directory }) => {
   const image = await Image.layOut(directory)
-  for (const [name, run] of Object.entries(parts)) if (only.includes(name)) await run(report, image)
+  const chosen = Object.entries(parts).flatMap(([name, run]) => (only.includes(name) ? [run] : []))
+  // It takes as long as all others together.
+  const last = chosen.includes(kubernetes) ? aside((checks) => kubernetes(checks, image)) : undefined
+  for (const run of chosen) if (run !== kubernetes) await run(report, image)
+  await last?.(report)
 })

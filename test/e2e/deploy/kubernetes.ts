@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { expect, until } from '../harness/index.ts'
-import type { Report } from '../harness/index.ts'
+import type { Checks } from './aside.ts'
 import { uid } from './image.ts'
 import type { Image } from './image.ts'
 import { render } from './manifests.ts'
@@ -17,7 +17,7 @@ const asOwner = '--data-dir /var/lib/nitrostate/data'
 const inviteSecret = 'nitrostate-gateway-invite'
 
 /** Runs the part. */
-export async function kubernetes(report: Report, image: Image): Promise<void> {
+export async function kubernetes(report: Checks, image: Image): Promise<void> {
   report.section('Kubernetes: the rendered pods as processes')
   const programs = (process.env['KUBECTL'] ?? 'kubectl').split(':')
   const renderings: Resource[][] = []
@@ -56,11 +56,12 @@ export async function kubernetes(report: Report, image: Image): Promise<void> {
       const lost = second.start()
       expect((await lost.ended()).code === 6 && lost.log.includes('IdentityLost'), lost.log)
       const { err } = await first.tried(`nitrostate member replace ${second.name} ${asOwner}`)
-      pods.secrets.set('nitrostate-invites', { [second.name]: /nsi1\.\S+/.exec(err)?.[0] ?? '' })
-      // Its container is started again and again meanwhile, and must not use the invite up.
-      expect((await second.start().ended()).code === 6, 'it has started on its old directory')
+      // Its container is started again and again meanwhile.
       await second.delete()
-      second.wipe('data')
+      const early = second.start()
+      await early.until('it is refused', () => /MemberUnknown/.test(early.log))
+      pods.secrets.set('nitrostate-invites', { [second.name]: /nsi1\.\S+/.exec(err)?.[0] ?? '' })
+      await second.delete()
       second.start()
       await second.ready()
       await voters(second, 3)
@@ -122,7 +123,7 @@ async function voters(pod: Pod, count: number): Promise<void> {
   })
 }
 
-async function found(report: Report, pods: Pods, members: readonly Pod[]): Promise<boolean> {
+async function found(report: Checks, pods: Pods, members: readonly Pod[]): Promise<boolean> {
   const [first, ...others] = members as [Pod, ...Pod[]]
   pods.secrets.set('nitrostate-founding', { secret: `${randomBytes(32).toString('hex')}\n` })
   await report.check('a founder whose peers have no names yet is live, and not ready', async () => {
@@ -156,7 +157,7 @@ async function found(report: Report, pods: Pods, members: readonly Pod[]): Promi
   return true
 }
 
-async function gatewayPods(report: Report, pods: Pods, workload: Workload, member: Pod): Promise<void> {
+async function gatewayPods(report: Checks, pods: Pods, workload: Workload, member: Pod): Promise<void> {
   const cwd = pods.image.volume('tls')
   const host = 'api.example'
   const subject = `-subj /CN=${host} -addext subjectAltName=DNS:${host}`

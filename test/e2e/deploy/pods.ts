@@ -69,6 +69,7 @@ export class Pod {
   readonly host: string
   readonly ports: ReadonlyMap<number, number>
   process: Running | undefined
+  private starts = 0
   private readonly pods: Pods
   private readonly workload: Workload
   private readonly container: Container
@@ -90,7 +91,10 @@ export class Pod {
     if (this.workload.kind === 'StatefulSet') writeFileSync(join(names, this.host), '')
     const variables = this.variables()
     const words = [...command, ...args].map((word) => this.placed(expanded(word, variables)))
-    this.process = new Running(image.launch(words, this.environment()), join(image.directory, `${this.name}.log`))
+    this.process = new Running(
+      image.launch(words, this.environment()),
+      join(image.directory, `${this.name}-${++this.starts}.log`),
+    )
     return this.process
   }
 

@@ -48,7 +48,7 @@ export class Running {
   private readonly logPath: string
 
   constructor({ words: [file = '', ...args], env, cwd }: Launch, logPath: string) {
-    const log = openSync(logPath, 'a')
+    const log = openSync(logPath, 'w')
     this.logPath = logPath
     this.child = spawn(file, args, { env, cwd, stdio: ['ignore', log, log] })
     closeSync(log)
