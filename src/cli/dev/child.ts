@@ -80,7 +80,7 @@ export function startChild(options: ChildOptions): Child {
   }
 }
 
-/** The environment without settings of servers, and without the way to systemd. Both are meant for the process that a person has started. */
+/** The environment without settings of servers and the way to systemd. Both are meant for the process that a person has started. */
 export function withoutSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): Record<string, string | undefined> {
