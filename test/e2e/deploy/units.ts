@@ -1,4 +1,4 @@
-/** Starts what a unit says, as far as that goes without systemd: its command, with a socket for its messages, and its system calls watched. */
+/** Starts the command of a unit without systemd, with a socket for its messages, and with its system calls watched. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, root } from '../harness/index.ts'
