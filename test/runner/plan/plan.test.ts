@@ -70,7 +70,7 @@ describe('placing', () => {
     const world = new World({ a: {} })
     world.want({})
     world.plan()
-    const [{ at, ...place }] = world.instances()
+    const { at, ...place } = world.instances()[0]!
     world.set(reportKey(place), reportOf({ placedAt: at - 1 }))
     world.plan()
     expect(world.progress()).toMatchObject({ state: 'moving', good: 0 })

@@ -1,6 +1,6 @@
 /**
- * Whether the registry can be believed. Apps give their leases up while the cluster has no majority. When that comes back, an app that is slow to
- * reach it again loses its entries, although it runs.
+ * Whether the registry can be believed. Apps give their leases up while the cluster has no majority. When that comes back, an app that is
+ * slow to reach it again loses its entries, although it runs.
  */
 import { runsInKey } from '../../../runner/codec.ts'
 import { pause } from '../../../service/gateway.ts'
