@@ -23,6 +23,12 @@ test.each<[Scope, string, string]>([
   expect(commandOf('app', scope, 'read')?.join(' ')).toBe(`nitrostate role grant-permission app read ${args}`)
 })
 
+test("the product's keys are called internal, and no command line can name them", () => {
+  const scope: Scope = { kind: 'prefix', key: '\0nshop/' }
+  expect(permissionText({ ...keysOf(scope), access: 'read' }).what).toBe('internal keys that begin with shop/')
+  expect(commandOf('app', scope)).toBeUndefined()
+})
+
 test('a question is answered with the roles that allow it; all keys are no right to call', () => {
   const role = (name: string, access: Access, scope: Scope): AuthRole => ({
     name,

@@ -1,6 +1,6 @@
 /** Permissions as people read, type and ask about them. */
 import { NitroError, fromLatin1, latin1, prefixEnd } from '../../../base/index.ts'
-import { programPermissionKey } from '../../../execution/codec.ts'
+import { isProductKey, programPermissionKey } from '../../../execution/codec.ts'
 import type { Access, AuthRole, Permission } from '../../api/index.ts'
 import { callPermission, calledBy } from '../../service/codec.ts'
 import { wordsOf } from '../data/changes.ts'
@@ -46,12 +46,14 @@ const verbs = { read: 'read', write: 'write', readwrite: 'read and write' } sati
 /** `read` and `keys that begin with shop/`. */
 export function permissionText(permission: Permission): { readonly verb: string; readonly what: string } {
   const { kind, key, end = '' } = scopeOf(permission)
-  const name = keyText(key)
+  // People know the product's keys without the bytes that they begin with.
+  const isOwn = isProductKey(key) && (kind === 'prefix' || kind === 'key')
+  const [name, own] = isOwn ? [keyText(key.slice(2)), 'internal '] : [keyText(key), '']
   const called = ['all services of', 'the service', 'the endpoint'][key.split('/').length - 1]
   const what = {
     ...{
-      prefix: `keys that begin with ${name}`,
-      key: `the key ${name}`,
+      prefix: name === '' ? 'all internal keys' : `${own}keys that begin with ${name}`,
+      key: `the ${own}key ${name}`,
       range: `keys from ${name} to before ${keyText(end)}`,
     },
     ...{

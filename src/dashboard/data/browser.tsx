@@ -73,8 +73,10 @@ function Folder({ where }: { readonly where: Where }): VNode {
   const folder = folderOf(prefix)
   const card = useRef<HTMLElement>(null)
   // The link that led here is gone, and the keyboard would begin at the top of the page again.
+  const hasMoved = useRef(false)
   useLayoutEffect(() => {
-    if (document.activeElement === document.body) card.current?.focus()
+    if (hasMoved.current && document.activeElement === document.body) card.current?.focus()
+    hasMoved.current = true
   }, [folder, from, where.key])
   const empty = spans.length === 0 ? 'None of your roles allows you to read keys here.' : 'There are no keys here.'
   return (

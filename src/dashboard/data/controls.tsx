@@ -1,10 +1,13 @@
 /** What the pages Data and Access are both made of. */
 import type { ComponentChildren, RefObject, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { isProductKey } from '../../../execution/codec.ts'
 import { Tabs } from '../parts/layout.tsx'
+import { Badge } from '../parts/notice.tsx'
 import { hrefOf, useRoute } from '../parts/route.ts'
 import type { Page } from '../parts/route.ts'
 import { rowsAtOnce } from '../parts/table.tsx'
+import { keyText } from './keys.ts'
 
 export interface ChoiceProps<T extends string> {
   readonly label: string
@@ -134,5 +137,19 @@ export function Detail({ label, title, back, heading: given, children }: DetailP
       </div>
       {children}
     </section>
+  )
+}
+
+/** A key or the name of a lock. Those of the product are marked, in place of the bytes that they begin with. */
+export function KeyName({ of, rest = '' }: { readonly of: string; readonly rest?: string }): VNode {
+  const isOwn = isProductKey(of)
+  return (
+    <>
+      <code>
+        {keyText(isOwn ? of.slice(2) : of)}
+        {rest}
+      </code>{' '}
+      {isOwn && <Badge>internal</Badge>}
+    </>
   )
 }

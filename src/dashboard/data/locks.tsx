@@ -1,7 +1,7 @@
 /** Locks, elections and all else that is held or waited for. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { fromLatin1, latin1 } from '../../../base/index.ts'
+import { fromLatin1, latin1, utf8 } from '../../../base/index.ts'
 import {
   decodeInspectResult,
   decodeSyncListResult,
@@ -21,7 +21,7 @@ import type { Column } from '../parts/table.tsx'
 import { countText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { Filter, Narrow } from './controls.tsx'
+import { Filter, KeyName, Narrow } from './controls.tsx'
 import { keyOf, keyText, readablePrefixes } from './keys.ts'
 
 const titles: Readonly<Record<number, string>> = {
@@ -30,11 +30,11 @@ const titles: Readonly<Record<number, string>> = {
   [syncKinds.assign]: 'assignment',
 }
 
-/** As permissions name it: `namespace/name`. */
+/** As permissions name it, in latin1: `namespace/name`. */
 function nameOf({ kind, namespace, name }: SyncListItem): string {
   const { group, item } = kind === syncKinds.assign ? groupOf(name) : { group: name, item: undefined }
-  const whole = keyText(namespace.length === 0 ? latin1(group) : `${latin1(namespace)}/${latin1(group)}`)
-  return item === undefined ? whole : `${whole}: ${item}`
+  const whole = namespace.length === 0 ? latin1(group) : `${latin1(namespace)}/${latin1(group)}`
+  return item === undefined ? whole : `${whole}: ${latin1(utf8(item))}`
 }
 
 /** The lists in which names with this prefix can stand: each of its slashes may end the namespace. */
@@ -73,7 +73,7 @@ export function Locks(): VNode {
   const holder = ({ holder: first, holding }: SyncListItem): string =>
     first === undefined ? 'nobody' : `${whoOf(first)}${holding > 1 ? ` and ${countText(holding - 1)} more` : ''}`
   const columns: Column<SyncListItem>[] = [
-    { title: 'Name', cell: (one) => <code>{nameOf(one)}</code> },
+    { title: 'Name', cell: (one) => <KeyName of={nameOf(one)} /> },
     { title: 'Kind', cell: ({ kind }) => <Badge>{titles[kind] ?? 'other'}</Badge> },
     { title: 'Held by', cell: holder },
     { title: 'For', cell: ({ holder: first }) => first && <Age at={first.sinceMs} bare /> },
@@ -106,7 +106,7 @@ export function Locks(): VNode {
       </Loaded>
       {session.isRoot && <Command words={['nitrostate', 'locks']} />}
       {chosen !== undefined && (
-        <Dialog title={nameOf(chosen)} onClose={() => setChosen(undefined)}>
+        <Dialog title={keyText(nameOf(chosen))} onClose={() => setChosen(undefined)}>
           <Queue resource={chosen} />
         </Dialog>
       )}

@@ -7,9 +7,10 @@ import { Parts } from './controls.tsx'
 import { Documents } from './documents.tsx'
 import { Leases } from './leases.tsx'
 import { Locks } from './locks.tsx'
+import { Watches } from './watches.tsx'
 
 const forAll = { Keys: KeyBrowser, Documents, Locks }
-const forRoot = { ...forAll, Leases }
+const forRoot = { ...forAll, Leases, Watches }
 
 export function DataPage(): VNode {
   return (

@@ -36,4 +36,17 @@ export async function held(report: Report, stage: Stage): Promise<void> {
     await act(tab, button(row('seen/host-a'), 'Revoke'))
     expect((await store.get('seen/host-a')) === undefined, 'its key is still there')
   })
+
+  await report.check('the watches of all members are listed, and one that nobody reads is slow', async () => {
+    const readers = await Promise.all(['n1', 'n2', 'n3'].map((name) => site.cluster.only(name)))
+    const watches = readers.map((reader, at) => reader.store.watch({ prefix: `unread-${at + 1}/` }))
+    await Promise.all(watches.map((watch) => watch.opened))
+    for (let at = 0; at < 4; at++) await store.put('unread-2/large', new Uint8Array(600_000))
+    await tab.go('#/data/watches')
+    await tab.shows(/unread-2\/…[^…]*n2\s+slow/)
+    for (const at of [1, 3]) await tab.shows(new RegExp(`unread-${at}/…[^…]*n${at}\\s+keeps up`))
+    if (!stage.isShort) await tab.audit('watches')
+    for (const watch of watches) watch.close()
+    tab.expectQuiet()
+  })
 }
