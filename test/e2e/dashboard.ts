@@ -5,14 +5,18 @@
  * keys and services. Without `chromium` on the PATH nothing is tested, which is a failure if CI is set. SHOTS names a folder for
  * screenshots of every page that is audited.
  */
+import { access } from './dashboard/access.ts'
 import { checks } from './dashboard/checks.ts'
 import { closedLinks } from './dashboard/closed-links.ts'
-import { links } from './dashboard/links.ts'
+import { crowd } from './dashboard/crowd.ts'
 import { documents } from './dashboard/documents.ts'
 import { held } from './dashboard/held.ts'
-import { keys } from './dashboard/keys.ts'
 import { incident } from './dashboard/incident.ts'
+import { keys } from './dashboard/keys.ts'
+import { limited } from './dashboard/limited.ts'
+import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
+import { minority } from './dashboard/minority.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
 import { runOnStage } from './dashboard/stage.ts'
@@ -29,4 +33,9 @@ await runOnStage({
   services,
   logins,
   sizes,
+  access,
+  limited,
+  minority,
+  // Last, as it leaves much behind.
+  crowd,
 })

@@ -4,6 +4,7 @@ import { promisify } from 'node:util'
 import type { Locator } from 'playwright-core'
 import { expect, mainPath } from '../harness/index.ts'
 import type { Site } from './sites.ts'
+import type { Stage } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 /** Text that would run if it became HTML. */
@@ -69,4 +70,22 @@ export async function tabTo({ page }: Tab, target: Locator, key = 'Enter'): Prom
     await page.keyboard.press('Tab')
   }
   await page.keyboard.press(key)
+}
+
+/** Opens a place of a dashboard with permissions in force, and logs in by an invite. */
+export async function openAs(stage: Stage, site: Site, invite: string, hash: string): Promise<Tab> {
+  const tab = await stage.open(site, hash)
+  await button(tab.page, 'Invite').click()
+  await tab.page.getByLabel('Invite', { exact: true }).fill(invite)
+  await button(tab.page, 'Log in').click()
+  await button(tab.page, 'Log out').waitFor()
+  return tab
+}
+
+/** A key, a document and a lock with this prefix. */
+export async function furnish({ client: { store, sync } }: Site, prefix: string): Promise<void> {
+  await store.put(`${prefix}/price`, `the price of ${prefix}`)
+  await using doc = await store.doc(`${prefix}/plan`)
+  await doc.change((changes) => changes.text('body').insert(0, prefix)).anchored()
+  await sync.lock('stock', { namespace: prefix, label: `${prefix}-worker` })
 }

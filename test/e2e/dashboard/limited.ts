@@ -1,0 +1,100 @@
+/** Who may do little is offered little: a user who may read only `shop/`, and everybody at a read-only dashboard. */
+import { expect } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { act, furnish, openAs } from './acting.ts'
+import { gatewayOn } from './sites.ts'
+import type { Stage } from './stage.ts'
+import type { Tab } from './tab.ts'
+
+/** Buttons that change nothing in the cluster. */
+const harmless = /^(?:Copy|Text|Bytes|JSON|Revision \d+|Older|Queue|Ask|Show more)\b/
+
+/** Goes to each place, and expects what it is to show, no error, no button that writes, and nothing that is `hidden`. */
+async function visit(tab: Tab, places: Readonly<Record<string, string | RegExp>>, hidden?: RegExp): Promise<void> {
+  const main = tab.page.locator('main')
+  for (const [hash, wanted] of Object.entries(places)) {
+    await tab.go(hash)
+    await tab.shows(wanted)
+    const offered = (await main.getByRole('button').allInnerTexts()).filter((name) => !harmless.test(name))
+    const typed = await main.locator('textarea:not([readonly])').count()
+    expect(offered.length === 0 && typed === 0, `${hash} offers ${offered.join(', ') || 'a text to type in'}`)
+    const [text, errors] = [await tab.text(), await main.getByRole('alert').allInnerTexts()]
+    expect(errors.length === 0 && hidden?.test(text) !== true, `${hash} shows:\n${text}`)
+  }
+  tab.expectQuiet()
+}
+
+export async function limited(report: Report, stage: Stage): Promise<void> {
+  report.section('few rights')
+  const site = await stage.closed()
+  const { auth, trust, store } = site.client
+  await Promise.all([furnish(site, 'shop'), furnish(site, 'secret')])
+  await Promise.all([
+    auth.roleAdd('shoppers'),
+    auth.roleAdd('secret-role'),
+    auth.userAdd('secret-user', { noPassword: true }),
+  ])
+  const shop = { key: 'shop/', rangeEnd: 'shop0' }
+  await auth.roleGrantPermission('shoppers', { ...shop, access: 'read' })
+  const tab = await openAs(stage, site, (await trust.invite({ user: 'sam', role: 'shoppers' })).invite, '#/data')
+
+  await report.check(
+    'who may read only shop/ sees that at once, on all four pages nothing else, and no button that writes',
+    () =>
+      visit(
+        tab,
+        {
+          '#/data': /Keys\s+Documents\s+Locks\s+All keys[^]*the price of shop/,
+          '#/data?prefix=': /shop\/\s+1 key\s+1 key in all/,
+          '#/data?key=shop/price': 'nitrostate get shop/price',
+          '#/data/documents?key=shop/plan': /Revision\s+shop\/plan[^]*nitrostate doc get/,
+          '#/data/locks': /shop\/stock\s+lock\s+shop-worker/,
+          '#/data/leases': 'the price of shop',
+          '#/overview': /n1\s+leader/,
+          '#/services': 'none that you may see',
+          '#/access': /The roles of sam\s+shoppers\s+read keys that begin with shop\//,
+        },
+        /secret|helloworld/,
+      ),
+  )
+  if (stage.isShort) return
+
+  await report.check('a link to what she may not read says so', async () => {
+    await tab.audit('own roles')
+    const places = {
+      '#/data?key=secret/price': 'None of your roles allows you to read this key',
+      '#/data/documents?key=secret/plan': 'None of your roles allows you to read this document',
+    }
+    return visit(tab, places, /price of secret/)
+  })
+
+  await report.check(
+    'a right to write brings its buttons without another login, and losing all empties the page',
+    async () => {
+      await tab.go('#/data')
+      await auth.roleGrantPermission('shoppers', { ...shop, access: 'readwrite' })
+      await act(tab, 'New key', { Key: 'shop/offer', Value: 'two for one' })
+      expect((await store.get('shop/offer'))?.text() === 'two for one', 'it is not stored')
+      await auth.userRevokeRole('sam', 'shoppers')
+      return visit(tab, { '#/data': 'None of your roles allows you to read keys here' }, /two for one/)
+    },
+  )
+
+  await report.check('a read-only dashboard shows all, and has no button that writes', async () => {
+    const open = await stage.dev()
+    await furnish(open, 'fixed')
+    await open.client.auth.roleAdd('fixed')
+    await open.client.auth.roleGrantPermission('fixed', { access: 'read', key: 'fixed/price' })
+    await open.client.trust.invite({ user: 'fixed', role: 'fixed' })
+    return visit(await stage.open(await gatewayOn(open.commands, ['--read-only'])), {
+      '#/data?key=fixed/price': /1 key in all[^]*nitrostate get/,
+      '#/data/documents?key=fixed/plan': 'nitrostate doc get',
+      '#/data/locks': 'fixed-worker',
+      '#/data/leases': /\d+ s of/,
+      '#/data/watches': 'keeps up',
+      '#/access?user=fixed': 'Has no password',
+      '#/access/roles?role=fixed': /Close\s+May[^]*read the key/,
+      '#/access/invites': /fixed\s+0 of 1/,
+    })
+  })
+}

@@ -1,0 +1,47 @@
+/** Data and Access while writes have stopped. */
+import { expect, until } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { furnish } from './acting.ts'
+import type { Stage } from './stage.ts'
+
+const places = {
+  '#/data?key=kept/price': /1 key in all[^]*the price of kept[^]*Versions/,
+  '#/data/locks': 'kept-worker',
+  '#/data/leases': /\d+ s of/,
+  '#/data/watches': /The watches of n2 are missing[^]*n1\s+keeps up/,
+  '#/access/roles?role=kept': /Close\s+May[^]*read the key kept/,
+  '#/access/invites': 'There are no invites.',
+  '#/data/documents?key=kept/plan': /Revision\s+kept\/plan[^]*nitrostate doc get/,
+}
+
+export async function minority(report: Report, stage: Stage): Promise<void> {
+  if (stage.isShort) return
+  report.section('data without a majority')
+  const site = await stage.servers('minority')
+  const { cluster, client } = site
+  await furnish(site, 'kept')
+  await client.auth.roleAdd('kept')
+  await client.auth.roleGrantPermission('kept', { access: 'read', key: 'kept' })
+  await cluster.hashesAgree(cluster.running)
+  const stopped = ['n2', 'n3']
+  await Promise.all(stopped.map((name) => cluster.server(name).kill()))
+  const tab = await stage.open(site)
+
+  await report.check('every part of Data and Access opens while two of three nodes are stopped', async () => {
+    for (const [hash, wanted] of Object.entries(places)) {
+      await tab.go(hash)
+      await tab.shows(wanted)
+    }
+    tab.expectQuiet()
+  })
+
+  await report.check('what is typed into a document meanwhile is called unsaved, and is saved afterwards', async () => {
+    await tab.page.getByLabel('body').fill('kept on')
+    await tab.shows('1 change not saved yet')
+    for (const name of stopped) cluster.start(name)
+    await cluster.whole(cluster.running)
+    await tab.shows(/^saved/m, 60_000)
+    const read = (): Promise<string> => site.commands.ok('doc get kept/plan body')
+    expect((await until('it can be read', read)) === 'kept on', 'it has another text')
+  })
+}
