@@ -36,9 +36,12 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
     return `${gzipped(loaded)} bytes; documents and invites load up to ${gzipped(scripts) - gzipped(loaded)} more`
   })
 
+  // Packing takes seconds, and the test of installing holds the same bound.
+  if (stage.isShort) return
   await report.check(
     'the package is below 2.5 MB, with the bundle and its licenses, and without the sources of the pages',
     async () => {
+      await promisify(execFile)('npm', ['run', '-s', 'pack:types'], { cwd: root })
       // Without its scripts, packing does not build anew what other tests run.
       const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
         cwd: root,
