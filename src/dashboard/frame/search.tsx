@@ -10,6 +10,7 @@ import { Field } from '../parts/layout.tsx'
 import { pause, useLive } from '../parts/live.ts'
 import { go, hrefOf, pages } from '../parts/route.ts'
 import { useFleet } from '../services/fleet.tsx'
+import { keepShortcut, keptShortcut } from '../session/login.ts'
 import { useSession } from '../session/session.ts'
 import type { Session } from '../session/session.ts'
 import { committed } from '../session/who.ts'
@@ -26,7 +27,7 @@ export function Search(): VNode {
   const [isOpen, setOpen] = useState(false)
   useEffect(() => {
     const pressed = (event: KeyboardEvent): void => {
-      if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey) return
+      if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || !keptShortcut()) return
       if ((event.target as Element).closest('input, textarea, select, dialog, [contenteditable]') !== null) return
       event.preventDefault()
       setOpen(true)
@@ -100,7 +101,7 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
     if (step === undefined) return
     event.preventDefault()
-    const stops = [...(form.current?.querySelectorAll<HTMLElement>('input, a') ?? [])]
+    const stops = [...(form.current?.querySelectorAll<HTMLElement>('.field input, a') ?? [])]
     stops.at((stops.indexOf(event.target as HTMLElement) + step) % stops.length)?.focus()
   }
   const isAsking = asked.value === undefined && asked.error === undefined
@@ -120,6 +121,15 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
         <p class={found.length === 0 ? 'empty' : 'unseen'} role="status">
           {isAsking ? 'Searching…' : found.length === 0 ? 'Nothing is found.' : `${found.length} found`}
         </p>
+        {/* Who dictates can press a single key by accident, so it can be switched off (WCAG 2.2, 2.1.4). */}
+        <label class="row hint">
+          <input
+            type="checkbox"
+            defaultChecked={keptShortcut()}
+            onChange={(event) => keepShortcut(event.currentTarget.checked)}
+          />
+          The key / opens the search
+        </label>
       </form>
     </Dialog>
   )

@@ -81,7 +81,7 @@ export function useFollow(
   parts: readonly string[] = [''],
 ): Live<ReadonlyMap<string, Entry>> {
   return useLive<ReadonlyMap<string, Entry>>(
-    async ({ signal, show }) => {
+    async ({ signal, show, fail }) => {
       const entries = new Map<string, Entry>()
       if (prefix === undefined || parts.length === 0) return show(() => entries)
       const restOf = (one: { keyText(): string }): string => one.keyText().slice(prefix.length)
@@ -99,7 +99,14 @@ export function useFollow(
           show(() => new Map(entries))
         }
       }
-      await Promise.all(parts.map(follow))
+      // A watch can end with a login that the client then renews.
+      const keep = async (part: string): Promise<void> => {
+        while (!signal.aborted) {
+          await follow(part).catch(fail)
+          await pause(2000, signal)
+        }
+      }
+      await Promise.all(parts.map(keep))
     },
     [store, prefix, parts.join('\0')],
   )

@@ -12,7 +12,7 @@ export type Login =
   | { readonly kind: 'device'; readonly invite?: string }
 
 const device = 'nitrostate-dashboard'
-const names = { token: 'token', device: 'device', namespace: 'namespace' } as const
+const names = { token: 'token', device: 'device', namespace: 'namespace', noShortcut: 'no-shortcut' } as const
 
 export function optionsOf(login: Login): Partial<ConnectOptions> {
   if (login.kind === 'password') return { user: login.user, password: login.password }
@@ -58,6 +58,10 @@ export function onDeviceLeft(left: () => void): () => void {
 
 export const keptNamespace = (): string | undefined => tried(() => sessionStorage.getItem(names.namespace)) ?? undefined
 export const keepNamespace = (name: string): void => tried(() => sessionStorage.setItem(names.namespace, name))
+
+export const keptShortcut = (): boolean => !tried(() => localStorage.getItem(names.noShortcut))
+export const keepShortcut = (isOn: boolean): void =>
+  tried(() => (isOn ? localStorage.removeItem(names.noShortcut) : localStorage.setItem(names.noShortcut, 'yes')))
 
 const refusals: ReadonlySet<unknown> = new Set([
   ...['UserEmpty', 'InvalidAuthToken', 'AuthFailed', 'NoPasswordUser', 'UserNotFound', 'InviteInvalid'],

@@ -105,6 +105,7 @@ export async function incident(report: Report, stage: Stage): Promise<void> {
   await report.check(
     'without any node the page says so, also after a reload, and comes back with the nodes',
     async () => {
+      await tab.go('#/overview')
       await cluster.server(last).kill()
       await tab.shows('No member answers this page')
       await tab.page.reload()
