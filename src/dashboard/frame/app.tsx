@@ -6,6 +6,7 @@ import type { DashboardSettings } from '../../api/index.ts'
 import { pause } from '../parts/live.ts'
 import { Failure } from '../parts/notice.tsx'
 import { forgetLogin, isRefusal, keptLogin } from '../session/login.ts'
+import type { Login } from '../session/login.ts'
 import type { Who } from '../session/rights.ts'
 import { enter, loggedOut, stay } from '../session/visit.ts'
 import type { Visit } from '../session/visit.ts'
@@ -17,6 +18,8 @@ type State =
   | { readonly at: 'login'; readonly settings: DashboardSettings; readonly hasEnded: boolean }
   | { readonly at: 'pages'; readonly settings: DashboardSettings; readonly visit: Visit; readonly who: Who }
 
+const devicePatienceMs = 3000
+
 type Show = (state: State) => void
 
 export function App(): VNode {
@@ -26,7 +29,9 @@ export function App(): VNode {
     return (
       <Gate title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
         <Failure error={state.error} />
-        {state.error !== undefined && <p class="muted">The page tries again by itself.</p>}
+        {state.error !== undefined && (
+          <p class="muted">The page tries again by itself. To log in, it needs a majority of the members.</p>
+        )}
       </Gate>
     )
   }
@@ -42,16 +47,23 @@ export function App(): VNode {
 async function start(show: Show): Promise<void> {
   const never = new AbortController().signal
   for (;;) {
-    const login = keptLogin()
+    const kept = keptLogin()
+    let login: Login = kept.kind === 'device' ? { kind: 'device' } : kept
     let settings: DashboardSettings | undefined
     try {
       const answer = await fetch('settings.json')
       if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
       settings = (await answer.json()) as DashboardSettings
-      return void run(show, settings, await enter(login))
+      if (kept.kind !== 'device' || kept.token === undefined) return void run(show, settings, await enter(login))
+      // A device needs a majority to log in. Its last token does not.
+      const visit = await enter(login, devicePatienceMs).catch((error: unknown) =>
+        isRefusal(error) ? Promise.reject(error) : enter((login = kept)),
+      )
+      return void run(show, settings, visit)
     } catch (error) {
       if (settings !== undefined && isRefusal(error)) {
-        forgetLogin(login)
+        forgetLogin(login, false)
+        if (keptLogin().kind === 'device' && login === kept) continue
         return show({ at: 'login', settings, hasEnded: login.kind !== 'none' })
       }
       show({ at: 'start', error })
@@ -64,8 +76,12 @@ async function run(show: Show, settings: DashboardSettings, visit: Visit): Promi
   const { login, ending } = visit
   const showPages = (who: Who): void => show({ at: 'pages', settings, visit, who })
   ending.signal.addEventListener('abort', () => {
-    forgetLogin(login)
-    show({ at: 'login', settings, hasEnded: login.kind !== 'none' && ending.signal.reason !== loggedOut })
+    const isLeaving = ending.signal.reason === loggedOut
+    forgetLogin(login, isLeaving)
+    if (login.kind === 'device' && keptLogin().kind === 'device') {
+      show({ at: 'start' })
+      void start(show)
+    } else show({ at: 'login', settings, hasEnded: login.kind !== 'none' && !isLeaving })
   })
   showPages(visit.who)
   await stay(visit, showPages)

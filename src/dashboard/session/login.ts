@@ -9,14 +9,21 @@ export type Login =
   | { readonly kind: 'none' }
   | { readonly kind: 'password'; readonly user: string; readonly password: string }
   | { readonly kind: 'token'; readonly token: string }
-  | { readonly kind: 'device'; readonly invite?: string }
+  /** With `token` it is the device's last login, which counts also without a majority, but is not renewed. */
+  | { readonly kind: 'device'; readonly invite?: string; readonly token?: string | undefined }
 
 const device = 'nitrostate-dashboard'
-const names = { token: 'token', device: 'device', namespace: 'namespace', noShortcut: 'no-shortcut' } as const
+const names = {
+  token: 'token',
+  device: 'device',
+  deviceToken: 'device-token',
+  namespace: 'namespace',
+  noShortcut: 'no-shortcut',
+} as const
 
 export function optionsOf(login: Login): Partial<ConnectOptions> {
   if (login.kind === 'password') return { user: login.user, password: login.password }
-  if (login.kind === 'token') return { token: login.token }
+  if (login.kind !== 'none' && login.token !== undefined) return { token: login.token }
   return login.kind === 'device' ? { device, invite: login.invite } : {}
 }
 
@@ -32,17 +39,20 @@ function tried<T>(use: () => T): T | undefined {
 export function keptLogin(): Login {
   const token = tried(() => sessionStorage.getItem(names.token))
   if (typeof token === 'string') return { kind: 'token', token }
-  return tried(() => localStorage.getItem(names.device)) === device ? { kind: 'device' } : { kind: 'none' }
+  if (tried(() => localStorage.getItem(names.device)) !== device) return { kind: 'none' }
+  return { kind: 'device', token: tried(() => sessionStorage.getItem(names.deviceToken)) ?? undefined }
 }
 
 export function keepLogin({ kind }: Login, token: string | undefined): void {
   if (kind === 'device') tried(() => localStorage.setItem(names.device, device))
-  else if (token !== undefined) tried(() => sessionStorage.setItem(names.token, token))
+  if (token !== undefined)
+    tried(() => sessionStorage.setItem(kind === 'device' ? names.deviceToken : names.token, token))
 }
 
-export function forgetLogin({ kind }: Login): void {
-  tried(() => sessionStorage.removeItem(names.token))
-  if (kind !== 'device') return
+/** A device whose token has ended stays known, unless its user leaves. */
+export function forgetLogin(login: Login, isLeaving: boolean): void {
+  for (const name of [names.token, names.deviceToken]) tried(() => sessionStorage.removeItem(name))
+  if (login.kind !== 'device' || (login.token !== undefined && !isLeaving)) return
   tried(() => localStorage.removeItem(names.device))
   tried(() => indexedDB.deleteDatabase(`${device}-device`))
 }

@@ -27,13 +27,13 @@ export interface Visit {
 }
 
 /** Throws what `connect` throws, and `UserEmpty` if a login is needed. */
-export async function enter(login: Login): Promise<Visit> {
+export async function enter(login: Login, connectTimeoutMs = 40_000): Promise<Visit> {
   const ending = new AbortController()
   // A client that is refused on a later link only tries again, and tells its logger.
   const warn: Logger['warn'] = (facts) => {
     if (isRefusalCode((facts as { readonly code?: unknown }).code)) ending.abort()
   }
-  const client = await link({ ...optionsOf(login), logger: { ...silentLogger, warn }, connectTimeoutMs: 40_000 })
+  const client = await link({ ...optionsOf(login), logger: { ...silentLogger, warn }, connectTimeoutMs })
   try {
     if (login.kind !== 'none') keepLogin(login, client.token)
     return { login, client, who: await whoIs(client), ending }

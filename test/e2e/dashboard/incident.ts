@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { logIn } from './logins.ts'
 import { mailer, markup } from './programs.ts'
 import type { Stage } from './stage.ts'
 
@@ -114,6 +115,23 @@ export async function incident(report: Report, stage: Stage): Promise<void> {
       await cluster.startWhole([first, second, last])
       await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
       expect(!/is away|no majority/.test(await tab.text()), 'a member is still said to be away')
+    },
+  )
+
+  await report.check(
+    'with permissions in force, a browser that an invite has let in is reloaded without a majority',
+    async () => {
+      await client.auth.userAdd('root', { noPassword: true })
+      await client.auth.userGrantRole('root', 'root')
+      const { invite } = await client.trust.invite({ user: 'ada', role: 'root' })
+      await client.auth.enable()
+      await logIn(tab, 'Invite', invite)
+      await tab.shows(/ada\s+Log out/)
+      await Promise.all([first, second].map((name) => cluster.server(name).kill()))
+      await tab.page.reload()
+      await tab.shows(/ada\s+Log out[^]*The cluster has no majority/)
+      await tab.go('#/data')
+      await tab.shows('kept')
     },
   )
 }

@@ -10,7 +10,7 @@ import type { Site } from './sites.ts'
 import type { Stage } from './stage.ts'
 import type { Tab } from './tab.ts'
 
-async function logIn(
+export async function logIn(
   { page }: Tab,
   way: 'Password' | 'Invite' | 'Token',
   secret: string,
