@@ -74,18 +74,7 @@ export async function crowd(report: Report, stage: Stage): Promise<void> {
   const { page } = tab
   await page.getByLabel('Namespace').selectOption(namespace)
 
-  await report.check('folders open with 200 rows and the number of their keys, page by page', async () => {
-    await tab.shows(new RegExp(`orders/\\s+${written(keys / 2)} keys\\s+people/\\s+${written(keys / 2)} keys`))
-    await link(tab, 'people/').click()
-    const foldersMs = await tab.shows(new RegExp(`00199/\\s+${keys / 500} keys`))
-    await tab.go('#/data?prefix=orders/')
-    const keysMs = await tab.shows('{"order":199,')
-    expect((await page.locator('tbody tr').count()) === 200, 'there are not 200 rows')
-    await page.getByText('Next 200').click()
-    await tab.shows(/Revision\s+00200\s[^]*00399\s/)
-    return `200 folders after ${foldersMs} ms, 200 keys with values after ${keysMs} ms`
-  })
-
+  if (!stage.isShort) await folders(report, tab, keys)
   if (!stage.isShort) await flood(report, site, tab)
 
   const pages = {
@@ -111,6 +100,21 @@ export async function crowd(report: Report, stage: Stage): Promise<void> {
       },
     )
   }
+}
+
+async function folders(report: Report, tab: Tab, keys: number): Promise<void> {
+  const { page } = tab
+  await report.check('folders open with 200 rows and the number of their keys, page by page', async () => {
+    await tab.shows(new RegExp(`orders/\\s+${written(keys / 2)} keys\\s+people/\\s+${written(keys / 2)} keys`))
+    await link(tab, 'people/').click()
+    const foldersMs = await tab.shows(new RegExp(`00199/\\s+${keys / 500} keys`))
+    await tab.go('#/data?prefix=orders/')
+    const keysMs = await tab.shows('{"order":199,')
+    expect((await page.locator('tbody tr').count()) === 200, 'there are not 200 rows')
+    await page.getByText('Next 200').click()
+    await tab.shows(/Revision\s+00200\s[^]*00399\s/)
+    return `200 folders after ${foldersMs} ms, 200 keys with values after ${keysMs} ms`
+  })
 }
 
 async function flood(report: Report, { client: { store } }: Site, tab: Tab): Promise<void> {

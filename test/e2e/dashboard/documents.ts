@@ -37,6 +37,7 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
     await until('all have the same text', agree, { why: () => texts.join('\n') })
   })
 
+  if (stage.isShort) return
   await report.check('other values are changed and added, and <img onerror> in them stays text', async () => {
     await act(left, button(left.page.getByRole('group', { name: 'likes' }), 'Change'), { Value: '5' })
     await act(right, 'Add a value', { Name: 'tags', Kind: 'list', Value: '["a", "b"]' })
@@ -46,7 +47,6 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
     await left.audit('a document')
   })
 
-  if (stage.isShort) return
   await report.check('a text that is emptied can be typed on', async () => {
     await one.fill('')
     await until('it is empty', async () => (await other.inputValue()) === '')

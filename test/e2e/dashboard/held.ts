@@ -27,12 +27,13 @@ export async function held(report: Report, stage: Stage): Promise<void> {
   })
   await (await next).unlock()
 
+  if (stage.isShort) return
   await report.check('a lease is shown with its keys, and revoked', async () => {
     const { id } = await leases.grant({ ttl: 600_000 })
     await store.put('seen/host-a', 'yes', { lease: id })
     await tab.go('#/data/leases')
     await tab.shows(/of 10 min\s+seen\/host-a/)
-    if (!stage.isShort) await tab.audit('leases')
+    await tab.audit('leases')
     await act(tab, button(row('seen/host-a'), 'Revoke'))
     expect((await store.get('seen/host-a')) === undefined, 'its key is still there')
   })
@@ -45,7 +46,7 @@ export async function held(report: Report, stage: Stage): Promise<void> {
     await tab.go('#/data/watches')
     await tab.shows(/unread-2\/…[^…]*n2\s+slow/)
     for (const at of [1, 3]) await tab.shows(new RegExp(`unread-${at}/…[^…]*n${at}\\s+keeps up`))
-    if (!stage.isShort) await tab.audit('watches')
+    await tab.audit('watches')
     for (const watch of watches) watch.close()
     tab.expectQuiet()
   })

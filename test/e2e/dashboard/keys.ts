@@ -14,7 +14,7 @@ export async function keys(report: Report, stage: Stage): Promise<void> {
   const site = await stage.dev()
   const tab = await stage.open(site, '#/data?prefix=config/')
   await tab.shows('There are no keys here.')
-  await changes(report, site, tab)
+  await changes(report, site, tab, stage.isShort)
   await odd(report, site, tab, stage.isShort)
   if (!stage.isShort) await more(report, site, tab)
 }
@@ -22,7 +22,7 @@ export async function keys(report: Report, stage: Stage): Promise<void> {
 const stored = async ({ client }: Site, key: string | Uint8Array): Promise<string | undefined> =>
   (await client.store.get(key))?.text()
 
-async function changes(report: Report, site: Site, tab: Tab): Promise<void> {
+async function changes(report: Report, site: Site, tab: Tab, isShort: boolean): Promise<void> {
   const { page } = tab
   const { store, leases } = site.client
   const value = page.getByRole('textbox', { name: 'Value' })
@@ -60,7 +60,7 @@ async function changes(report: Report, site: Site, tab: Tab): Promise<void> {
     const { revision } = await store.put('config/mode', 'theirs')
     await tab.shows(`Somebody else has changed this key, at revision ${revision}`)
     await tab.shows(/− green\s+\+ theirs/)
-    await tab.audit('a change in between')
+    if (!isShort) await tab.audit('a change in between')
     // As if the page had not heard of the change yet.
     await page.evaluate("document.querySelector('.detail form').requestSubmit()")
     await button(page, `Go on, to replace revision ${revision}`).waitFor()
@@ -71,6 +71,7 @@ async function changes(report: Report, site: Site, tab: Tab): Promise<void> {
     await until('it is saved', async () => (await stored(site, 'config/mode')) === 'mine')
   })
 
+  if (isShort) return
   await report.check('a key that changes while its deletion is confirmed stays', async () => {
     await tab.shows(/mode\s+mine/)
     const dialog = await fillIn(tab, 'Delete')
@@ -99,6 +100,7 @@ async function odd(report: Report, site: Site, tab: Tab, isShort: boolean): Prom
     expect((await stored(site, key)) === hostile, 'something else was stored')
   })
 
+  if (isShort) return
   await report.check('the command line that is shown does the same, whatever key and value hold', async () => {
     const [key, value] = [`-odd/it's $(touch ran) "é"`, "two\nlines! `ran` \\n 100% '"]
     const dialog = await fillIn(tab, 'New key', { Key: key, Value: value })
@@ -106,7 +108,7 @@ async function odd(report: Report, site: Site, tab: Tab, isShort: boolean): Prom
     expect((await stored(site, key)) === value, `it has stored ${await stored(site, key)}`)
     await button(dialog, 'Create').click()
     await tab.shows('already; open it to change it')
-    if (!isShort) await tab.audit('a new key')
+    await tab.audit('a new key')
     await page.keyboard.press('Escape')
   })
 
