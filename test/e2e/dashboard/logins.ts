@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { allowCalls } from '../../../src/service/codec.ts'
 import { startIssuer } from '../../support/issuer.ts'
-import { expect } from '../harness/index.ts'
+import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { helloworld } from './programs.ts'
 import { startClosed } from './sites.ts'
@@ -79,7 +79,7 @@ export async function logins(report: Report, stage: Stage): Promise<void> {
   if (!stage.isShort) await company(report, stage)
 }
 
-async function rights(report: Report, { client: { auth }, commands }: Site, tab: Tab): Promise<void> {
+async function rights(report: Report, { client: { auth }, commands, url, servicesUrl }: Site, tab: Tab): Promise<void> {
   const { page } = tab
   const offered = async (): Promise<string> =>
     (await page.locator('main').locator('button, .tabs a, option').allInnerTexts()).join()
@@ -97,6 +97,18 @@ async function rights(report: Report, { client: { auth }, commands }: Site, tab:
     expect(all === 'Instances,Try,call,Call,Edit as JSON,Copy', all)
     await tab.audit('a caller', true)
   })
+  await report.check(
+    'the gateway tells her of its requests, and tells nobody without a login of them or of endpoints',
+    async () => {
+      const headers = { authorization: `Bearer ${await page.evaluate<string>('sessionStorage.token')}` }
+      await (await fetch(`${servicesUrl}/helloworld/call?name=A`, { headers })).text()
+      const isTold = async (asking: RequestInit): Promise<boolean> =>
+        (await (await fetch(`${url}/v1/traffic`, asking)).text()).includes('helloworld')
+      await until('she is told', () => isTold({ headers }))
+      const { status } = await fetch(`${url}/v1/endpoints?name=helloworld`)
+      expect(!(await isTold({})) && status === 401, `a stranger is told; endpoints answer ${status}`)
+    },
+  )
   await report.check('as a developer she gets the log and the actions, without another login', async () => {
     await commands.ok('service namespace add default')
     await auth.userGrantRole('grace', 'default/developer')
