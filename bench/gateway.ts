@@ -64,6 +64,8 @@ await withDirectory(async (directory) => {
     node,
     '--listen',
     `127.0.0.1:${gatewayPort}`,
+    '--dashboard-listen',
+    '127.0.0.1:0',
   )
   await eventually(60_000, () => load(gatewayPort, 1, 0))
   for (const port of [appPort, gatewayPort]) {

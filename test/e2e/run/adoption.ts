@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers'
 import { createApp } from '../../../src/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
+import { gatewayOn } from './gateways.ts'
 import { expectCounted, expectOnlyReported, runProgram } from './programs.ts'
 import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
@@ -32,8 +33,7 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   const memories = [runner.memoryMb()]
 
   const app = createApp({ cluster: stage.client })
-  const gateway = stage.start('gateway', 'gateway http --listen 127.0.0.1:0 --host m1')
-  const [, address] = await gateway.wrote(/"address":"([^"]+)"/)
+  const { address } = await gatewayOn(stage, ['--host', 'm1'])
   const toApp = async (name: string): Promise<boolean> => (await app.call('greeter', 'hello', name)) === `Hello ${name}`
   const agent = new Agent({ keepAlive: true, maxSockets: 64 })
   const post = async (path: string, body: string): Promise<string> => {

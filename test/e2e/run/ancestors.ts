@@ -18,7 +18,7 @@ export function ancestors(report: Report, cluster: Cluster, directory: string, i
   report.section("Micro's hello world, and those of the other ancestors")
   return onStage(cluster, directory, 'ancestors', async (stage) => {
     const [port = 0] = await freePorts(1)
-    const door = stage.start('gateway', `gateway http --listen 127.0.0.1:${port}`)
+    const door = stage.start('gateway', `gateway http --listen 127.0.0.1:${port} --dashboard-listen off`)
     await Promise.all([stage.runner('m1'), door.wrote(/listening/)])
     const [gateway, endpoints] = [`localhost:${port}`, cluster.endpoints()]
     if (!(await micro(report, stage, gateway, endpoints)) || isShort) return
