@@ -5,6 +5,7 @@ import { many, type } from '../service/index.ts'
 import type { Context, Many, Schema } from '../service/index.ts'
 import type { RunningHost } from './host/host.ts'
 import { isName } from './host/placements.ts'
+import { noReader } from './state/asking.ts'
 import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
 import { logsKey } from './state/keys.ts'
 import type { ServicePlace } from './state/model.ts'
@@ -40,9 +41,7 @@ export function answersOf({ auth, host, machine, monotonicMs }: AnsweringOptions
   let readers = 0
   const admit = async (service: ServicePlace, { user = '', signal }: Context): Promise<number> => {
     if (await auth.allows(user, 'read', logsKey(service), { signal })) return monotonicMs() + allowedMs
-    const { namespace, name } = service
-    const message = `${user || 'nobody'} may not read the logs of ${namespace}/${name}; the role ${namespace}/developer may`
-    throw new NitroError('PermissionDenied', message, { details: { user } })
+    throw noReader(user, service)
   }
   return {
     async *logs(input, context) {

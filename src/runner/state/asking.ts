@@ -1,4 +1,5 @@
 /** What a runner is asked, as the service `runner` of the namespace `nitro`, at the address in its host's key. */
+import { NitroError } from '../../../base/index.ts'
 import type { ServicePlace } from './model.ts'
 
 /** The input of `logs`, which has many answers: lists of {@link LogLine}, oldest first. An empty list follows those that were there. */
@@ -30,3 +31,9 @@ export interface InstanceStats {
 
 /** The name of that service. Its instances have the names of their hosts as `host` in their metadata, for people. */
 export const runnerService = 'runner'
+
+/** The refusal of a user who may not read a service's logs and figures. */
+export function noReader(user: string, { namespace, name }: ServicePlace): NitroError {
+  const message = `${user || 'nobody'} may not read the logs of ${namespace}/${name}; the role ${namespace}/developer may`
+  return new NitroError('PermissionDenied', message, { details: { user } })
+}

@@ -1,10 +1,7 @@
 /** The dashboard's port of a cluster that encrypts, where permissions are in force. */
-import { once } from 'node:events'
-import { connect as connectSocket, createServer } from 'node:net'
-import type { AddressInfo, Server } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemScheduler, text, utf8 } from '../../../base/index.ts'
-import { clientHello, connectSession, parseAddress, wsTransport } from '../../../net/node.ts'
+import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import { callOnce } from '../../../src/client/client.ts'
 import { nodePlatform } from '../../../src/client/node-client.ts'
 import { connect } from '../../../src/client/index.ts'
@@ -20,7 +17,6 @@ import { GatewayWorld, ask } from './world.ts'
 
 const world = new GatewayWorld()
 const clients: Client[] = []
-const proxies: Server[] = []
 const ada = { user: 'ada', password: 'secret' }
 const line = { at: 1, instance: 1, stream: 'out', text: 'hello' } as const
 let issuer: Issuer
@@ -33,20 +29,7 @@ async function page(url: string, more: Partial<ConnectOptions> = {}): Promise<Cl
   return client
 }
 
-/** The URL of a proxy before the dashboard that says this of its callers. */
-async function behind(forwardedFor: string): Promise<string> {
-  const proxy = createServer((socket) =>
-    socket.once('data', (head) => {
-      const gateway = connectSocket(parseAddress(at.address))
-      gateway.write(head.toString().replace('\r\n', `\r\nX-Forwarded-For: ${forwardedFor}\r\n`))
-      for (const one of [socket, gateway]) one.on('error', () => undefined)
-      socket.pipe(gateway).pipe(socket)
-    }),
-  )
-  proxies.push(proxy)
-  await once(proxy.listen(0, '127.0.0.1'), 'listening')
-  return `ws://127.0.0.1:${(proxy.address() as AddressInfo).port}`
-}
+const behind = (forwardedFor: string): Promise<string> => world.proxy(at, forwardedFor)
 
 /** The address under which the node knows a client of ada. */
 async function addressAt(url: string, more: Partial<ConnectOptions> = {}): Promise<string | undefined> {
@@ -74,7 +57,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all(clients.map((one) => one.close()))
-  for (const one of proxies) one.close()
   await world.close()
   await issuer.stop()
 })
@@ -151,6 +133,24 @@ test('runners tell logs and figures to who may read them, and not to the gateway
   expect(stats[0]?.json).toEqual({ stats: [{ host: 'm1', instance: 1, memoryMb: 2, cpuMs: 3 }], silent: [] })
   expect((await all('/v1/logs?namespace=bank&name=cart'))[0]?.status).toBe(403)
   expect((await all('/v1/logs?namespace=shop&name=cart&tail=1001'))[0]?.json.message).toContain('from 0 to 1000')
+})
+
+test('who may not read logs hears nothing of runners that are gone, and can follow none', async () => {
+  const { auth, store } = world.node
+  await store.delete(`${hostsPrefix}m1`)
+  await store.put(`${hostsPrefix}gone`, bytesOf({ memoryMb: 1, labels: {}, node: '', address: 'no address' }))
+  const tokenOf = async (user: string): Promise<string> => (await auth.authenticate(user, 'secret')).token
+  const answers = async (token: string | undefined): Promise<string> => {
+    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+    const told = ['stats', 'logs'].map((what) => ask(at, `/v1/${what}?namespace=shop&name=cart`, { headers }))
+    return (await Promise.all(told))
+      .map(({ status, text }) => `${status}${text.includes('"gone"') ? ' gone' : ''}`)
+      .join()
+  }
+  const tokens = [await tokenOf('ada'), await tokenOf('eve'), 'invented', undefined]
+  expect(await Promise.all(tokens.map(answers))).toEqual(['200 gone,200 gone', '403,403', '401,401', '401,401'])
+  await store.delete(`${hostsPrefix}gone`)
+  expect((await ask(at, '/v1/logs?namespace=shop&name=cart&follow')).status).toBe(401)
 })
 
 test('pages of other machines are served only while permissions are in force', async () => {

@@ -1,8 +1,11 @@
 /** A gateway on a real node, with real apps, and websites for which the test plays the runner. */
+import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import type { IncomingHttpHeaders, RequestListener, Server } from 'node:http'
+import { connect as connectSocket, createServer as createSocketServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { silentLogger, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import { parseAddress } from '../../../net/node.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { startGateway } from '../../../src/gateway/http/index.ts'
 import type { Gateway, GatewayOptions } from '../../../src/gateway/http/index.ts'
@@ -64,6 +67,21 @@ export class GatewayWorld {
   async settled(gateway: Gateway): Promise<void> {
     await this.clients.get(gateway)?.store.get(runsInKey)
     await new Promise<void>((resolve) => systemScheduler.endOfTurn(resolve))
+  }
+
+  /** The URL of a proxy for links that says this of its callers. */
+  async proxy({ address }: { address: string }, forwardedFor: string): Promise<string> {
+    const proxy = createSocketServer((socket) =>
+      socket.once('data', (head) => {
+        const gateway = connectSocket(parseAddress(address))
+        gateway.write(head.toString().replace('\r\n', `\r\nX-Forwarded-For: ${forwardedFor}\r\n`))
+        for (const one of [socket, gateway]) one.on('error', () => undefined)
+        socket.pipe(gateway).pipe(socket)
+      }),
+    )
+    this.endings.push(() => void proxy.close())
+    await once(proxy.listen(0, '127.0.0.1'), 'listening')
+    return `ws://127.0.0.1:${(proxy.address() as AddressInfo).port}`
   }
 
   /** An app that has not started yet. */

@@ -5,7 +5,7 @@ import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { DashboardLogs, DashboardSilence, DashboardStats } from '../../../api/index.ts'
 import { askLogs, askStats } from '../../../runner/asking.ts'
 import type { Asker, Silence } from '../../../runner/asking.ts'
-import { logsKey } from '../../../runner/codec.ts'
+import { logsKey, noReader } from '../../../runner/codec.ts'
 import type { LogsQuestion, ServicePlace } from '../../../runner/codec.ts'
 import { headerOf, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import { withLoginAsked } from '../known/callers.ts'
@@ -44,7 +44,9 @@ export class Runners {
     this.questions++
     try {
       if (visitorOf(request, false).isPublic) await this.mustBeGuarded(place)
-      const asker = await this.askerFor(tokenOf(headerOf(request, 'authorization')))
+      const token = tokenOf(headerOf(request, 'authorization'))
+      await this.mustBeReader(token, place)
+      const asker = await this.askerFor(token)
       await (what === 'logs' ? this.logs(asker, questionOf(place, query), response) : stats(asker, place, response))
     } catch (error) {
       throw withLoginAsked(asNitroError(error))
@@ -59,7 +61,15 @@ export class Runners {
     throw new NitroError('PermissionDenied', 'the dashboard serves other machines only while permissions are in force')
   }
 
-  /** The runners decide who may ask. As with every call, that is the login or `public`, never the gateway. */
+  /** A runner that is away refuses nobody. Without this, anybody would hear of it, and could wait for it for ever. */
+  private async mustBeReader(token: string | undefined, place: ServicePlace): Promise<void> {
+    const { auth, identity } = this.ports.client
+    const stranger = identity === undefined ? '' : 'public'
+    const user = token === undefined ? stranger : (await auth.who(token, { timeoutMs })).user
+    if (!(await auth.allows(user, 'read', logsKey(place), { timeoutMs }))) throw noReader(user, place)
+  }
+
+  /** The runners ask again who may, also while a log is followed. As with every call, that is the login or `public`, never the gateway. */
   private async askerFor(token: string | undefined): Promise<Asker> {
     const { client } = this.ports
     const stranger = client.identity === undefined ? {} : { 'nitrostate-user': 'public' }
