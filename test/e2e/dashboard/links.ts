@@ -200,6 +200,18 @@ async function underStrain(report: Report, stage: Stage): Promise<void> {
     }
   })
 
+  await report.check('100 MB to a page and 40 MB from it leave a gateway below 100 MB', async () => {
+    await cluster.whole(['n1', 'n2', 'n3'])
+    const fresh = await dashboardOn(commands)
+    await using page = await pageAt(fresh)
+    for (let at = 0; at < 100; at++) await page.store.get('large/0')
+    for (let at = 0; at < 40; at++) await page.store.put('large/1', new Uint8Array(megabyte))
+    const { most } = fresh.daemon.memoryMb()
+    await fresh.daemon.stop()
+    expect(most < 100, `it took ${most} MB`)
+    return `${most.toFixed(0)} MB`
+  })
+
   await report.check('without a majority, links reach the last member and tell why not the others', async () => {
     await cluster.whole(['n1', 'n2', 'n3'])
     await Promise.all(['n1', 'n2'].map((name) => cluster.server(name).kill()))

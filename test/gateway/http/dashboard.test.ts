@@ -159,6 +159,21 @@ describe('links', () => {
     expect((await (await page({ address })).admin.status()).name).toBe('n1')
   })
 
+  test('of an address that has taken them all give way to others, but not those of one that has a few', async () => {
+    const full = await dashboard({ limits: { linksMax: 10 }, isBehindProxy: true })
+    const options = { scheduler: systemScheduler, timeoutMs: 5_000, verify: () => undefined }
+    const open = async (from: number): Promise<{ ended: Promise<void> }> => {
+      const link = await wsTransport(options).dial(`${await world.proxy(full, `127.0.0.${from}`)}/v1/link`, options)
+      const session = await connectSession(link, clientHello('page', new Uint8Array(16)), options)
+      return { ended: new Promise((resolve) => session.start({ message: () => undefined, close: () => resolve() })) }
+    }
+    const [, ...newer] = [await open(2), await open(2), await open(2)]
+    await Promise.all([3, 4, 5, 6, 7, 8, 9].map(open))
+    await expect(open(2)).rejects.toMatchObject({ code: 'Overloaded' })
+    await Promise.all([open(10), open(11), ...newer.map(({ ended }) => ended)])
+    await expect(open(12)).rejects.toMatchObject({ code: 'Overloaded' })
+  })
+
   test('change nothing through a dashboard that is read-only, whatever the page asks for', async () => {
     const readOnly = await dashboard({}, true)
     const { store, auth, admin, leases } = await page(readOnly, '?from=127.0.0.1')

@@ -28,13 +28,17 @@ const dialMs = 1_500
 /** How long a member may be silent before the next one is tried beside it. */
 const staggerMs = 250
 const keepAliveMs = 30_000
+/** When all links are taken, one address is sure of this part of them. */
+const shares = 10
+const collectEveryBytes = 1 << 20
 
 export class Links {
   private readonly options: LinksOptions
   private readonly members: Members
-  /** The sockets to members, and how many more are being opened. */
-  private readonly open = new Set<Socket>()
+  /** The sockets to members with the addresses of their pages, oldest first, and how many more are being opened. */
+  private readonly open = new Map<Socket, string>()
   private opening = 0
+  private uncollectedBytes = 0
 
   constructor(options: LinksOptions) {
     this.options = options
@@ -47,7 +51,7 @@ export class Links {
 
   /** A member that hangs would keep its sockets open. */
   close(): void {
-    for (const socket of this.open) socket.destroy()
+    for (const socket of this.open.keys()) socket.destroy()
   }
 
   /** Rejects with what is to be answered in HTTP; other refusals are told on the link, where pages can read them. */
@@ -75,8 +79,9 @@ export class Links {
     const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch } = this.options
     if (page.destroyed) throw gone()
     if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
-    if (this.count >= linksMax) throw new NitroError('Overloaded', `the gateway passes ${linksMax} links on already`)
     const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
+    if (this.count >= linksMax && !this.makeRoomFor(passed.from))
+      throw new NitroError('Overloaded', `the gateway passes ${linksMax} links on already`)
     this.opening++
     let node: Socket
     try {
@@ -84,7 +89,8 @@ export class Links {
     } finally {
       this.opening--
     }
-    this.open.add(node.once('close', () => this.open.delete(node)))
+    this.open.set(node, passed.from)
+    node.once('close', () => this.open.delete(node))
     if (page.destroyed) {
       node.destroy()
       throw gone()
@@ -92,7 +98,31 @@ export class Links {
     // The two ends look after each other. This is for the day on which both vanish.
     for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
     joinLink(page, node, key, head)
+    for (const socket of [page, node]) socket.on('data', this.passed)
     return undefined
+  }
+
+  /** V8 frees the buffers of sockets late, and the process keeps their memory. A collection of young objects is quick, and frees them. */
+  private readonly passed = ({ length }: Buffer): void => {
+    this.uncollectedBytes += length
+    if (this.uncollectedBytes < collectEveryBytes) return
+    this.uncollectedBytes = 0
+    globalThis.gc?.({ type: 'minor' })
+  }
+
+  /**
+   * A link needs no login, so one machine could take them all. An address that has more than its share gives its newest link up for one
+   * that has less. Returns whether one has.
+   */
+  private makeRoomFor(from: string): boolean {
+    const share = Math.ceil(this.options.linksMax / shares)
+    const held = new Map<string, Socket[]>()
+    for (const [socket, address] of this.open)
+      if (held.get(address)?.push(socket) === undefined) held.set(address, [socket])
+    const most = [...held.values()].reduce((one, other) => (other.length > one.length ? other : one), [])
+    const newest = most.at(-1)
+    if (newest === undefined || most.length <= share || (held.get(from)?.length ?? 0) >= share) return false
+    return this.open.delete(newest.destroy())
   }
 }
 
