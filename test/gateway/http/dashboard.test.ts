@@ -70,6 +70,11 @@ describe("the dashboard's port", () => {
     expect((await ask(at, '/', { body: '' })).status).toBe(405)
   })
 
+  test('answers at once to HEAD for a log that is followed, and to a WebSocket at a file', async () => {
+    expect((await ask(at, '/v1/logs?namespace=default&name=a&follow', { method: 'HEAD' })).status).toBe(200)
+    expect((await ask(at, '/', { headers: upgrade })).json.message).toContain('WebSockets at /v1/link')
+  })
+
   test('tells the page its settings', async () => {
     expect((await ask(at, '/settings.json')).json).toEqual({
       ...{ version: '1.2.3', readOnly: false, namespace: 'default' },
@@ -176,13 +181,17 @@ describe('links', () => {
 
   test('change nothing through a dashboard that is read-only, whatever the page asks for', async () => {
     const readOnly = await dashboard({}, true)
-    const { store, auth, admin, leases } = await page(readOnly, '?from=127.0.0.1')
+    const { store, auth, admin, leases, sync, programs, trust } = await page(readOnly, '?from=127.0.0.1')
     await world.node.store.put('mode', 'blue')
     const refusal = { code: 'PermissionDenied', details: { readOnly: true } }
     await expect(store.put('mode', 'red')).rejects.toMatchObject(refusal)
     await expect(leases.grant({ ttl: 5_000 })).rejects.toMatchObject(refusal)
     await expect(auth.roleAdd('mine')).rejects.toMatchObject(refusal)
     await expect(admin.transferLeadership()).rejects.toMatchObject(refusal)
+    await expect(store.delete('mode')).rejects.toMatchObject(refusal)
+    await expect(sync.lock('mode')).rejects.toMatchObject(refusal)
+    await expect(programs.call('any', 'add', null)).rejects.toMatchObject(refusal)
+    await expect(trust.invite({ user: 'root' })).rejects.toMatchObject(refusal)
     expect((await store.get('mode'))?.text()).toBe('blue')
     expect(await admin.members()).toHaveLength(1)
     await expect(admin.snapshot()[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal)

@@ -75,7 +75,7 @@ export class DashboardFront {
       const { path } = pathAndQuery(request.url ?? '/')
       this.mustNotBeForeign(request, false)
       if (takeCallPrefix(request)) return next()
-      if (path !== linkPath) throw notFound(path)
+      if (path !== linkPath) throw noWebSocket()
       await this.options.links.take(request, socket, head)
     }
     take().catch((error: unknown) => {
@@ -101,6 +101,11 @@ function takeCallPrefix(request: IncomingMessage): boolean {
   if (request.url?.startsWith(`${callPrefix}/`) !== true) return false
   request.url = request.url.slice(callPrefix.length)
   return true
+}
+
+function noWebSocket(): NitroError {
+  const message = `the dashboard has WebSockets at ${linkPath} and below ${callPrefix}/ alone`
+  return new HttpError('InvalidArgument', { code: 'notFound', status: 404 }, message)
 }
 
 function notFound(path: string): NitroError {

@@ -38,6 +38,8 @@ export class Runners {
   async answer(what: 'logs' | 'stats', request: IncomingMessage, response: ServerResponse): Promise<void> {
     const query = new URLSearchParams(pathAndQuery(request.url ?? '').query)
     const place = { namespace: nameIn(query, 'namespace'), name: nameIn(query, 'name') }
+    // An answer without a body would follow in silence.
+    if (request.method === 'HEAD') query.delete('follow')
     if (this.questions >= questionsMax) {
       throw new NitroError('Overloaded', `the gateway passes ${questionsMax} questions on to runners already`)
     }
