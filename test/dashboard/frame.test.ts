@@ -130,6 +130,11 @@ describe('the form for an endpoint', () => {
     )
   })
 
+  test('a reference or a type that is mangled gives a field for JSON', () => {
+    const input = { properties: { a: { $ref: '#/%' }, b: { type: { toString: 1 } } } }
+    expect(formOf({ ...endpoint, input }).map(({ kind }) => kind)).toEqual(['json', 'json'])
+  })
+
   test('what is typed gets its type, and what is not stays out', () => {
     expect(bodyOf({})).toBe('{"name":""}')
     expect(bodyOf({ name: '7', count: '7', gift: 'false', size: '"s"', tags: '[1]', 'to.city': 'Bern' })).toBe(

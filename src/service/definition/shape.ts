@@ -46,7 +46,11 @@ export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]):
   const names = [...new Set(properties.flatMap((one) => Object.keys(one)))]
   const lists = each('required').filter((one) => Array.isArray(one))
   return {
-    types: new Set(each('type').flat().map(String)),
+    types: new Set(
+      each('type')
+        .flat()
+        .filter((one) => typeof one === 'string'),
+    ),
     ...{ choices, names, usual: each('default')[0] },
     description: each('description').find((one) => typeof one === 'string'),
     // Of alternatives, only what all of them need.
@@ -89,10 +93,18 @@ export function referred(root: JsonSchema, reference: string): unknown {
   if (!reference.startsWith('#')) return undefined
   let at: unknown = root
   for (const word of reference.slice(1).split('/').filter(Boolean)) {
-    const key = decodeURIComponent(word).replaceAll('~1', '/').replaceAll('~0', '~')
+    const key = decoded(word).replaceAll('~1', '/').replaceAll('~0', '~')
     at = isSchema(at) && Object.hasOwn(at, key) ? at[key] : undefined
   }
   return at
+}
+
+function decoded(word: string): string {
+  try {
+    return decodeURIComponent(word)
+  } catch {
+    return word
+  }
 }
 
 function isSchema(value: unknown): value is JsonSchema {
