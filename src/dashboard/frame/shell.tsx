@@ -9,6 +9,7 @@ import { DataPage } from '../data/page.tsx'
 import { HealthProvider, useHealth } from '../overview/health.tsx'
 import { OverviewPage } from '../overview/page.tsx'
 import { Age } from '../parts/age.tsx'
+import { Guard } from '../parts/guard.tsx'
 import { useFollow } from '../parts/live.ts'
 import { Badge, Notice } from '../parts/notice.tsx'
 import { hrefOf, pages, useRoute } from '../parts/route.ts'
@@ -130,7 +131,9 @@ function Main(): VNode {
   return (
     <main class="stack" ref={main} tabIndex={-1}>
       {page !== 'overview' && <Outage />}
-      <View />
+      <Guard>
+        <View />
+      </Guard>
     </main>
   )
 }

@@ -103,7 +103,9 @@ export function Log({ name }: { readonly name: string }): VNode {
             <span>{text}</span>
           </div>
         ))}
-        {lines.length === 0 && <p class="empty">{value === undefined ? 'Loading…' : 'No line is there.'}</p>}
+        {lines.length === 0 && error === undefined && (
+          <p class="empty">{value === undefined ? 'Loading…' : 'No line is there.'}</p>
+        )}
       </div>
       <Command words={commandIn(session.namespace, 'logs', name, '--follow')} />
     </Card>
