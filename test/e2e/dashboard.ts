@@ -17,6 +17,7 @@ import { limited } from './dashboard/limited.ts'
 import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
 import { minority } from './dashboard/minority.ts'
+import { revoked, rough } from './dashboard/rough.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
 import { runOnStage } from './dashboard/stage.ts'
@@ -36,6 +37,8 @@ await runOnStage({
   access,
   limited,
   minority,
+  rough,
+  revoked,
   // Last, as it leaves much behind.
   crowd,
 })
