@@ -39,7 +39,7 @@ const allowed: Readonly<Record<string, string>> = {
     'protobufjs node:',
   'src/runner': 'base net src/api src/store src/sync src/client src/entry src/service prom-client node:',
   'src/gateway/http': 'base net src/api src/client src/service src/runner node:',
-  'src/dashboard': 'base crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
+  'src/dashboard': 'base net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',

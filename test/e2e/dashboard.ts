@@ -18,6 +18,7 @@ import { links } from './dashboard/links.ts'
 import { logins } from './dashboard/logins.ts'
 import { minority } from './dashboard/minority.ts'
 import { revoked, rough } from './dashboard/rough.ts'
+import { returning } from './dashboard/returning.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
 import { runOnStage } from './dashboard/stage.ts'
@@ -39,6 +40,7 @@ await runOnStage({
   minority,
   rough,
   revoked,
+  returning,
   // Last, as it leaves much behind.
   crowd,
 })

@@ -1,21 +1,32 @@
 /** One client, from its login to its end. */
-import { NitroError, silentLogger } from '../../../base/index.ts'
+import { NitroError, silentLogger, systemScheduler } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
+import { webTransport } from '../../../net/index.ts'
 import { connect } from '../../client/web.ts'
 import type { Client, ConnectOptions } from '../../client/web.ts'
 import { pause } from '../parts/live.ts'
 import { isRefusal, isRefusalCode, keepLogin, onDeviceLeft, optionsOf } from './login.ts'
 import type { Login } from './login.ts'
 import type { Who } from './rights.ts'
+import { askingFirst } from './transport.ts'
 import { whoIs } from './who.ts'
 
 const askEveryMs = 2000
+
+/** One for all links, as the browser counts their failures together. */
+const transport = askingFirst(webTransport({ scheduler: systemScheduler }), async (timeoutMs) => {
+  const late = new AbortController()
+  const timer = systemScheduler.after(timeoutMs, () => late.abort())
+  const asked = fetch('settings.json', { method: 'HEAD', cache: 'no-store', signal: late.signal })
+  return (await asked.finally(() => timer.cancel())).ok
+})
 
 /** Connects through the gateway that has served the page: to any member, or to the one of this name. Throws what `connect` throws. */
 export function link(options: Partial<ConnectOptions>, member?: string): Promise<Client> {
   const url = new URL('v1/link', location.href)
   if (member !== undefined) url.searchParams.set('member', member)
-  return connect({ ...options, endpoints: [url.href], name: 'dashboard', followLeader: false, failFast: true })
+  const way = { endpoints: [url.href], ports: { transport } }
+  return connect({ ...options, ...way, name: 'dashboard', followLeader: false, failFast: true })
 }
 
 export interface Visit {
