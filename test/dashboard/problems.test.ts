@@ -120,6 +120,10 @@ describe('problems of the cluster', () => {
     const third = round([{ revision: 30 }, 'away'], second)
     expect(third.samples.map(({ writesPerSecond }) => writesPerSecond)).toEqual([undefined, 20, undefined])
   })
+
+  test('the chart of ticks shows the late one that a problem tells of, although the last one came in time', () => {
+    expect(round([{}, { worstLateMs: 296 }]).samples.map(({ lateMs }) => lateMs)).toEqual([296])
+  })
 })
 
 const host: HostState = {

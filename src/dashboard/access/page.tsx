@@ -24,7 +24,7 @@ export function AccessPage(): VNode {
           <div class="field">
             <p>
               <strong>Permissions are not in force:</strong> whoever reaches the cluster may do everything. Make a user
-              root with the role root, then put them in force:
+              root with a password and the role root, then put them in force:
             </p>
             <Command words={['nitrostate', 'auth', 'enable']} />
           </div>

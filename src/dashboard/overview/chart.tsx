@@ -40,20 +40,25 @@ export function Chart({ title, unit, points, least }: ChartProps): VNode {
   const spanMs = Math.max(spanMinMs, (points.at(-1)?.at ?? 0) - (first?.at ?? Infinity))
   const stretches = stretchesOf(points, spanMs, Math.max(least, most))
   const line = (stretch: readonly [number, number][]): string => `M${stretch.join('L')}h0`
-  const summary = `at most ${textOf(most)} ${unit} in ${spanText(spanMs)}`
+  const summary = `last ${spanText(spanMs)}, at most ${textOf(most)}`
   return (
     <section class="card chart">
       <h2>{title}</h2>
       <p>
         <strong>{textOf(points.at(-1)?.value)}</strong> <span class="muted">{unit}</span>
       </p>
-      <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" role="img" aria-label={`${title}: ${summary}`}>
+      <svg
+        viewBox={`0 0 ${width} ${height}`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label={`${title}: ${summary} ${unit}`}
+      >
         <path class="grid" d={`M0,0H${width}M0,${height / 2}H${width}M0,${height}H${width}`} />
         <path class="area" d={stretches.map((one) => `${line(one)}V${height}H${one[0]?.[0]}Z`).join('')} />
         <path class="line" d={stretches.map(line).join('')} />
       </svg>
       <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary class="hint">Table: {summary}</summary>
+        <summary class="hint">Table of the {summary}</summary>
         <div class="values" tabIndex={0} role="group" aria-label={`${title}, newest first`}>
           <table>
             <thead>

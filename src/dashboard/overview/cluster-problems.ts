@@ -94,8 +94,8 @@ function absence(member: Member, spare: number): readonly Finding[] {
   const id = `member/${name}`
   if (answers) return []
   if (connected) {
-    const follows = 'The other members reach it, so it may only be slow.'
-    const helps = `If it lasts, see whether the gateway reaches ${address}.`
+    const follows = 'It is still connected to the other members, so it may be slow or hang.'
+    const helps = `If it lasts, look at its machine, and see whether the gateway reaches ${address}.`
     return [{ id: `silent/${name}`, tone: 'warn', what: `${name} does not answer this page`, follows, helps }]
   }
   if (incarnation === '') {

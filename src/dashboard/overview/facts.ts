@@ -12,7 +12,7 @@ export interface Sample {
   readonly at: number
   /** Undefined where two rounds can't be compared. */
   readonly writesPerSecond: number | undefined
-  /** Of the member whose tick was latest. */
+  /** The worst tick of any member in the minute before. The last tick alone would miss nearly all that came late. */
   readonly lateMs: number | undefined
 }
 
@@ -60,7 +60,7 @@ export function clusterAfter(before: Cluster | undefined, { at, table, statuses 
   const [old, fresh] = [before ? statusesOf(before) : [], now].map((all) => greatest(all, (one) => one.revision))
   const isCompared = before !== undefined && old !== undefined && fresh !== undefined && fresh >= old && at > before.at
   const writesPerSecond = isCompared ? ((fresh - old) * 1000) / (at - before.at) : undefined
-  const sample = { at, writesPerSecond, lateMs: greatest(now, (one) => one.lateMs) }
+  const sample = { at, writesPerSecond, lateMs: greatest(now, (one) => one.worstLateMs) }
   const leader = leaderOf(now) ?? before?.leader
   const isTakenOver = before?.leader !== undefined && leader !== before.leader
   return {

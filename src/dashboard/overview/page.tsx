@@ -32,8 +32,8 @@ export function OverviewPage(): VNode {
   const keys = cluster && greatest(statusesOf(cluster), (one) => one.keys)
   const figures = [
     cluster && counted(cluster.members.length, 'member'),
-    keys !== undefined && counted(keys, 'key'),
     services && counted(services.length, 'service'),
+    keys !== undefined && `${counted(keys, 'key')}, counting internal ones`,
   ]
   return (
     <>
@@ -56,7 +56,7 @@ export function OverviewPage(): VNode {
               points={cluster.samples.map(({ at, writesPerSecond: value }) => ({ at, value }))}
             />
             <Chart
-              title="Latest tick"
+              title="Worst tick of the last minute"
               unit="ms late"
               least={50}
               points={cluster.samples.map(({ at, lateMs: value }) => ({ at, value }))}
@@ -72,6 +72,7 @@ export function OverviewPage(): VNode {
 
 function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {
   const spare = sparesOf(cluster)
+  const { isRoot } = useSession()
   return (
     <section class="card well">
       <Sign tone="good" />
@@ -82,6 +83,7 @@ function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {
           {spare > 0
             ? `Writes go on if ${counted(spare, 'voter')} ${spare === 1 ? 'is' : 'are'} lost.`
             : 'The loss of one voter stops writes.'}
+          {!isRoot && ' This says nothing of services whose instances you may not see.'}
         </p>
       </div>
     </section>

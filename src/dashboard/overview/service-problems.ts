@@ -79,7 +79,7 @@ function ofService({ name, ready, wanted, condition }: Service, run: ServiceStat
     const instead = common.goodRelease !== undefined && ready > 0 ? `Release ${good} runs in its place` : count
     return [
       {
-        ...{ ...common, at: progress?.since, follows: `Cause: ${failure.message.replace(/\.$/, '')}. ${instead}.` },
+        ...{ ...common, at: progress?.since, follows: `${instead}. Cause: ${failure.message.replace(/\.$/, '')}.` },
         what: hasNoRoom ? `${name} found no room` : `Release ${run.wanted?.release} of ${name} failed`,
         helps: hasNoRoom ? 'Add or resume a host, or ask for less.' : 'Its log says why. Mend that, and run it again.',
         ...(hasNoRoom ? { command: ['nitrostate', 'service', 'host', 'list'] } : {}),
