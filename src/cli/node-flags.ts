@@ -33,7 +33,7 @@ export const gatewayFlags: readonly string[] = [
   '--max-semi-space-size=4',
   '--v8-pool-size=1',
   '--no-incremental-marking',
-  // For the buffers of the dashboard's links.
+  // For requests that have waited, and the buffers of the dashboard's links.
   '--expose-gc',
   ...(tried.test(process.versions.node)
     ? ['--initial-old-space-size=8', '--no-allocation-site-pretenuring', '--heap-growing-percent=10']

@@ -13,6 +13,7 @@ import { lineLogger } from '../runner/telling.ts'
 import type { LogFlags } from '../runner/telling.ts'
 import { takeSystemd } from '../systemd.ts'
 import { keepCertificate } from './certificate.ts'
+import { keepSmall, ownHeap } from './small-heap.ts'
 
 type AsOptions = Pick<GatewayOptions, 'listen' | 'ifInUse' | 'namespace' | 'host' | 'allowOrigin' | 'metricsListen'>
 
@@ -50,6 +51,8 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
   const supervisor = new Supervisor(takeSystemd(context), scheduler)
   supervisor.waits(() => 'waiting for the cluster')
   void stop.reason.then(() => supervisor.stops())
+  const heap = ownHeap()
+  const endKeeping = heap && keepSmall(heap, scheduler)
   let client: Client | undefined
   try {
     const certificate = await keepCertificate(context, logger, flags, stop.reason)
@@ -69,6 +72,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
     if (!signal.aborted) throw error
   } finally {
     stop.cancel()
+    endKeeping?.()
     await client?.close()
     await supervisor.told
   }
