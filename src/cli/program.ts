@@ -169,6 +169,20 @@ function withoutHelp(args: readonly string[], root: Command): readonly string[] 
   return [...words, '--help']
 }
 
+/** Says why a command line has failed, and resolves with the exit code. */
+export async function tellFailure(
+  error: unknown,
+  args: readonly string[],
+  context: CliContext,
+  root = buildProgram(context, 0),
+): Promise<number> {
+  const isUsage = error instanceof CommanderError
+  if (isUsage && error.exitCode === 0) return exitCodes.ok
+  if (!isUsage && !(error instanceof ExitWith)) await context.stderr.write(errorText(error, context.invocation))
+  if (isUsage || isNitroError(error)) await context.stderr.write(adviceFor(args, root, error, context.invocation))
+  return isUsage ? exitCodes.usage : exitCodeFor(error)
+}
+
 /** Runs one command line and resolves with the exit code; never rejects. */
 export async function runCli(given: readonly string[], context: CliContext): Promise<number> {
   const root = buildProgram(context, wordsAfterDashes(given))
@@ -191,11 +205,7 @@ export async function runCli(given: readonly string[], context: CliContext): Pro
     await root.parseAsync(args, { from: 'user' })
     return exitCodes.ok
   } catch (error) {
-    const isUsage = error instanceof CommanderError
-    if (isUsage && error.exitCode === 0) return exitCodes.ok
-    if (!isUsage && !(error instanceof ExitWith)) await context.stderr.write(errorText(error, context.invocation))
-    if (isUsage || isNitroError(error)) await context.stderr.write(adviceFor(args, root, error, context.invocation))
-    return isUsage ? exitCodes.usage : exitCodeFor(error)
+    return await tellFailure(error, args, context, root)
   } finally {
     await Promise.all(pending)
     if (remark !== '') await context.stderr.write(remark)
