@@ -20,7 +20,7 @@ export function ownHeap(): Heap | undefined {
   const { gc } = globalThis
   const oldBytes = (): number =>
     getHeapSpaceStatistics().find((space) => space.space_name === 'old_space')?.space_used_size ?? 0
-  return gc && { oldBytes, collect: () => void gc() }
+  return gc && { oldBytes, collect: () => gc() }
 }
 
 /** Returns the function that ends it. */

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { isNitroError, latin1 } from '../../../base/index.ts'
+import { isProductKey } from '../../../execution/codec.ts'
 import type { Leases as ClientLeases, TimeToLive } from '../../api/index.ts'
 import { Action, Command } from '../parts/action.tsx'
 import { Loaded } from '../parts/notice.tsx'
@@ -44,13 +45,16 @@ export function Leases(): VNode {
     },
     [client, typed],
   )
-  const revoke = ({ id, keyCount }: TimeToLive): VNode => (
+  const revoke = ({ id, keyCount, keys }: TimeToLive): VNode => (
     <Action
       {...{ may: mayManage, label: 'Revoke', title: `Revoke lease ${id}?`, look: 'danger', onDone: again }}
       command={['nitrostate', 'lease', 'revoke', String(id)]}
       run={() => client.leases.revoke(id)}
     >
       <p>This deletes {counted(keyCount, 'key')}, and whoever has the lease loses the locks that it holds.</p>
+      {keys.map(latin1).some(isProductKey) && (
+        <p>An app or a runner lives on it, and is missing until it has entered itself again.</p>
+      )}
     </Action>
   )
   const columns: Column<TimeToLive>[] = [
@@ -82,6 +86,7 @@ function Keys({ lease: { keys, keyCount } }: { readonly lease: TimeToLive }): VN
     .slice(0, keysShownMax)
     .map((key) => keyText(latin1(key)))
   const rest = keyCount - shown.length
+  const isInternal = keys.length > 0 && shown.length === 0
   return (
     <div class="names">
       {shown.map((key) => (
@@ -90,7 +95,9 @@ function Keys({ lease: { keys, keyCount } }: { readonly lease: TimeToLive }): VN
         </a>
       ))}
       {(rest > 0 || keyCount === 0) && (
-        <span class="muted">{shown.length > 0 ? `and ${rest} more` : counted(rest, 'key')}</span>
+        <span class="muted">
+          {shown.length > 0 ? `and ${rest} more` : counted(rest, isInternal ? 'internal key' : 'key')}
+        </span>
       )}
     </div>
   )
