@@ -52,7 +52,7 @@ export function Leases(): VNode {
       run={() => client.leases.revoke(id)}
     >
       <p>This deletes {counted(keyCount, 'key')}, and whoever has the lease loses the locks that it holds.</p>
-      {keys.map(latin1).some(isProductKey) && (
+      {keys.some((key) => isProductKey(latin1(key))) && (
         <p>An app or a runner lives on it, and is missing until it has entered itself again.</p>
       )}
     </Action>
