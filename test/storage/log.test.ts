@@ -129,7 +129,7 @@ describe('a log of which old entries are not needed', () => {
         await again.close()
         expect(contentOf(await openOn(files))).toEqual(contentOf(again))
       }),
-      { numRuns: 100 },
+      { numRuns: 250 },
     )
     expect(shorter).toBeGreaterThan(10)
   })
