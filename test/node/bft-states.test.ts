@@ -4,6 +4,7 @@ import { fromLatin1, latin1, text } from '../../base/index.ts'
 import type { KvRecord, KvSnapshot } from '../../base/index.ts'
 import { EntryBuilder } from '../../execution/index.ts'
 import type { Node } from '../../src/node/index.ts'
+import { FinalLog } from '../../src/replica/simplex/final-log.ts'
 import { KeptState } from '../../src/replica/simplex/kept-state.ts'
 import { SnapshotSender, nodeCrypto } from '../../src/storage/index.ts'
 import { Box, put } from '../execution/harness.ts'
@@ -125,6 +126,20 @@ test('nothing has to be ordered for it: perhaps the member is needed for that', 
   await a.store.put('k', 'after')
   expect(await valueOf(d, 'k')).toBe('after')
   expect(await valueOf(d, 'k99')).toBe('x'.repeat(1_000))
+})
+
+test('who is told too little of what came before its state asks for the rest, and votes at once', async () => {
+  const [a, , c] = nodes as [Node, Node, Node]
+  const { historyFrom } = FinalLog.prototype
+  vi.spyOn(FinalLog.prototype, 'historyFrom').mockImplementation(function (this: FinalLog, index) {
+    return historyFrom.call(this, index, 0)
+  })
+  await c.close()
+  const d = await back()
+  const { term } = await a.admin.status()
+  await a.store.put('k', 'after')
+  expect(await valueOf(d, 'k')).toBe('after')
+  expect((await a.admin.status()).term - term).toBeLessThan(8)
 })
 
 async function valueOf({ store }: Node, key: string): Promise<string | undefined> {

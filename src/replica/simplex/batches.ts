@@ -31,6 +31,8 @@ export interface Batch {
 }
 
 const headBytes = 16
+/** Among the batches that were ordered lately, this id stands for all that are not known here. */
+const unknownId = latin1(new Uint8Array(32))
 
 /** The salt has 32 bits. Without an entry, the batch is a mark. */
 export function makeBatch(
@@ -67,11 +69,9 @@ export class Batches implements Omit<Content, 'change'> {
   /** The bodies of those in final blocks that are not applied yet. */
   private readonly final = new Map<string, Batch>()
   /** Those that were ordered lately, by the view of their block. */
-  private readonly done = new Map<string, number>()
+  private done = new Map<string, number>()
   /** Batches that are missing here, and whether their block is final; else it was only proposed. */
   readonly missing = new Map<string, boolean>()
-  /** Up to this view this member can't know what was ordered before. */
-  blindUntil = 0
   private readonly crypto: Crypto
   private readonly admit: (command: Uint8Array) => boolean
   private readonly marks: Marks
@@ -253,6 +253,32 @@ export class Batches implements Omit<Content, 'change'> {
     // Honest members make no batches for views so far ahead.
     for (const { id, lastView } of this.open.values()) if (lastView > finalView + 2 * viewsAllowed) this.open.delete(id)
     return over
+  }
+
+  /** Up to this view this member can't know whether a batch was ordered before. */
+  get blindUntil(): number {
+    const view = this.done.get(unknownId)
+    return view === undefined ? 0 : view + viewsAllowed
+  }
+
+  /** What was ordered up to this view is not known; undefined if nothing was. */
+  missed(view: number | undefined): void {
+    this.done.delete(unknownId)
+    if (view !== undefined) this.done.set(unknownId, view)
+  }
+
+  /** Learns what final blocks have ordered that follow each other, up to one that is known here; `areAll` since the founding. */
+  recall(blocks: readonly Block[], areAll: boolean): void {
+    const [unknownUntil, first] = [this.done.get(unknownId), blocks[0]]
+    if (unknownUntil === undefined || first === undefined || first.parentView >= unknownUntil) return
+    this.missed(areAll ? undefined : first.parentView)
+    for (const { batches, view } of blocks) {
+      for (const id of batches) {
+        this.done.set(id, view)
+        this.open.delete(id)
+      }
+    }
+    this.done = new Map([...this.done].sort(([, one], [, other]) => one - other))
   }
 
   /** What was ordered lately, for a restart. */

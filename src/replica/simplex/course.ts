@@ -7,7 +7,6 @@
 import { latin1 } from '../../../base/index.ts'
 import { Simplex } from '../../../consensus/simplex/index.ts'
 import type { Base, FinalBlock, Message, Note, SimplexPorts } from '../../../consensus/simplex/index.ts'
-import { viewsAllowed } from './batches.ts'
 import type { Batches } from './batches.ts'
 import type { Committer } from './committer.ts'
 import type { Electorate } from './electorate.ts'
@@ -108,7 +107,7 @@ export class Course {
       committer.clear()
       // Nothing was ordered before the founding.
       const isFirst = base.hash === latin1(electorate.epochs.clusterId)
-      batches.blindUntil = isFirst ? 0 : base.view + viewsAllowed
+      batches.missed(isFirst ? undefined : base.view)
       const next = this.begin(base, core?.ballots.ownVotes ?? this.ownVotes)
       // It remembers no votes of views that were final for the one before, so it must not vote there.
       if (core?.epoch === base.epoch) next.skipTo(core.view)

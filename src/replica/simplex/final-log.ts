@@ -233,6 +233,18 @@ export class FinalLog {
     }
   }
 
+  /** The blocks before an index whose batches could come again behind it, oldest first, as far as the log has them. */
+  blocksBefore(index: number): readonly Block[] {
+    const blocks: Block[] = []
+    if (index > this.log.lastIndex() + 1) return blocks
+    for (let at = this.blockAt(index - 1); at !== undefined; at = this.blockAt(at - 1)) {
+      const { block } = decodeStored((this.entryAt(at) as Entry).data)
+      if (block.view <= (blocks[0] ?? block).view - viewsAllowed) break
+      blocks.push(block)
+    }
+    return blocks.reverse()
+  }
+
   /** Where the first block is that the log has whole, or would have. */
   get firstBlock(): number {
     let at = this.log.firstIndex()

@@ -51,6 +51,7 @@ export class Inbox {
         },
         wanted: (ids) => questions.wantedBatches(from, ids),
         gone: (index) => jump.gone(from, index),
+        past: (index) => questions.past.wanted(from, index),
         state: (frame) => states.hear(from, frame),
         read: (frame) => reads.hear(from, frame, nowMs()),
         evidence: (proof) => lies.hear(from, proof),
@@ -65,7 +66,9 @@ export class Inbox {
   private hear(core: Simplex | undefined, from: number, message: Message): void {
     const { course, cutOff, delayMs, electorate, jump, nowMs, questions, signatures } = this.options
     if ((epochOf(message) ?? 0) > electorate.epochs.newest) electorate.doubt(from, nowMs(), delayMs)
-    if (message.type === 'want') questions.wanted(core, from, message.hash, message.index)
+    if (message.type === 'chain' && message.certificate === undefined && questions.past.hear(message.blocks))
+      core?.contentChanged(nowMs())
+    else if (message.type === 'want') questions.wanted(core, from, message.hash, message.index)
     else if (message.type === 'chain' && jump.landedAt !== undefined) course.goOnBehind(from, message)
     else if (core !== undefined && signatures.isForged(from, message, () => core.step(from, message, nowMs())))
       cutOff(from)

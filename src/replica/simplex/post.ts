@@ -12,6 +12,7 @@
  *   7 proof      what proves the members of all epochs
  *   8 state      as `state-frames.ts` has it
  *   9 read       a question or an answer of `reads.ts`
+ *   10 past      u64 index: the blocks before this entry are wanted (`past.ts`)
  */
 import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
 import { readMessage, writeMessage } from '../../../consensus/simplex/index.ts'
@@ -23,7 +24,7 @@ import { HeldVotes } from './held-votes.ts'
 
 const kinds = {
   ...{ messages: 0, batch: 1, wanted: 2, gone: 3, evidence: 4 },
-  ...{ change: 5, doubt: 6, proof: 7, state: 8, read: 9 },
+  ...{ change: 5, doubt: 6, proof: 7, state: 8, read: 9, past: 10 },
 } as const
 const wantedMax = 256
 const idBytes = 32
@@ -33,6 +34,7 @@ export interface PostReader {
   batch(bytes: Uint8Array): void
   wanted(ids: readonly string[]): void
   gone(index: number): void
+  past(index: number): void
   evidence(proof: Uint8Array): void
   change(signed: Uint8Array): void
   doubt(epoch: number): void
@@ -166,8 +168,16 @@ export class Post {
   }
 
   gone(to: MemberId, index: number): void {
+    this.tellIndex(to, kinds.gone, index)
+  }
+
+  past(to: MemberId, index: number): void {
+    this.tellIndex(to, kinds.past, index)
+  }
+
+  private tellIndex(to: MemberId, kind: number, index: number): void {
     const writer = new ByteWriter(9)
-    writer.u8(kinds.gone)
+    writer.u8(kind)
     writer.u64(index)
     this.tell(to, 'control', writer.take())
   }
@@ -221,6 +231,7 @@ export function readPost(payload: Uint8Array, each: PostReader): void {
     return
   }
   if (kind === kinds.gone) return each.gone(reader.u64())
+  if (kind === kinds.past) return each.past(reader.u64())
   const count = reader.uint()
   if (kind !== kinds.wanted || count > wantedMax)
     throw new NitroError('MalformedFrame', 'an unknown frame about the order')

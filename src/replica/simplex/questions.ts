@@ -4,7 +4,9 @@ import type { Clock } from '../../../base/index.ts'
 import type { FinalBlock, Simplex } from '../../../consensus/simplex/index.ts'
 import { viewsAllowed } from './batches.ts'
 import type { Batches } from './batches.ts'
+import type { Electorate } from './electorate.ts'
 import type { FinalLog } from './final-log.ts'
+import { Past } from './past.ts'
 import type { Post } from './post.ts'
 
 const askAgainMs = 50
@@ -13,19 +15,21 @@ const noHash = latin1(new Uint8Array(32))
 
 export interface QuestionsOptions {
   readonly clock: Clock
-  readonly others: () => readonly number[]
+  readonly electorate: Electorate
   readonly post: Post
   readonly batches: Batches
   readonly finalLog: FinalLog
 }
 
 export class Questions {
+  readonly past: Past
   private readonly options: QuestionsOptions
   private asked = 0
   private askedAtMs = -Infinity
 
   constructor(options: QuestionsOptions) {
     this.options = options
+    this.past = new Past(options)
   }
 
   /**
@@ -35,7 +39,7 @@ export class Questions {
   ask(lacking: FinalBlock | undefined, landedAt: number | undefined): void {
     const { batches, clock, post } = this.options
     if (batches.missing.size === 0 && lacking === undefined && landedAt === undefined) return
-    const others = this.options.others()
+    const { others } = this.options.electorate
     const nowMs = clock.monotonicMs()
     const to = others[this.asked % others.length]
     if (to === undefined || nowMs - this.askedAtMs < askAgainMs) return

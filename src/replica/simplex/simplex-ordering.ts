@@ -113,7 +113,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       written: (standpoint) => this.writer?.reached(standpoint),
       failed: (error) => options.events.failed(error),
     })
-    const { batches, finalLog, own } = this
+    const { batches, electorate, finalLog, own } = this
     this.committer = new Committer(position.index, {
       ...{ batches, own, finalLog },
       apply: (run) => options.events.apply(run),
@@ -121,7 +121,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     })
     const others = (): readonly number[] => this.electorate.others
     this.post = new Post({ others, peers, core: () => this.core, nowMs: () => this.nowMs() })
-    this.questions = new Questions({ clock: ports.clock, others, post: this.post, batches, finalLog })
+    this.questions = new Questions({ clock: ports.clock, electorate, post: this.post, batches, finalLog })
     this.jump = new Jump({
       ...this.signatures.ports,
       voters: (epoch) => this.electorate.epochs.votersOf(epoch),
@@ -140,7 +140,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       send: (to, proof) => this.post.evidence(to, proof),
       forged: (member) => this.cutOff(member),
     })
-    const { committer, electorate, jump } = this
+    const { committer, jump } = this
     this.course = new Course({
       ...{ selfId: raftId, delayMs: this.delayMs, nowMs: () => this.nowMs(), quickBlocks: options.sizes.quickBlocks },
       ...{ electorate, batches, committer, finalLog, jump },
@@ -239,6 +239,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (core !== undefined) {
       core.tick(this.nowMs())
       this.post.greet((to) => core.greet(to))
+      this.questions.past.tick(core)
       this.reads.late(core, this.nowMs(), this.delayMs / 4)
     }
     const due = standing.machine?.nextDeadline
