@@ -4,7 +4,7 @@
  *   vote         u8 kind, uint epoch, u64 view, [hash], u64 clock, u64 wall, uint signer, signature       a `nullify` has no hash
  *   certificate  u8 kind, uint epoch, u64 view, [hash], u8 count, {u64 clock, u64 wall, uint signer, signature}*
  *   block        u8 format, uint epoch, u64 view, u64 parentView, parentHash, u64 index, u64 logTime, u64 wallTime, u8 count, {id}*,
- *                blob change of members, empty for none
+ *                blob change of members, empty for none, [uint heir]                                      the format is 3 with an heir, else 2
  *   signed text  text `nitrostate simplex 1`, 32 bytes of the cluster's id, then the vote without signer and signature
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
@@ -12,7 +12,7 @@ import type { Block, Certificate, Message, Note, Proposal, Vote, VoteKind } from
 
 const hashBytes = 32
 const signatureBytes = 64
-const blockFormat = 2
+const blockFormats = { plain: 2, withHeir: 3 } as const
 /** A proposal skips so many views at most: more of them are nullified only while no quorum is there. */
 const proofMax = 4096
 export const batchesMax = 64
@@ -21,7 +21,7 @@ const chainMax = 4096
 const domain = 'nitrostate simplex 1'
 
 const voteKinds: readonly VoteKind[] = ['notarize', 'nullify', 'finalize']
-const messageTypes: readonly Message['type'][] = ['vote', 'certificate', 'proposal', 'want', 'chain']
+const messageTypes: readonly Message['type'][] = ['vote', 'certificate', 'proposal', 'want', 'chain', 'batch']
 const noteTypes: readonly Note['type'][] = ['vote', 'certificate', 'proposal', 'reserve']
 
 /** What the signer of a vote signs. */
@@ -72,6 +72,9 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       writeHash(writer, message.hash)
       writer.u64(message.index)
       return
+    case 'batch':
+      writer.blob(message.bytes)
+      return
     case 'chain':
       writer.uint(message.blocks.length)
       for (const block of message.blocks) writeBlock(writer, block)
@@ -93,6 +96,8 @@ export function readMessage(reader: ByteReader): Message {
       return { type, proposal: readProposal(reader) }
     case 'want':
       return { type, hash: readHash(reader), index: reader.u64() }
+    case 'batch':
+      return { type, bytes: reader.blob() }
     case 'chain':
       return { type, blocks: readList(reader, chainMax, readBlock), certificate: readOptional(reader, readCertificate) }
   }
@@ -132,7 +137,7 @@ function readProposal(reader: ByteReader): Proposal {
 }
 
 function writeBlock(writer: ByteWriter, block: Block): void {
-  writer.u8(blockFormat)
+  writer.u8(block.heir === undefined ? blockFormats.plain : blockFormats.withHeir)
   writer.uint(block.epoch)
   writer.u64(block.view)
   writer.u64(block.parentView)
@@ -143,11 +148,12 @@ function writeBlock(writer: ByteWriter, block: Block): void {
   writer.u8(block.batches.length)
   for (const id of block.batches) writeHash(writer, id)
   writer.blob(block.change ?? emptyBytes)
+  if (block.heir !== undefined) writer.uint(block.heir)
 }
 
 function readBlock(reader: ByteReader): Block {
   const format = reader.u8()
-  if (format !== blockFormat) throw malformed(`a block of format ${format}`)
+  if (format !== blockFormats.plain && format !== blockFormats.withHeir) throw malformed(`a block of format ${format}`)
   const epoch = reader.uint()
   const [view, parentView, parentHash] = [reader.u64(), reader.u64(), readHash(reader)]
   const [index, logTime, wallTime] = [reader.u64(), reader.u64(), reader.u64()]
@@ -155,8 +161,9 @@ function readBlock(reader: ByteReader): Block {
   if (count > batchesMax) throw malformed(`a block of ${count} batches`)
   const batches = Array.from({ length: count }, () => readHash(reader))
   const change = reader.blob()
+  const heir = format === blockFormats.withHeir ? reader.uint() : undefined
   const place = { epoch, view, parentView, parentHash, index, logTime, wallTime }
-  return { ...place, batches, change: change.length === 0 ? undefined : change.slice() }
+  return { ...place, batches, change: change.length === 0 ? undefined : change.slice(), heir }
 }
 
 function writeVote(writer: ByteWriter, vote: Vote): void {

@@ -44,7 +44,7 @@ export interface SimplexOptions {
   readonly base: Base
   /** Twice this without a proposal gives a view up, in ms. */
   readonly delayMs: number
-  /** When so many blocks of one sender have followed each other quickly, the last one has a crew (`crews.ts`); default 5. */
+  /** When so many blocks of one sender have followed each other quickly, the last one names it as its heir (`crews.ts`); default 5. */
   readonly quickBlocks?: number | undefined
   readonly ports: SimplexPorts
   readonly content: Content

@@ -56,10 +56,10 @@ export class Simplex {
     this.options = options
     this.ballots = new Ballots(base, members, ports)
     this.chain = new Chain(tip, certificate, (hash) => this.want(hash))
-    this.succession = new Succession(this.ballots, this.chain)
+    this.turns = new Turns(members, this.ballots, this.chain)
+    this.succession = new Succession(this.ballots, this.chain, this.turns)
     this.losses = new Losses(this.ballots, this.chain, options.content)
-    this.turns = new Turns(members)
-    this.crews = new Crews(options, this.turns)
+    this.crews = new Crews(options, this.turns, this.chain)
     this.clocks = new Clocks(ports, faultyOf(members.length))
     this.admission = new Admission(this.succession, this.chain, this.clocks, options.content)
     this.voter = new Voter(options, this.ballots, () => this.effects)
@@ -139,7 +139,6 @@ export class Simplex {
   tick(nowMs: number): void {
     if (this.end !== undefined) return
     this.nowMs = nowMs
-    this.stepIn(nowMs)
     const { pace } = this
     if (!this.isBusy) return pace.rests(nowMs)
     pace.busy(nowMs)
@@ -153,17 +152,6 @@ export class Simplex {
     if (waitedMs >= delayMs / 4) this.teller.nudge(this.view, this.ballots)
     this.teller.tellAgain(this.ballots, pace.progressAtMs, nowMs)
     this.deliver()
-    this.countOwn()
-  }
-
-  /** Votes where this member has been a spare for long enough (`crews.ts`). */
-  stepIn(nowMs: number): void {
-    const view = this.crews.overdue(nowMs)
-    if (view === undefined || view <= this.finalView || this.end !== undefined) return
-    this.nowMs = nowMs
-    const certificate = this.ballots.of(view).certificates.notarize
-    if (certificate !== undefined) this.voter.finalize(certificate)
-    this.tryNotarize()
     this.countOwn()
   }
 
@@ -251,10 +239,10 @@ export class Simplex {
     const isOld = this.nowMs - this.pace.enteredAtMs > delayMs || this.clocks.isOld(times, staleMs / 2)
     if (!isEmpty && isOld) return this.nullify()
     const place = { epoch: this.epoch, view, parentView: tip.view, parentHash: tip.hash, index: tip.nextIndex }
-    const block = { ...place, ...times, batches, change }
+    const plain = { ...place, ...times, batches, change }
+    const block = { ...plain, heir: this.crews.heirFor(plain) }
     const vote = this.voter.signed('notarize', view, ports.hashOf(block))
     const proposal = (this.ballots.of(view).proposal = { block, proof, vote })
-    this.crews.meet(block, this.nowMs)
     this.notarize(proposal, vote, { type: 'proposal', proposal })
   }
 
@@ -262,7 +250,7 @@ export class Simplex {
   private consider(proposal: Proposal): void {
     const { block, proof, vote } = proposal
     const { view } = block
-    const isFitting = vote.kind === 'notarize' && vote.view === view && vote.signer === this.turns.leaderOf(view)
+    const isFitting = vote.kind === 'notarize' && vote.view === view && this.turns.mayBeLeader(proposal)
     // Whoever is far behind comes into the present view by its proof.
     const isReached = view <= this.view + viewsAhead || proof.at(-1)?.view === view - 1
     if (!isFitting || view <= this.finalView || !isReached) return
@@ -275,7 +263,7 @@ export class Simplex {
       if (!this.ballots.isValid(certificate)) return
       this.certified(certificate)
     }
-    if (view <= this.finalView) return
+    if (view <= this.finalView || !this.turns.isLeader(proposal)) return
     const round = this.ballots.of(view)
     if (round.proposal === undefined) round.proposal = proposal
     else round.isSplit = round.certificates.notarize === undefined
@@ -296,13 +284,14 @@ export class Simplex {
     if (proposal === undefined || isSplit || !this.voter.mayNotarize(this.view)) return
     const judgement = this.admission.judge(proposal)
     if (judgement === 'never') this.nullify()
-    if (judgement !== 'yes' || this.crews.meet(proposal.block, this.nowMs)) return
+    if (judgement !== 'yes') return
     const vote = this.voter.signed('notarize', this.view, proposal.vote.hash)
     this.notarize(proposal, vote, { type: 'vote', vote })
   }
 
   private notarize(proposal: Proposal, vote: Vote, message: Message): void {
     this.chain.add(vote.hash, proposal.block)
+    this.crews.meet(proposal)
     this.effects.notes.push(...this.losses.notesFor(proposal))
     this.voter.cast(vote, message)
   }
@@ -315,16 +304,16 @@ export class Simplex {
 
   /** A member's vote has come. */
   private hear(from: MemberId, vote: Vote): void {
+    // Also votes that come after the quorum show that their member is there.
+    if (from === vote.signer && vote.view <= this.view) this.turns.hear(from, vote.view)
     // Who votes to make the newest block final is only late.
     if (vote.view === this.finalView && vote.kind === 'finalize') return
     if (vote.view <= this.finalView) return this.teller.help(from, this.nowMs)
     if (vote.view > this.view + viewsAhead) return
     const isSlow = vote.view <= this.view && this.nowMs - this.pace.enteredAtMs >= this.options.delayMs
     if (isSlow) this.teller.answer(from, this.ballots.of(vote.view), this.nowMs)
-    // Votes that come after the quorum only show that their member is there.
-    if (this.ballots.known(vote.view)?.certificates[vote.kind] !== undefined) {
-      if (from === vote.signer) this.turns.hear(from, vote.view)
-    } else if (this.ballots.isSigned(vote)) this.count(vote)
+    const isNeeded = this.ballots.known(vote.view)?.certificates[vote.kind] === undefined
+    if (isNeeded && this.ballots.isSigned(vote)) this.count(vote)
   }
 
   /** Counts a vote that is verified, or this member's own. */
@@ -350,7 +339,7 @@ export class Simplex {
     const round = this.ballots.of(view)
     round.certify(certificate)
     this.clocks.compare(certificate, round.own[kind])
-    if (kind === 'notarize' && view >= this.view && !this.crews.standsBy(view)) this.voter.finalize(certificate)
+    if (kind === 'notarize' && view >= this.view) this.voter.finalize(certificate)
     if (kind === 'finalize') {
       this.pace.progressed(this.nowMs)
       this.chain.final = hash

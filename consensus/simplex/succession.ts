@@ -1,6 +1,7 @@
 /** Which block may follow which: what a leader builds on, and how others judge that. */
 import type { Ballots } from './ballots.ts'
 import type { Chain, Tip } from './chain.ts'
+import type { Turns } from './turns.ts'
 import { medianOf } from './types.ts'
 import type { Block, Certificate, Proposal } from './types.ts'
 
@@ -10,8 +11,10 @@ export type Judgement = 'yes' | 'wait' | 'never'
 export class Succession {
   private readonly ballots: Ballots
   private readonly chain: Chain
+  private readonly turns: Turns
 
-  constructor(ballots: Ballots, chain: Chain) {
+  constructor(ballots: Ballots, chain: Chain, turns: Turns) {
+    this.turns = turns
     this.ballots = ballots
     this.chain = chain
   }
@@ -25,7 +28,10 @@ export class Succession {
       const round = ballots.known(before)
       const nullified = round?.certificates.nullify
       // If a view has both, its block can't be final, and perhaps nobody has it any more.
-      const certificate = isFinal ? chain.proof : nullified === undefined ? round?.certified : undefined
+      const newest = isFinal ? chain.proof : nullified === undefined ? round?.certified : undefined
+      // A crew has verified the votes for the block already, and has not got those for its finality.
+      const notarized = this.turns.heirOf(view) === undefined ? undefined : round?.certificates.notarize
+      const certificate = notarized ?? newest
       if (certificate !== undefined || isFinal) {
         const tip = chain.tipOf(certificate?.hash ?? chain.final)
         if (certificate !== undefined) proof.push(certificate)
@@ -57,6 +63,7 @@ export class Succession {
     const { logTime, wallTime } = timesOf(tip, proof)
     if (block.change !== undefined && block.batches.length > 0) return 'never'
     if (chain.isEndedBy(parentHash) && (block.change !== undefined || block.batches.length > 0)) return 'never'
+    if (!this.turns.mayName(block, tip.logTime)) return 'never'
     const isRight = block.index === tip.nextIndex && block.logTime === logTime && block.wallTime === wallTime
     return isRight ? 'yes' : 'never'
   }

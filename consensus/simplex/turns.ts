@@ -1,20 +1,71 @@
-/** Whose turn it is to propose, and for whom nobody waits any more. */
+/**
+ * Whose turn it is to propose, and for whom nobody waits any more.
+ *
+ * The members lead in turn. But a block may name an heir, who leads the next view if that follows the block. Safety does not depend on who
+ * leads, nor on members agreeing about it. So that no liar keeps the lead, no heir leads every seventh view, and those go round all
+ * members, too. Nor can it keep the lead and dawdle: a block that follows a slow view may name nobody.
+ */
+import type { Ballots } from './ballots.ts'
+import type { Chain } from './chain.ts'
 import type { Round } from './round.ts'
 import { faultyOf, quorumOf } from './types.ts'
-import type { MemberId } from './types.ts'
+import type { Block, MemberId, Proposal } from './types.ts'
+
+/** A block with an heir follows its parent by so much log time at most. */
+export const heirWithinMs = 100
 
 export class Turns {
   private readonly members: readonly MemberId[]
   /** The newest view in which each member has voted. */
   private readonly heard = new Map<MemberId, number>()
   private since = 0
+  /** No heir leads a view whose number is a multiple of this, which has no factor in common with the number of members. */
+  private readonly period: number
+  private readonly ballots: Pick<Ballots, 'known'>
+  private readonly chain: Pick<Chain, 'get'>
 
-  constructor(members: readonly MemberId[]) {
+  constructor(members: readonly MemberId[], ballots: Pick<Ballots, 'known'>, chain: Pick<Chain, 'get'>) {
     this.members = members
+    this.period = [7, 5, 3].find((prime) => members.length % prime !== 0) ?? 1
+    this.ballots = ballots
+    this.chain = chain
   }
 
   leaderOf(view: number): MemberId {
+    return this.heirOf(view) ?? this.inTurn(view)
+  }
+
+  private inTurn(view: number): MemberId {
     return this.members[view % this.members.length] as MemberId
+  }
+
+  /** Who leads a view out of turn, as far as is known here. */
+  heirOf(view: number): MemberId | undefined {
+    const before = this.ballots.known(view - 1)
+    const hash = before?.certificates.nullify === undefined ? before?.certified?.hash : undefined
+    return hash === undefined ? undefined : this.namedBy(hash, view)
+  }
+
+  private namedBy(hash: string, view: number): MemberId | undefined {
+    const parent = this.chain.get(hash)
+    return parent?.view === view - 1 && view % this.period !== 0 ? parent.heir : undefined
+  }
+
+  /** Whether a proposal is worth verifying: its signer has the turn, or is named by the parent of its block. */
+  mayBeLeader({ block, vote: { signer } }: Proposal): boolean {
+    return signer === this.inTurn(block.view) || signer === this.namedBy(block.parentHash, block.view)
+  }
+
+  /** Whether the signer of such a proposal leads, now that its proof is known: any block can name an heir, but only a certified one counts. */
+  isLeader({ block, vote: { signer } }: Proposal): boolean {
+    return (
+      signer === this.inTurn(block.view) || this.ballots.known(block.view - 1)?.certified?.hash === block.parentHash
+    )
+  }
+
+  /** Whether a block may name its heir, behind a parent with this time. */
+  mayName({ heir, logTime }: Block, parentTime: number): boolean {
+    return heir === undefined || (this.members.includes(heir) && logTime - parentTime <= heirWithinMs)
   }
 
   /** What was heard before this view does not count: this member has just started. */

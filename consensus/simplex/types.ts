@@ -50,6 +50,8 @@ export interface Block {
   readonly batches: readonly string[]
   /** The change of members that ends the epoch, in a block without batches. */
   readonly change: Uint8Array | undefined
+  /** Who is to lead the next view out of turn (`turns.ts`). */
+  readonly heir?: MemberId | undefined
 }
 
 /** A block with the certificates that allow it: that of its parent, then the nullifications of all views in between. */
@@ -90,8 +92,10 @@ export type Message =
   | { readonly type: 'want'; readonly hash: string; readonly index: number }
   /** Blocks that follow each other, and what makes the last one final. */
   | { readonly type: 'chain'; readonly blocks: readonly Block[]; readonly certificate: Certificate | undefined }
+  /** A small batch, which travels with the others. It is for whoever keeps the content. */
+  | { readonly type: 'batch'; readonly bytes: Uint8Array }
 
-/** The epoch that a message or a note belongs to; undefined for a question, and for a reserve. */
+/** The epoch that a message or a note belongs to; undefined for a question, a batch and a reserve. */
 export function epochOf(message: Message | Note): number | undefined {
   switch (message.type) {
     case 'vote':
@@ -103,6 +107,7 @@ export function epochOf(message: Message | Note): number | undefined {
     case 'chain':
       return message.certificate?.epoch ?? message.blocks[0]?.epoch
     case 'want':
+    case 'batch':
     case 'reserve':
       return undefined
   }

@@ -25,19 +25,19 @@ async function cluster() {
 
 afterEach(() => void vi.restoreAllMocks())
 
-test('a put then takes fewer than 15 frames and 14 signatures to verify', async () => {
+test('a put then takes fewer than 11 frames and 11 signatures to verify', async () => {
   const { puts, close } = await cluster()
   await puts(8)
   const [frames, verified] = [vi.spyOn(Links.prototype, 'sendParts'), vi.spyOn(Epochs.prototype, 'hasSigned')]
-  await puts(32)
-  expect(frames.mock.calls.length / 32).toBeLessThan(15)
-  expect(verified.mock.calls.length / 32).toBeLessThan(14)
+  await puts(28)
+  expect(frames.mock.calls.length / 28).toBeLessThan(11)
+  expect(verified.mock.calls.length / 28).toBeLessThan(11)
   await close()
 })
 
 test('the others have the last write soon after, whichever view it was in', async () => {
   const { nodes, puts, world, close } = await cluster()
-  for (let count = 9; count <= 12; count++) {
+  for (let count = 9; count <= 15; count++) {
     await puts(count)
     await world.pass(30)
     const found = await Promise.all(nodes.map((node) => node.store.get('k', { consistency: 'committed' })))

@@ -196,6 +196,13 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
     expect([...scene.given.values()].flat().length).toBeGreaterThan(10)
     expect(scene.all.some(({ type }) => type === 'want')).toBe(true)
   },
+  usurper(scene) {
+    scene.say({ type: 'proposal', proposal: scene.proposal(blockOf(5)) })
+    const hash = idOf(scene.blocks[0] as Block)
+    for (const signer of [2, 3]) scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, hash, signer) })
+    expect(scene.blocks.at(-1)).toMatchObject({ view: 6, parentHash: hash, heir: 1, batches: [] })
+    expect(scene.votes.every(isSigned)).toBe(true)
+  },
   'false snapshots'(scene) {
     const honest = new ByteWriter()
     for (const byte of [posts.state, 1]) honest.u8(byte)

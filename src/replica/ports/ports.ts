@@ -103,7 +103,7 @@ export interface ReplicaSizes {
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
-  /** From which quick block of one member on only a quorum works on a view, where members may lie. For tests. */
+  /** From which quick block of one member on that member leads, where members may lie. For tests. */
   readonly quickBlocks?: number
 }
 

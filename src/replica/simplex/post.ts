@@ -1,8 +1,8 @@
 /**
- * What members tell each other about the order, as frames. What is told within a turn leaves together at its end; votes that a member
- * does not wait for are held back (`held-votes.ts`).
+ * What members tell each other about the order, as frames. What is told within a turn leaves together at its end; what a member
+ * does not wait for is held back (`held-votes.ts`, `held-blocks.ts`).
  *
- *   0 messages   as the core makes them, one behind the other
+ *   0 messages   as the core makes them, and small batches, one behind the other
  *   1 batch      as it travels
  *   2 wanted     uint count, {32 bytes of a batch's id}*
  *   3 gone       u64 index: what was wanted lies before this entry, and is not in the log any more
@@ -20,6 +20,7 @@ import type { MemberId, Message, Simplex } from '../../../consensus/simplex/inde
 import { frameKinds } from '../../wire/index.ts'
 import type { PeerChannel } from '../members/links.ts'
 import type { Peers } from '../members/peers.ts'
+import { HeldBlocks } from './held-blocks.ts'
 import { HeldVotes } from './held-votes.ts'
 
 const kinds = {
@@ -28,9 +29,11 @@ const kinds = {
 } as const
 const wantedMax = 256
 const idBytes = 32
+/** A batch up to this size does not hold up the votes behind it. */
+const smallBytes = 4096
 
 export interface PostReader {
-  message(message: Message): void
+  message(message: Exclude<Message, { readonly type: 'batch' }>): void
   batch(bytes: Uint8Array): void
   wanted(ids: readonly string[]): void
   gone(index: number): void
@@ -54,6 +57,7 @@ export class Post {
   private readonly options: PostOptions
   private readonly open = new Map<MemberId, ByteWriter>()
   private readonly held = new HeldVotes()
+  private readonly heldBlocks = new HeldBlocks()
   /** Who was greeted, and has got everything since then. */
   private readonly greeted = new Set<MemberId>()
 
@@ -63,11 +67,9 @@ export class Post {
 
   /** Adds a message; 0 stands for everybody. */
   add(to: MemberId, message: Message): void {
-    const crews = this.options.core()?.crews
     let bytes: Uint8Array | undefined
     for (const one of this.receivers(to)) {
-      const mayWait = to === 0 && crews?.isAwaited(one, message) === false
-      if (this.held.holds(one, message, mayWait ? this.options.nowMs() + crews.patienceMs : undefined)) continue
+      if (this.holds(one, message, to === 0 ? this.untilMs(one, message) : undefined)) continue
       if (bytes === undefined) {
         const writer = new ByteWriter(512)
         writeMessage(writer, message)
@@ -77,23 +79,49 @@ export class Post {
     }
   }
 
+  /** Until when a message for everybody may be held back from a member; undefined if not at all. */
+  private untilMs(to: MemberId, message: Message): number | undefined {
+    const core = this.options.core()
+    if (core === undefined) return undefined
+    const { crews, view } = core
+    const isAwaited = message.type === 'batch' ? crews.needsBatches(to, view) : crews.isAwaited(to, message)
+    return isAwaited ? undefined : this.options.nowMs() + crews.patienceMs
+  }
+
+  private holds(to: MemberId, message: Message, untilMs: number | undefined): boolean {
+    if (untilMs === undefined || (message.type !== 'batch' && message.type !== 'proposal'))
+      return this.held.holds(to, message, untilMs)
+    this.heldBlocks.hold(to, message, untilMs)
+    return true
+  }
+
+  /** Adds a new batch of this member for everybody. */
+  own(bytes: Uint8Array): void {
+    if (bytes.length <= smallBytes) this.add(0, { type: 'batch', bytes })
+    else this.batch(0, bytes)
+  }
+
+  /** Whatever a member is told comes behind the blocks that were held back from it. */
   private letterTo(member: MemberId): ByteWriter {
     let letter = this.open.get(member)
     if (letter === undefined) {
       this.open.set(member, (letter = new ByteWriter(640)))
       letter.u8(kinds.messages)
     }
+    for (const message of this.heldBlocks.take(member, this.options.core())) writeMessage(letter, message)
     return letter
   }
 
-  /** Sends what was added, and the votes that were held back for long enough. */
+  /** Sends what was added, and what was held back for long enough. */
   flush(): void {
-    for (const { to, vote } of this.held.due(this.options.nowMs()))
-      writeMessage(this.letterTo(to), { type: 'vote', vote })
+    const [core, nowMs] = [this.options.core(), this.options.nowMs()]
+    for (const to of this.heldBlocks.due(nowMs, (one) => core?.crews.needsBatches(one, core.view) !== false))
+      this.letterTo(to)
+    for (const { to, vote } of this.held.due(nowMs)) writeMessage(this.letterTo(to), { type: 'vote', vote })
     if (this.open.size === 0) return
-    // Each frame takes a while to send, so those go first that somebody waits for.
-    const crews = this.options.core()?.crews
-    for (const [to, letter] of this.open) if (crews?.isSpare(to) !== true) this.send(to, letter)
+    // Each frame takes a while to send, and the others wait for the leader.
+    const leader = core?.leader
+    for (const [to, letter] of this.open) if (to === leader) this.send(to, letter)
     for (const [to, letter] of this.open) this.send(to, letter)
   }
 
@@ -102,9 +130,9 @@ export class Post {
     this.tell(to, 'control', letter.view())
   }
 
-  /** When the next vote that is held back is to leave. */
+  /** When the next message that is held back is to leave. */
   get dueAtMs(): number {
-    return this.held.dueAtMs
+    return Math.min(this.held.dueAtMs, this.heldBlocks.dueAtMs)
   }
 
   /**
@@ -186,9 +214,10 @@ export class Post {
     this.tell(to, 'control', framed(kinds.state, frame))
   }
 
-  /** About reads. Whoever asks waits for the votes, too. */
+  /** About reads. Whoever asks waits for what was held back, too. */
   read(to: MemberId, frame: Uint8Array): void {
     const view = (this.options.core()?.view ?? 0) + 1
+    if (this.heldBlocks.has(to)) this.letterTo(to)
     for (const { vote } of to === 0 ? [] : this.held.awaited(to, view))
       writeMessage(this.letterTo(to), { type: 'vote', vote })
     this.tell(to, 'control', framed(kinds.read, frame))
@@ -227,7 +256,11 @@ export function readPost(payload: Uint8Array, each: PostReader): void {
   if (kind === kinds.state) return each.state(payload.subarray(1))
   if (kind === kinds.read) return each.read(payload.subarray(1))
   if (kind === kinds.messages) {
-    while (reader.remaining > 0) each.message(readMessage(reader))
+    while (reader.remaining > 0) {
+      const message = readMessage(reader)
+      if (message.type === 'batch') each.batch(message.bytes)
+      else each.message(message)
+    }
     return
   }
   if (kind === kinds.gone) return each.gone(reader.u64())

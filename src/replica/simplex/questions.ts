@@ -10,6 +10,8 @@ import { Past } from './past.ts'
 import type { Post } from './post.ts'
 
 const askAgainMs = 50
+/** A proposal often comes before a batch that it names, which has another way. */
+const underWayMs = 20
 /** Stands for no block. */
 const noHash = latin1(new Uint8Array(32))
 
@@ -26,6 +28,7 @@ export class Questions {
   private readonly options: QuestionsOptions
   private asked = 0
   private askedAtMs = -Infinity
+  private missingSinceMs: number | undefined
 
   constructor(options: QuestionsOptions) {
     this.options = options
@@ -38,9 +41,12 @@ export class Questions {
    */
   ask(lacking: FinalBlock | undefined, landedAt: number | undefined): void {
     const { batches, clock, post } = this.options
+    if (batches.missing.size === 0) this.missingSinceMs = undefined
     if (batches.missing.size === 0 && lacking === undefined && landedAt === undefined) return
-    const { others } = this.options.electorate
     const nowMs = clock.monotonicMs()
+    this.missingSinceMs ??= nowMs
+    if (lacking === undefined && landedAt === undefined && nowMs - this.missingSinceMs < underWayMs) return
+    const { others } = this.options.electorate
     const to = others[this.asked % others.length]
     if (to === undefined || nowMs - this.askedAtMs < askAgainMs) return
     this.asked++

@@ -267,14 +267,13 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private submit(core: Simplex, batches: readonly Batch[]): void {
     for (const batch of batches) {
       this.batches.add(batch)
-      this.post.batch(0, batch.bytes)
+      this.post.own(batch.bytes)
     }
     core.contentChanged(this.nowMs())
   }
 
-  /** Does what the core has handed out, and lets votes go that were held back for long enough. */
+  /** Does what the core has handed out, and lets go what was held back for long enough. */
   private settle(core: Simplex): void {
-    core.stepIn(this.nowMs())
     while (core.hasEffects) {
       const effects = core.take()
       this.measures.add(effects, core.view)
@@ -287,7 +286,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (this.course.mayCommit(core)) this.commit(core)
     this.reads.settle(core)
     this.course.turn(core)
-    this.ticker.alarm(Math.min(this.post.dueAtMs, core.crews.standby?.untilMs ?? Infinity))
+    this.ticker.alarm(this.post.dueAtMs)
   }
 
   private saved(all: readonly Effects[]): void {

@@ -123,9 +123,12 @@ export class Liar implements Tongue {
       if (!isTold) this.options.lied()
       return isTold ? undefined : []
     }
-    if (lie.says === undefined) return undefined
+    if (lie.says === undefined && lie.gives === undefined) return undefined
     const honest = messagesIn(payload)
-    const told = honest.map((message) => lie.says?.(message, to) ?? [message])
+    const told = honest.map((message) => {
+      if (message.type === 'batch') return lie.gives?.(to) === false ? [] : [message]
+      return lie.says?.(message, to) ?? [message]
+    })
     if (told.every((instead, at) => instead.length === 1 && instead[0] === honest[at])) return undefined
     this.options.lied()
     const messages = told.flat()
@@ -136,8 +139,11 @@ export class Liar implements Tongue {
     if (frame[1] !== frameKinds.bft) return
     const payload = frame.subarray(2)
     if (payload[0] === posts.batch) this.lie.gets?.(payload.slice(1))
-    else if (payload[0] === posts.messages && this.lie.hears !== undefined)
-      for (const message of messagesIn(payload)) this.lie.hears(message)
+    if (payload[0] !== posts.messages) return
+    for (const message of messagesIn(payload)) {
+      if (message.type === 'batch') this.lie.gets?.(message.bytes.slice())
+      else this.lie.hears?.(message)
+    }
   }
 }
 

@@ -7,6 +7,7 @@ import { nodeCrypto } from '../../storage/index.ts'
 import type { LieName } from '../reached/rows.ts'
 import { falseSnapshots } from './false-states.ts'
 import type { Lie, Liar } from './liar.ts'
+import { usurper } from './usurper.ts'
 
 const voteKinds: readonly VoteKind[] = ['notarize', 'nullify', 'finalize']
 const kept = 200
@@ -224,5 +225,6 @@ export const lies: Readonly<Record<LieName, (liar: Liar) => Lie>> = {
   'wrong clock': wrongClock,
   hoarder,
   flooder,
+  usurper,
   'false snapshots': falseSnapshots,
 }

@@ -130,6 +130,7 @@ export const lieNames = [
   'wrong clock',
   'hoarder',
   'flooder',
+  'usurper',
   'false snapshots',
 ] as const
 

@@ -22,7 +22,8 @@ const messages: readonly Message[] = [
   { type: 'certificate', certificate: certificateOf('finalize') },
   { type: 'proposal', proposal: { block, proof: [certificateOf('notarize')], vote: voteOf('notarize') } },
   { type: 'want', hash, index: 7 },
-  { type: 'chain', blocks: [block], certificate: certificateOf('finalize') },
+  { type: 'chain', blocks: [block, { ...block, heir: 3 }], certificate: certificateOf('finalize') },
+  { type: 'batch', bytes: Uint8Array.of(1, 2, 3) },
 ]
 
 function bytesOf(message: Message): Uint8Array {
@@ -66,7 +67,7 @@ test('what is too long or out of range is malformed', () => {
   }
   const bytes = bytesOf({ type: 'vote', vote: voteOf('nullify') })
   for (const [at, value] of [
-    [0, 5],
+    [0, 6],
     [1, 3],
     [9, 255],
   ] as const) {

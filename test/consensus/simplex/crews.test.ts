@@ -1,71 +1,112 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Crews } from '../../../consensus/simplex/crews.ts'
 import { Turns } from '../../../consensus/simplex/turns.ts'
-import type { Block, Message, VoteKind } from '../../../consensus/simplex/types.ts'
+import type { Block, Message, Proposal, VoteKind } from '../../../consensus/simplex/types.ts'
 
 const four = [1, 2, 3, 4]
 
-/** The name of a batch is its sender. */
+/** What one member knows. The hash of a block is its view, and the name of a batch is its sender. */
 function memberOf(self: number, members = four) {
-  const turns = new Turns(members)
-  const crews = new Crews({ self, members, delayMs: 500, content: { senderOf: ([id]) => Number(id) } }, turns)
-  /** Whether the member is a spare for this block. Those in `heard` have voted lately. */
-  const meet = (view: number, { sender = 1, logTime = view, heard = members } = {}): boolean => {
+  const blocks = new Map<string, Block>()
+  const rounds = new Map<number, { certified?: { hash: string }; certificates: { nullify?: object } }>()
+  const chain = { get: (hash: string) => blocks.get(hash) }
+  const turns = new Turns(members, { known: (view) => rounds.get(view) as never }, chain)
+  const crews = new Crews({ self, members, delayMs: 500, content: { senderOf: ([id]) => Number(id) } }, turns, chain)
+  /** A view goes well. Those in `heard` have voted lately. Returns its leader. */
+  const pass = (view: number, { sender = 1, logTime = view, heard = members } = {}): number => {
     for (const id of heard) turns.hear(id, view)
-    return crews.meet({ view, logTime, batches: [`${sender}`] } as unknown as Block, logTime)
+    const plain = { view, logTime, parentHash: `${view - 1}`, batches: [`${sender}`] } as unknown as Block
+    const [block, signer] = [{ ...plain, heir: crews.heirFor(plain) }, turns.leaderOf(view)]
+    crews.meet({ block, vote: { signer } } as Proposal)
+    blocks.set(`${view}`, block)
+    rounds.set(view, { certified: { hash: `${view}` }, certificates: {} })
+    return signer
   }
-  return { crews, meet }
+  return { blocks, crews, pass, rounds, turns }
 }
 
-/** Who is a spare in each of the views up to the last one. */
-function spares(last: number, how: (view: number) => object = () => ({}), members = four): string[] {
-  const all = members.map((id) => ({ id, ...memberOf(id, members) }))
-  return Array.from({ length: last }, (_, at) =>
-    all.flatMap(({ id, meet }) => (meet(at + 1, how(at + 1)) ? [id] : [])).join(''),
-  )
+/** The leaders of the views from 1 to the last one. */
+function leaders(last: number, how: (view: number) => object = () => ({}), members = four): string {
+  const { pass } = memberOf(1, members)
+  return Array.from({ length: last }, (_, at) => pass(at + 1, how(at + 1))).join('')
 }
 
-const vote = (kind: VoteKind, view: number): Message => ({ type: 'vote', vote: { kind, view } }) as Message
+describe('an heir', () => {
+  test('leads after five quick blocks of its own, but for every seventh view, and those go round', () => {
+    expect(leaders(29, () => ({ sender: 2 }))).toBe('2341224' + '2222223' + '2222222' + '2222221' + '2')
+  })
 
-test('from the fifth quick block of a sender on there is a spare, but for every eighth view', () => {
-  expect(spares(12)).toEqual(['', '', '', '', '4', '2', '2', '', '4', '2', '2', '4'])
+  test('leaves views to all of seven members, too', () => {
+    const found = leaders(40, () => ({}), [1, 2, 3, 4, 5, 6, 7])
+    expect(new Set(found.slice(5)).size).toBe(7)
+  })
+
+  test.each([
+    ['a block of another sender', (view: number) => ({ sender: view === 8 ? 2 : 1 }), '123412'],
+    ['a view that took more than 100 ms', (view: number) => ({ logTime: view < 8 ? view : view + 100 }), '123411'],
+    ['a view that took 100 ms', (view: number) => ({ logTime: view < 8 ? view : view + 99 }), '111111'],
+  ])('after %s', (_name, how, expected) => {
+    expect(leaders(14, how).slice(7, 13)).toBe(expected)
+  })
+
+  test('is not named while blocks come slowly, or a member is silent', () => {
+    expect(leaders(12, (view) => ({ logTime: 51 * view }))).toBe('234123412341')
+    expect(leaders(20, () => ({ heard: [1, 2, 4] })).slice(12)).toBe('23412341')
+  })
+
+  test('does not lead if the view of its block was given up, too', () => {
+    const { pass, rounds, turns } = memberOf(1)
+    for (let view = 1; view <= 8; view++) pass(view)
+    expect(turns.leaderOf(9)).toBe(1)
+    rounds.set(8, { certified: { hash: '8' }, certificates: { nullify: {} } })
+    expect(turns.leaderOf(9)).toBe(2)
+  })
+
+  test('counts only if a quorum has voted for the block that names it', () => {
+    const { blocks, pass, turns } = memberOf(1)
+    for (let view = 1; view <= 8; view++) pass(view)
+    blocks.set('made up', { view: 8, heir: 4 } as Block)
+    const by = (signer: number, parentHash: string) =>
+      ({ block: { view: 9, parentHash }, vote: { signer } }) as Proposal
+    const leads = (proposal: Proposal) => turns.mayBeLeader(proposal) && turns.isLeader(proposal)
+    expect([by(1, '8'), by(3, '8'), by(4, 'made up')].map(leads)).toEqual([true, false, false])
+  })
+
+  test('must be a member, and can not be named after a slow view', () => {
+    const { turns } = memberOf(1)
+    const named = (heir: number | undefined, logTime: number) => turns.mayName({ heir, logTime } as Block, 0)
+    expect([named(2, 100), named(2, 101), named(5, 1), named(undefined, 101)]).toEqual([true, false, false, true])
+  })
 })
 
-test('of seven members two are spares, and never the sender or one of the next two leaders', () => {
-  const members = [1, 2, 3, 4, 5, 6, 7]
-  const found = spares(15, () => ({ sender: 3 }), members).slice(8)
-  expect(found.map((ids) => ids.length)).toEqual([2, 2, 2, 2, 2, 2, 2])
-  for (const [at, ids] of found.entries())
-    for (const needed of [3, 1 + ((at + 9) % 7), 1 + ((at + 10) % 7)]) expect(ids).not.toContain(`${needed}`)
-})
+describe('in the view of an heir', () => {
+  const awaiting = (self: number, kind: VoteKind, view: number, members = four): number[] => {
+    const { crews, pass } = memberOf(self, members)
+    for (let at = 1; at <= view; at++) pass(at, { sender: 3 })
+    const message = { type: 'vote', vote: { kind, view, signer: self } } as Message
+    return members.filter((to) => to !== self && crews.isAwaited(to, message))
+  }
 
-test.each([
-  ['a block of another sender', (view: number) => ({ sender: view === 6 ? 2 : 1 }), 11],
-  ['a view that took long', (view: number) => ({ logTime: view < 6 ? view : view + 20 }), 10],
-])('after %s all work again for a while', (_name, how, again) => {
-  const found = spares(11, how)
-  expect(found.findIndex((ids, at) => at >= 5 && ids !== '') + 1).toBe(again)
-})
+  test('the crew awaits votes for the block, only the heir those for finality, and everybody those against the view', () => {
+    expect([awaiting(4, 'notarize', 9), awaiting(4, 'finalize', 9), awaiting(3, 'finalize', 9)]).toEqual([
+      [1, 3],
+      [3],
+      [],
+    ])
+    expect(awaiting(4, 'nullify', 9)).toEqual([1, 2, 3])
+  })
 
-test('nobody is a spare while a member is silent', () => {
-  expect(spares(15, () => ({ heard: [1, 2, 4] })).slice(8)).toEqual(['', '', '', '', '', '', ''])
-})
+  test('of seven members two are spares', () => {
+    expect(awaiting(3, 'notarize', 9, [1, 2, 3, 4, 5, 6, 7])).toEqual([4, 5, 6, 7])
+  })
 
-test('the crew awaits votes for the block, only the sender those for finality, and everybody those against a view', () => {
-  const { crews, meet } = memberOf(3)
-  for (let view = 1; view <= 5; view++) meet(view)
-  const awaiting = (kind: VoteKind, view: number): number[] =>
-    [1, 2, 4].filter((to) => crews.isAwaited(to, vote(kind, view)))
-  expect([awaiting('notarize', 5), awaiting('finalize', 5)]).toEqual([[1, 2], [1]])
-  expect([awaiting('nullify', 5), awaiting('finalize', 4)]).toEqual([
-    [1, 2, 4],
-    [1, 2, 4],
-  ])
-})
-
-test('a spare steps in after 20 ms, once', () => {
-  const { crews, meet } = memberOf(4)
-  for (let view = 1; view <= 5; view++) meet(view)
-  expect([crews.overdue(24), meet(5)]).toEqual([undefined, true])
-  expect([crews.overdue(25), crews.overdue(26), meet(5)]).toEqual([5, undefined, false])
+  test('the spare needs no batches, until a view comes in which all work', () => {
+    const { crews, pass } = memberOf(3)
+    for (let view = 1; view <= 13; view++) pass(view, { sender: 3 })
+    expect([13, 14].map((view) => [1, 2, 4].filter((to) => crews.needsBatches(to, view)).join(''))).toEqual([
+      '14',
+      '124',
+    ])
+    expect(awaiting(4, 'finalize', 14)).toEqual([1, 2, 3])
+  })
 })

@@ -103,6 +103,10 @@ export const climates = {
   untimely: { ...founders, liars: { n3: 'wrong clock' }, stateClients: 3, weights: only({ pause: 1 }) },
   /** One member tells again what was long over. */
   replays: { ...founders, liars: { n4: 'replayer' }, weights: only({ pause: 1, crash: 1 }) },
+  /** One member names itself as the heir of its blocks, and views are quick. */
+  usurped: {
+    ...{ ...founders, liars: { n2: 'usurper' }, everyMs: 20, delayMs: [1, 3], weights: only({ 'wall clock jump': 1 }) },
+  },
   /** Logs are short and views quick, so members that were down need a state, and one member sends false ones. */
   'false states': {
     ...founders,

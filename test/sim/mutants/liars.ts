@@ -105,6 +105,13 @@ export const liars: readonly Mutant[] = [
     breaks: ['batches come once'],
   },
   {
+    name: 'heir-for-ever',
+    why: 'an heir may lead every view, so a liar that has the lead keeps it, and orders nothing',
+    climate: 'usurped',
+    patches: [{ file: 'consensus/simplex/turns.ts', find: ' && view % this.period !== 0 ?', replace: ' ?' }],
+    breaks: ['progress'],
+  },
+  {
     name: 'read-of-one-member',
     why: 'a member answers linearizable reads without asking what others have made final',
     climate: 'aside',

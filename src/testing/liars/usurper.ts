@@ -1,0 +1,39 @@
+/** A liar that names itself as the heir of its blocks, and goes on proposing empty ones for as long as the others vote for them. */
+import { medianOf, nextIndexOf, quorumOf } from '../../../consensus/simplex/index.ts'
+import type { Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
+import type { Lie, Liar } from './liar.ts'
+
+export function usurper(liar: Liar): Lie {
+  let last: Proposal | undefined
+  let votes = new Map<number, Vote>()
+  const begin = (proposal: Proposal): Message => {
+    last = proposal
+    votes = new Map([[proposal.vote.signer, proposal.vote]])
+    return { type: 'proposal', proposal }
+  }
+  return {
+    says(message) {
+      if (message.type !== 'proposal' || !liar.isOwn(message.proposal.vote)) return [message]
+      const { block, vote } = message.proposal
+      if (last === undefined || block.view > last.block.view)
+        return [begin(liar.proposed(message.proposal, { ...block, batches: [], change: undefined, heir: vote.signer }))]
+      return block.view === last.block.view ? [{ type: 'proposal', proposal: last }] : []
+    },
+    hears(message) {
+      if (message.type !== 'vote' || message.vote.kind !== 'notarize' || message.vote.hash !== last?.vote.hash) return
+      votes.set(message.vote.signer, message.vote)
+      if (votes.size < quorumOf(liar.peers.length + 1)) return
+      const next = begin(successor(liar, last, [...votes.values()]))
+      for (const to of liar.peers) liar.tell(to, next)
+    },
+  }
+}
+
+function successor(liar: Liar, { block, vote }: Proposal, votes: readonly Vote[]): Proposal {
+  const { epoch, hash, view } = vote
+  const logTime = Math.max(block.logTime, medianOf(votes, 'clock'))
+  const wallTime = Math.max(block.wallTime, medianOf(votes, 'wall'))
+  const place = { view: view + 1, parentView: view, parentHash: hash, index: nextIndexOf(block) }
+  const proof = [{ kind: 'notarize', epoch, view, hash, votes } as const]
+  return liar.proposed({ block, proof, vote: { ...vote, view: view + 1 } }, { ...block, ...place, logTime, wallTime })
+}
