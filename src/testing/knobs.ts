@@ -272,6 +272,7 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       logSegmentBytes: random.pick([2 << 10, 8 << 10]),
       // Simulated clients are seldom quick enough for views with a crew.
       quickBlocks: random.pick([1, 1, 2, 5]),
+      manyCommands: random.pick([1, 2, 64]),
     },
     ...{ devices: 0, instances: 0, runners: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000, callMs: 5_000 },
     // Consumers whose grants end every second never get their shares: the lost ones outlive them by a second and a half.

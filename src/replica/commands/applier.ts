@@ -175,7 +175,7 @@ export class Applier {
         if (this.open === undefined && this.events.mustWait()) return
         const entry = run.entries[this.position] as Entry
         if (entry.index <= machine.appliedIndex) this.pass(entry)
-        else if (!this.applyEntry(machine, entry, untilMs)) return this.schedule()
+        else if (!this.applyEntry(machine, entry, run, untilMs)) return this.schedule()
         this.position++
         if (this.machine !== machine) break
         if (this.clock.monotonicMs() >= untilMs) return this.schedule()
@@ -192,7 +192,7 @@ export class Applier {
   }
 
   /** Applies one entry or goes on with it; false when time is up before its end. */
-  private applyEntry(machine: Machine, entry: Entry, untilMs: number): boolean {
+  private applyEntry(machine: Machine, entry: Entry, { isOwn }: CommittedRun, untilMs: number): boolean {
     if (this.open === undefined) {
       assert(
         entry.index === machine.appliedIndex + 1,
@@ -209,7 +209,7 @@ export class Applier {
         this.events.applied(entry)
         return true
       }
-      machine.startEntry(entry.index, entry.term, entry.data, batch !== undefined)
+      machine.startEntry(entry.index, entry.term, entry.data, batch !== undefined || isOwn === true)
       this.open = { batch, done: 0 }
     }
     for (let sinceLook = 1; machine.step(this.sink); sinceLook++) {

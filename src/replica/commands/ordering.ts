@@ -14,6 +14,8 @@ import type { MembershipView } from '../members/membership.ts'
 /** Committed entries that are applied together. */
 export interface CommittedRun {
   readonly entries: readonly Entry[]
+  /** This process has just given the entries their checksums. */
+  readonly isOwn?: boolean
 }
 
 /** What a member is at this moment. */

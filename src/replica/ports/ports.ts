@@ -105,6 +105,8 @@ export interface ReplicaSizes {
   readonly streamSizes?: Partial<StreamSizes>
   /** From which quick block of one member on that member leads, where members may lie. For tests. */
   readonly quickBlocks?: number
+  /** After a block with so many commands a leader lets batches gather, where members may lie. For tests. */
+  readonly manyCommands?: number
 }
 
 /** Defaults of {@link ReplicaTiming}: 50 ms heartbeats, elections after 0.5 to 1 s. */

@@ -24,6 +24,7 @@ export interface Batch {
   /** As it travels. */
   readonly bytes: Uint8Array
   readonly entry: Uint8Array
+  readonly commands: number
   readonly lastView: number
   readonly isMark: boolean
   /** The member that made it. */
@@ -60,7 +61,7 @@ export function readBatch(bytes: Uint8Array, from: number, crypto: Crypto): Batc
   const { count, logTime, wallTime } = readEntryHeader(entry)
   if (logTime !== 0 || wallTime !== 0) throw new NitroError('MalformedFrame', 'a batch tells a time')
   if (kind > 1 || (kind === 1 && count > 0)) throw new NitroError('MalformedFrame', 'a batch of an unknown kind')
-  return { id: latin1(crypto.sha256(bytes)), bytes, entry, lastView, isMark: kind === 1, from }
+  return { id: latin1(crypto.sha256(bytes)), bytes, entry, commands: count, lastView, isMark: kind === 1, from }
 }
 
 export class Batches implements Omit<Content, 'change'> {

@@ -7,6 +7,7 @@ import type { Block, Content } from '../../../consensus/simplex/index.ts'
 import { isRefusal } from '../members/signed-change.ts'
 import type { Batches } from './batches.ts'
 import type { Epochs } from './epochs.ts'
+import type { Gathering } from './gathering.ts'
 
 interface Asked {
   readonly signed: Uint8Array
@@ -83,8 +84,8 @@ export class Changes {
     this.asked = []
   }
 
-  /** What the core may order: batches, and the change. */
-  with(batches: Batches): Content {
+  /** What the core may order: batches once they have gathered, and the change. */
+  with(batches: Batches, gathering: Gathering): Content {
     const waiting = (): Uint8Array | undefined => this.waiting
     return {
       get isWaiting() {
@@ -93,8 +94,12 @@ export class Changes {
       get change() {
         return waiting()
       },
-      next: (view, taken) => batches.next(view, taken),
-      judge: (block, taken) => (this.mayBe(block) ? batches.judge(block, taken) : 'never'),
+      next: (view, taken) => gathering.next(view, batches.next(view, taken)),
+      judge: (block, taken) => {
+        const judgement = this.mayBe(block) ? batches.judge(block, taken) : 'never'
+        if (judgement === 'yes') gathering.seen(block.view, block.batches)
+        return judgement
+      },
       lacks: (ids) => batches.lacks(ids),
       senderOf: (ids) => batches.senderOf(ids),
       ordered: (block) => batches.ordered(block),

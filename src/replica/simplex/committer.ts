@@ -77,7 +77,7 @@ export class Committer {
     if (last === undefined) return false
     this.index = last.index
     finalLog.add(entries, standpoint)
-    apply({ entries: fresh })
+    apply({ entries: fresh, isOwn: true })
     return this.waiting.length === 0
   }
 }

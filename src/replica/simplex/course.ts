@@ -7,17 +7,19 @@
 import { latin1 } from '../../../base/index.ts'
 import { Simplex } from '../../../consensus/simplex/index.ts'
 import type { Base, FinalBlock, Message, Note, SimplexPorts } from '../../../consensus/simplex/index.ts'
+import type { ReplicaSizes } from '../ports/ports.ts'
 import type { Batches } from './batches.ts'
 import type { Committer } from './committer.ts'
 import type { Electorate } from './electorate.ts'
 import { baseBehind } from './ends.ts'
 import type { FinalLog } from './final-log.ts'
+import { Gathering } from './gathering.ts'
 import type { Jump } from './jump.ts'
 
 export interface CourseOptions {
   readonly selfId: number
   readonly delayMs: number
-  readonly quickBlocks: number | undefined
+  readonly sizes: Pick<ReplicaSizes, 'manyCommands' | 'quickBlocks'>
   readonly nowMs: () => number
   readonly ports: SimplexPorts
   readonly electorate: Electorate
@@ -34,6 +36,7 @@ export interface CourseOptions {
 
 export class Course {
   core: Simplex | undefined
+  readonly gathering: Gathering
   private readonly options: CourseOptions
   private isWriting = false
   /** Where an earlier process may have voted, which no core may forget. */
@@ -43,6 +46,7 @@ export class Course {
 
   constructor(options: CourseOptions) {
     this.options = options
+    this.gathering = new Gathering(options.batches, options.nowMs, options.sizes.manyCommands)
   }
 
   /**
@@ -58,8 +62,10 @@ export class Course {
 
   /** Begins at a place of the log, with what this member has noted since. */
   begin(base: Base, notes: readonly Note[]): Simplex {
-    const { batches, delayMs, electorate, nowMs, ports, quickBlocks, selfId: self } = this.options
-    const [members, content] = [electorate.epochs.votersOf(base.epoch), electorate.changes.with(batches)]
+    const { batches, delayMs, electorate, nowMs, ports, selfId: self } = this.options
+    const { quickBlocks } = this.options.sizes
+    const members = electorate.epochs.votersOf(base.epoch)
+    const content = electorate.changes.with(batches, this.gathering)
     this.reserves.push(...notes.filter(({ type }) => type === 'reserve'))
     const known = [...this.reserves, ...notes]
     this.core = new Simplex({ self, members, base, delayMs, quickBlocks, ports, content }, known, nowMs())

@@ -142,7 +142,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     })
     const { committer, jump } = this
     this.course = new Course({
-      ...{ selfId: raftId, delayMs: this.delayMs, nowMs: () => this.nowMs(), quickBlocks: options.sizes.quickBlocks },
+      ...{ selfId: raftId, delayMs: this.delayMs, nowMs: () => this.nowMs(), sizes: options.sizes },
       ...{ electorate, batches, committer, finalLog, jump },
       ports: {
         ...{ ...this.signatures.ports, ...voteClock(this.logClock, ports.clock) },
@@ -274,6 +274,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   /** Does what the core has handed out, and lets go what was held back for long enough. */
   private settle(core: Simplex): void {
+    if (this.course.gathering.isOver()) core.contentChanged(this.nowMs())
     while (core.hasEffects) {
       const effects = core.take()
       this.measures.add(effects, core.view)
@@ -286,7 +287,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (this.course.mayCommit(core)) this.commit(core)
     this.reads.settle(core)
     this.course.turn(core)
-    this.ticker.alarm(this.post.dueAtMs)
+    this.ticker.alarm(Math.min(this.post.dueAtMs, this.course.gathering.untilMs))
   }
 
   private saved(all: readonly Effects[]): void {
