@@ -33,7 +33,7 @@ function leaders(last: number, how: (view: number) => object = () => ({}), membe
 
 describe('an heir', () => {
   test('leads after five quick blocks of its own, but for every seventh view, and those go round', () => {
-    expect(leaders(29, () => ({ sender: 2 }))).toBe('2341224' + '2222223' + '2222222' + '2222221' + '2')
+    expect(leaders(29, () => ({ sender: 2 }))).toBe('23412242222223222222222222212')
   })
 
   test('leaves views to all of seven members, too', () => {

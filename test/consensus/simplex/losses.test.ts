@@ -4,6 +4,7 @@ import { Ballots } from '../../../consensus/simplex/ballots.ts'
 import { Chain } from '../../../consensus/simplex/chain.ts'
 import { Losses } from '../../../consensus/simplex/losses.ts'
 import { Succession } from '../../../consensus/simplex/succession.ts'
+import { Turns } from '../../../consensus/simplex/turns.ts'
 import type { Block, Certificate, Proposal, VoteKind } from '../../../consensus/simplex/types.ts'
 
 const base = { epoch: 0, view: 4, hash: 'base', nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }
@@ -41,7 +42,7 @@ test('the view of a block is given up if its batches are lost, and so is one of 
 
 test('nobody builds on a block whose view was given up', () => {
   const { ballots, chain } = scene()
-  const succession = new Succession(ballots, chain)
+  const succession = new Succession(ballots, chain, new Turns([1, 2, 3, 4], ballots, chain))
   expect(succession.parentFor(7)?.tip.hash).toBe('six')
   ballots.of(6).certify(certificateOf('nullify', 6))
   expect(succession.parentFor(7)?.tip.hash).toBe('five')
