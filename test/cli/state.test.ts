@@ -400,6 +400,19 @@ describe('watch', () => {
   })
 })
 
+test('put and del with --if-rev change a key only at that revision, and else say where it is', async () => {
+  const first = Number((await run('put mode a --if-rev 0 -o value')).out)
+  const second = Number((await run(`put mode b --if-rev ${first} -o value`)).out)
+  for (const args of ['put mode c --if-rev 0', `put mode c --if-rev ${first}`, `del mode --if-rev ${first}`]) {
+    const { code, err } = await run(args)
+    expect([code, err], args).toEqual([1, `error: the key is at revision ${second}, so nothing was changed\n`])
+  }
+  expect((await run(`del --prefix mode --if-rev ${second}`)).code).toBe(2)
+  expect((await run('get mode')).out).toBe('b')
+  expect((await run(`del mode --if-rev ${second} -o value`)).out).toBe('1\n')
+  expect((await run(`put mode c --if-rev ${second}`)).err).toContain('there is no such key')
+})
+
 describe('lease', () => {
   test('put --ttl writes a key that ends by itself, and takes no time without a unit', async () => {
     expect((await run('put seen yes --ttl 2s')).code).toBe(0)

@@ -1,14 +1,18 @@
 /** `nitrostate del KEY` */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
+import type { DeleteResult, Store } from '../../api/index.ts'
+import { del, get, key as keyIs } from '../../store/index.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
+import { ifRevisionOption, notAsSeen } from './if-revision.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 
 interface DelOptions extends KeyRangeOptions {
   readonly prefix?: string
   readonly all?: true
+  readonly ifRev?: number
 }
 
 const examples = `
@@ -26,6 +30,7 @@ export function delCommand(context: CliContext): Command {
     .option('--prefix <prefix>', 'delete all keys that begin with this prefix')
   return addKeyRange(command)
     .option('--all', 'delete every key of the store')
+    .addOption(ifRevisionOption(1).conflicts(['prefix', 'start', 'end', 'all']))
     .addHelpText('after', examples)
     .action(async (key: string | undefined, options: DelOptions, self: Command) => {
       const range = options.all === true ? {} : keyRange(options.prefix, options)
@@ -34,11 +39,23 @@ export function delCommand(context: CliContext): Command {
         const result =
           key === undefined
             ? await store.deleteRange(range ?? {}, { timeoutMs })
-            : await store.delete(key, { timeoutMs })
+            : await deleteOne(store, key, options.ifRev, timeoutMs)
         const { deleted, revision } = result
         await printRecord(context, output ?? 'table', { deleted, revision }, 'deleted')
       })
     })
+}
+
+async function deleteOne(
+  store: Store,
+  key: string,
+  ifRev: number | undefined,
+  timeoutMs: number | undefined,
+): Promise<DeleteResult> {
+  if (ifRev === undefined) return store.delete(key, { timeoutMs })
+  const outcome = await store.txn().if(keyIs(key).mod.eq(ifRev)).then(del(key)).else(get(key)).commit({ timeoutMs })
+  if (!outcome.succeeded) throw notAsSeen(outcome.results[0])
+  return { deleted: 1, revision: outcome.revision }
 }
 
 /** Refuses unclear ranges. An empty prefix does not mean `--all`, because a typing mistake must not delete everything. */

@@ -4,11 +4,13 @@ import { integer, timeWithUnit } from '../arguments.ts'
 import { note, readInput, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
+import { ifRevisionOption, notAsSeen } from './if-revision.ts'
 
 interface Options {
   readonly lease?: number
   readonly ttl?: number
   readonly prev?: true
+  readonly ifRev?: number
 }
 
 const examples = `
@@ -33,10 +35,16 @@ export function putCommand(context: CliContext): Command {
       new Option('--ttl <time>', 'delete the key after this time, such as 30s; at least 1s').argParser(timeWithUnit),
     )
     .option('--prev', 'also print the previous value')
+    .addOption(ifRevisionOption(0).conflicts('prev'))
     .addHelpText('after', examples)
-    .action(async (key: string, value: string | undefined, { lease, ttl, prev }: Options, command: Command) => {
+    .action(async (key: string, value: string | undefined, { lease, ttl, prev, ifRev }: Options, command: Command) => {
       await withClient(context, command, async ({ store }, { output, timeoutMs }) => {
         const bytes = value === undefined || value === '-' ? await fromInput(context) : value
+        if (ifRev !== undefined) {
+          const result = await store.putIfRevision(key, bytes, ifRev, { lease, ttl, timeoutMs })
+          if (!result.succeeded) throw notAsSeen(result.entry)
+          return printRecord(context, output ?? 'table', { revision: result.revision }, 'revision')
+        }
         const { revision, previous } = await store.put(key, bytes, { lease, ttl, prev, timeoutMs })
         const before = previous && { prevRevision: previous.modRevision, prevValue: previous.value }
         await printRecord(context, output ?? 'table', { revision, ...before }, 'revision')
