@@ -55,7 +55,7 @@ const allowed: Readonly<Record<string, string>> = {
 }
 
 /** Folders that see everything. */
-const seesAll = new Set(['test', 'bench', 'vitest.config.ts'])
+const seesAll = new Set(['test', 'bench', 'tools', 'vitest.config.ts'])
 
 /** What other folders may name: the public list, and the entry that is safe in a client. */
 const publicFiles = new Set(['index.ts', 'codec.ts'])
@@ -72,7 +72,7 @@ const besides = new Set([
   ],
   ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['net/node-http.ts', 'net/ws-pass.ts', 'src/server/process.ts'],
-  ...['src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
+  ...['src/client/bare.ts', 'src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...[
     'crdt/document.ts',
     'crdt/again.ts',

@@ -1,5 +1,5 @@
 /** The client: store, programs and cluster operations. It is connected to one node at a time, which can be any of several nodes. */
-import { NitroError, messageOf, systemAsyncContext } from '../../base/index.ts'
+import { NitroError, messageOf } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type {
@@ -15,10 +15,8 @@ import type {
   Sync,
   Trust,
 } from '../api/index.ts'
-import { LazyDocuments, Sessions, createLeases, createPrograms, createStore } from '../store/index.ts'
+import { LazyDocuments, createLeases, createStore } from '../store/index.ts'
 import type { StoreEngine } from '../store/index.ts'
-import { createSync } from '../sync/index.ts'
-import type { EngineSync } from '../sync/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
 import { createAdmin } from './admin.ts'
@@ -32,7 +30,7 @@ import { ClientLogin } from './login.ts'
 import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
 import type { ClientSettings, ConnectOptions } from './options.ts'
-import type { Platform } from './platform.ts'
+import type { BarePlatform, Platform } from './platform.ts'
 import { clientIdentity } from './service-tls.ts'
 import type { ClientIdentity } from './service-tls.ts'
 import { readStream } from './stream.ts'
@@ -67,14 +65,21 @@ export interface Client<List extends readonly Program[] = readonly []> {
   [Symbol.asyncDispose](): Promise<void>
 }
 
+/** A client without the parts that stand on top of it. A page that needs no more than this has none of their code. */
+export type BareClient = Omit<Client, 'streams' | 'session' | 'sync' | 'programs'>
+
 /** Connects a client that runs on this platform; see `connect`. */
-export async function connectOn<const List extends readonly Program[] = readonly []>(
-  platform: Platform,
-  options: ConnectOptions<List>,
-): Promise<Client<List>> {
+export async function connectBareOn(platform: BarePlatform, options: ConnectOptions): Promise<BareClient> {
   const settings = checkOptions(options, platform)
-  const agreement = settings.agree ? await platform.agree?.(settings) : undefined
-  const client = new RemoteClient<List>(settings, options.programs, agreement)
+  return started(new RemoteClient(settings), settings)
+}
+
+/** Resolves when the client may be used, and closes it if that fails. */
+export async function started<C extends RemoteClient>(
+  client: C,
+  settings: ClientSettings,
+  agreement?: Agreement,
+): Promise<C> {
   if (settings.storage !== undefined) {
     client.begin()
     return client
@@ -96,7 +101,7 @@ export async function callOnce(
   method: string,
   params: CallParams,
 ): Promise<CallValue> {
-  const client = new RemoteClient(checkOptions(options, platform), undefined)
+  const client = new RemoteClient(checkOptions(options, platform))
   try {
     await client.connected()
     return await client.call(method, params)
@@ -111,13 +116,9 @@ const renewalPauseMs = 1_000
 /** What holders of certificates are told while their node does not know the present users yet. */
 const certifiedErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'UserEmpty'])
 
-class RemoteClient<List extends readonly Program[]> implements Client<List> {
+export class RemoteClient implements BareClient {
   readonly store: Store
   readonly leases: Leases
-  readonly streams: EventStreams
-  readonly session: OpenSession
-  readonly sync: EngineSync
-  readonly programs: ProgramsOf<List>
   readonly admin: Admin
   readonly auth: Auth
   readonly trust: Trust
@@ -126,7 +127,6 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
   private readonly settings: ClientSettings
   private readonly connector: Connector
   private readonly commands: CommandSession
-  private readonly sessions: Sessions
   private readonly queries: QueryRetrier
   private readonly watches: WatchSession
   private readonly calls: Calls
@@ -142,7 +142,7 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
   private renewal: Timer | undefined
   private renewing: Promise<void> | undefined
 
-  constructor(settings: ClientSettings, programs: List | undefined, agreement?: Agreement) {
+  constructor(settings: ClientSettings, agreement?: Agreement) {
     this.settings = settings
     this.agreement = agreement
     const { credentials } = settings
@@ -190,16 +190,7 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
       ...{ logger: settings.logger, storage: settings.storage, network: this.network },
     })
     this.store = createStore({ ...this.engine, commandAs }, common, this.documents)
-    this.streams = settings.platform.streams(this.engine)
     this.leases = createLeases(this.engine, settings.ports.scheduler)
-    this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
-    this.session = this.sessions.open
-    const { session } = this
-    this.sync = createSync({
-      ...settings.ports,
-      ...{ engine, session, scheduleOf: settings.platform.scheduleOf, context: systemAsyncContext },
-    })
-    this.programs = createPrograms<List>(this.engine, programs)
     const calls: UserCalls = {
       read: (method, params, options) =>
         this.asUser('read', options, (given) => this.calls.read(method, params, given)),
@@ -333,6 +324,9 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
     return this.closing
   }
 
+  /** Ends what stands on top, while commands can still be sent. */
+  protected closeParts?(): void
+
   private async shutDown(): Promise<void> {
     this.renewal?.cancel()
     this.network.tell()
@@ -341,8 +335,7 @@ class RemoteClient<List extends readonly Program[]> implements Client<List> {
     // A command line may live for no longer than this: its renewal must not be lost.
     if (this.renewing !== undefined) await Promise.race([this.renewing, this.pause(renewalPauseMs)])
     this.streaming.abort(new NitroError('Closed', 'the client was closed'))
-    this.sync.close()
-    this.sessions.close()
+    this.closeParts?.()
     this.commands.close()
     this.queries.close()
     this.watches.close()

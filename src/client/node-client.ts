@@ -4,10 +4,10 @@ import { wsTransport } from '../../net/node.ts'
 import { createStreams } from '../store/streams.ts'
 import { scheduleOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
-import { connectOn } from './client.ts'
 import type { Client } from './client.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
+import { connectOn } from './whole-client.ts'
 
 export const nodePlatform: Platform = {
   transport: wsTransport,

@@ -19,7 +19,7 @@ import type { HolderMs } from '../store/index.ts'
 import type { OwnerProof } from '../wire/index.ts'
 import type { Identity } from './identity.ts'
 import type { Credentials } from './login.ts'
-import type { OpenStorage, Platform } from './platform.ts'
+import type { BarePlatform, OpenStorage } from './platform.ts'
 
 /** The clock, scheduler, random source and transport that a client uses. */
 export interface ClientPorts {
@@ -121,7 +121,6 @@ export interface ClientSettings {
   /** Opens the place where this device keeps documents. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
   readonly ports: ClientPorts
-  readonly platform: Platform
 }
 
 const endpointsMax = 64
@@ -130,7 +129,7 @@ const clientKeepaliveMs = 1_000
 const nameMax = 128
 
 /** Checks options and fills in the defaults. Throws `InvalidArgument`. */
-export function checkOptions(options: ConnectOptions, platform: Platform): ClientSettings {
+export function checkOptions(options: ConnectOptions, platform: BarePlatform): ClientSettings {
   checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
   checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
   if (options.programs !== undefined) checkList(options.programs, 'programs', '[defineProgram(...)]')
@@ -156,7 +155,6 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     credentials: credentialsOf(options, platform),
     identity: options.identity,
     storage: storageOf(options, platform),
-    platform,
     ports: {
       clock: options.ports?.clock ?? systemClock,
       scheduler,
@@ -167,7 +165,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
   }
 }
 
-function storageOf({ storage, ports }: ConnectOptions, platform: Platform): ClientSettings['storage'] {
+function storageOf({ storage, ports }: ConnectOptions, platform: BarePlatform): ClientSettings['storage'] {
   if (storage === undefined) return undefined
   if (typeof storage !== 'string' || storage === '') throw invalid("storage must be like 'notes'")
   const open = ports?.openStorage ?? platform.openStorage
@@ -183,7 +181,7 @@ function givenTransport({ identity, ports }: ConnectOptions): Transport | undefi
 function transportOf(
   { identity, owner, encryption: given }: ConnectOptions,
   scheduler: Scheduler,
-  platform: Platform,
+  platform: BarePlatform,
 ): Transport {
   const encryption = identity?.encryption ?? given ?? (owner === undefined ? undefined : ownerEncryption)
   return platform.transport({ scheduler, keepaliveMs: clientKeepaliveMs, encryption })
@@ -195,7 +193,7 @@ const ownerEncryption: Encryption = {
   dials: (address) => (isLoopback(parseAddress(address).host) ? 'also' : 'never'),
 }
 
-function credentialsOf(options: ConnectOptions, platform: Platform): Credentials | undefined {
+function credentialsOf(options: ConnectOptions, platform: BarePlatform): Credentials | undefined {
   const { user, password, token, owner, identity, as, device, invite } = options
   if (device !== undefined) {
     if ([user, password, token, owner, identity, as].some((one) => one !== undefined)) {
@@ -229,7 +227,7 @@ function credentialsOf(options: ConnectOptions, platform: Platform): Credentials
   return { user, password }
 }
 
-function deviceKeysOf(device: string | DeviceKeys, { deviceKeys }: Platform): DeviceKeys {
+function deviceKeysOf(device: string | DeviceKeys, { deviceKeys }: BarePlatform): DeviceKeys {
   if (typeof device === 'object' && typeof device.key === 'function') return device
   if (typeof device !== 'string' || device === '') throw invalid("device must be a name like 'notes'")
   if (deviceKeys !== undefined) return deviceKeys(device)

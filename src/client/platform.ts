@@ -10,16 +10,20 @@ import type { ClientSettings } from './options.ts'
 export type OpenStorage = (name: string) => Promise<DocumentStorage>
 
 /** What a client takes from the place where it runs, unless its options bring something else. */
-export interface Platform {
+export interface BarePlatform {
   transport(options: PlatformTransportOptions): Transport
   /** Opens the place of this name where a device keeps documents. Undefined: there is none here. */
   readonly openStorage?: OpenStorage | undefined
-  readonly scheduleOf: SyncPorts['scheduleOf']
-  readonly streams: (engine: Engine) => EventStreams
   /** The key of the device, beside what else it keeps under this name. Undefined where nothing can be kept. */
   readonly deviceKeys?: (name: string) => DeviceKeys
   /** Asks several members at once. Undefined in web pages: whoever has sent a page can make it believe anything. */
   readonly agree?: (settings: ClientSettings) => Promise<Agreement>
+}
+
+/** And what the parts on top of a client take. */
+export interface Platform extends BarePlatform {
+  readonly scheduleOf: SyncPorts['scheduleOf']
+  readonly streams: (engine: Engine) => EventStreams
 }
 
 export interface PlatformTransportOptions {

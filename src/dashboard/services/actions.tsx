@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { NitroError, systemClock, systemScheduler } from '../../../base/index.ts'
 import { releasesPrefix, removedKey, wantedKey } from '../../runner/codec.ts'
-import { deploy } from '../../runner/deploy/index.ts'
+import { amend } from '../../runner/deploy/index.ts'
 import type { Change, DeployPorts, ServiceState } from '../../runner/deploy/index.ts'
 import { Action } from '../parts/action.tsx'
 import { Field } from '../parts/layout.tsx'
@@ -29,7 +29,7 @@ function useChanging(name: string): Changing {
   const place = { namespace, name }
   return {
     may: [wantedKey(place), removedKey(place), { prefix: releasesPrefix(place) }].every((keys) => may('write', keys)),
-    change: (change) => deploy(portsOf(session), place, change, { by: user || 'dashboard' }),
+    change: (change) => amend(portsOf(session), place, change, user || 'dashboard'),
     command: (verb, ...flags) => commandIn(namespace, 'service', verb, name, ...flags),
   }
 }
@@ -72,7 +72,6 @@ export function ServiceActions({ run: { name, wanted } }: { readonly run: Servic
   const scale = async (): Promise<void> => {
     if (!/^\d{1,9}$/.test(count)) throw new NitroError('InvalidArgument', 'the number of instances is a whole number')
     await change({ instances: Number(count) })
-    setTyped(undefined)
   }
   return (
     <>
@@ -82,6 +81,7 @@ export function ServiceActions({ run: { name, wanted } }: { readonly run: Servic
         title={`Scale ${name}`}
         command={command('update', '--instances', count)}
         run={scale}
+        onOpen={() => setTyped(undefined)}
       >
         <Field label="Instances" value={typed ?? count} onInput={setTyped} required />
       </Action>

@@ -6,7 +6,6 @@ export interface DeployPorts {
   /** A node or a client. */
   readonly client: {
     readonly store: Store
-    readonly session: OpenSession
     readonly admin: Pick<Admin, 'status'>
     readonly auth: UserManagement
   }
@@ -14,4 +13,9 @@ export interface DeployPorts {
   readonly scheduler: Scheduler
   /** Ends uploading and waiting, with its reason. What was written stays. */
   readonly signal?: AbortSignal | undefined
+}
+
+/** An upload holds its claim by a session. */
+export interface UploadPorts extends DeployPorts {
+  readonly client: DeployPorts['client'] & { readonly session: OpenSession }
 }

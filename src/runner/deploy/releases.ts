@@ -15,7 +15,7 @@ import type { Release, ServicePlace, Wanted } from '../state/model.ts'
 import { bytesOf, readWanted, runLimits } from '../state/values.ts'
 import { checkPlace, isSameRecipe, recipeAfter, wantedAfter } from './change.ts'
 import type { Change, Recipe } from './change.ts'
-import type { DeployPorts } from './ports.ts'
+import type { DeployPorts, UploadPorts } from './ports.ts'
 import { below, noSuchService, readReleases, readService, valueOf } from './reading.ts'
 import type { ServiceState } from './reading.ts'
 import { dropUnnamed, upload } from './upload.ts'
@@ -49,17 +49,29 @@ const attemptsMax = 20
  * Makes a service, if the change has a source, or changes one. It does not wait for anything to run. Throws `InvalidArgument`, `NotFound`,
  * `LimitExceeded`, `Conflict`, `Overloaded`, and what the store throws.
  */
-export async function deploy(
-  ports: DeployPorts,
+export function deploy(
+  ports: UploadPorts,
   service: ServicePlace,
   change: Change,
   options: DeployOptions,
 ): Promise<Deployed> {
+  const { packed, by } = options
+  return amend(ports, service, change, by, packed && (() => upload(ports, service.namespace, packed, options)))
+}
+
+/** As {@link deploy}, which alone gives `uploaded`: so web pages, which upload nothing, have no code for that. */
+export async function amend(
+  ports: DeployPorts,
+  service: ServicePlace,
+  change: Change,
+  by: string,
+  uploaded?: () => ReturnType<typeof upload>,
+): Promise<Deployed> {
   const { client, signal } = ports
   checkPlace(service)
   // Mistakes are told before the upload.
-  let draft = await drafted(ports, service, change, options.by)
-  const claim = options.packed && (await upload(ports, service.namespace, options.packed, options))
+  let draft = await drafted(ports, service, change, by)
+  const claim = await uploaded?.()
   try {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const { succeeded, revision } = await client.store
@@ -72,7 +84,7 @@ export async function deploy(
         return { ...draft.deployed, revision }
       }
       await claim?.check()
-      draft = await drafted(ports, service, change, options.by)
+      draft = await drafted(ports, service, change, by)
     }
     throw new NitroError('Conflict', `others change ${service.name} all the time`)
   } finally {

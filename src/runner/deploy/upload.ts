@@ -10,7 +10,7 @@ import type { Condition, Store } from '../../api/index.ts'
 import { del, key, keys } from '../../store/index.ts'
 import { allReleasesPrefix, claimsPrefix, pieceKey, sourcePrefix, sourcesPrefix } from '../state/keys.ts'
 import { readRelease } from '../state/values.ts'
-import type { DeployPorts } from './ports.ts'
+import type { DeployPorts, UploadPorts } from './ports.ts'
 import { valueOf } from './reading.ts'
 
 /** A folder as one compressed archive. */
@@ -40,7 +40,7 @@ const claimTtlMs = 60_000
 
 /** Writes the pieces that are missing, one at a time. Throws `Overloaded` if the leader is late for a minute. */
 export async function upload(
-  ports: DeployPorts,
+  ports: UploadPorts,
   namespace: string,
   { bytes, hash }: Packed,
   { pieceBytes = pacing.pieceBytes, sent }: UploadOptions = {},

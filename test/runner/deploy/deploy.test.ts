@@ -8,13 +8,13 @@ import type { Node } from '../../../src/node/index.ts'
 import * as at from '../../../src/runner/codec.ts'
 import type { Progress, ServicePlace } from '../../../src/runner/codec.ts'
 import * as deploying from '../../../src/runner/deploy/index.ts'
-import type { Change, DeployPorts, Deployed } from '../../../src/runner/deploy/index.ts'
+import type { Change, UploadPorts, Deployed } from '../../../src/runner/deploy/index.ts'
 import { dropUnnamed, piecesOf, upload } from '../../../src/runner/deploy/upload.ts'
 import type { Packed } from '../../../src/runner/deploy/upload.ts'
 import { root } from '../../sources.ts'
 
 let node: Node
-let ports: DeployPorts
+let ports: UploadPorts
 let count = 0
 
 beforeAll(async () => {
@@ -25,7 +25,7 @@ beforeAll(async () => {
 afterAll(() => node.close())
 
 /** Each wait is over at once, and the clock shows that it has passed. */
-function portsWith(lateMs: () => number, store: Store = node.store): DeployPorts {
+function portsWith(lateMs: () => number, store: Store = node.store): UploadPorts {
   let nowMs = 0
   const status = async (): Promise<NodeStatus> => ({ ...(await node.admin.status()), lateMs: lateMs() })
   const after = (ms: number, run: () => void) => {
