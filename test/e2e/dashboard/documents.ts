@@ -1,4 +1,6 @@
 /** A document that two pages and a program change. */
+import { isDeepStrictEqual } from 'node:util'
+import type { WebSocketRoute } from 'playwright-core'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, button, expectText, hostile, link } from './acting.ts'
@@ -37,6 +39,8 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
     await until('all have the same text', agree, { why: () => texts.join('\n') })
   })
 
+  await madeAgain(report, stage)
+
   if (stage.isShort) return
   await report.check('other values are changed and added, and <img onerror> in them stays text', async () => {
     await act(left, button(left.page.getByRole('group', { name: 'likes' }), 'Change'), { Value: '5' })
@@ -64,4 +68,77 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
     expect((await site.commands.ok(['doc', 'get', hostile, 'body'])) === 'hello', 'it has another text')
     await Promise.all([expectText(left), expectText(right)])
   })
+}
+
+/** The script has less code and shorter names than the library that other tests run, so each kind of value goes through it once. */
+async function madeAgain(report: Report, stage: Stage): Promise<void> {
+  const site = await stage.dev()
+  await using plan = await site.client.store.doc('plans/all')
+  const begun = plan.change((doc) => {
+    doc.text('body').insert(0, 'middle')
+    doc.text('body').mark(0, 3, 'bold', true)
+    doc.register('title').set('old')
+    doc.counter('count').add(1)
+    doc.list('steps').push('a', 'b')
+    doc.movableList('order').insert(0, ['x', 'y', 'z'])
+    doc.movableList('order').move(2, 0)
+    doc.addWinsSet('tags').add('p')
+    doc.enableWinsFlag('done').enable()
+    doc.map('about').set('owner', 'ada')
+    doc.multiValue('mood').set('calm')
+    doc.tree('outline').create(undefined, 0, 'root')
+  })
+  await begun.anchored()
+  const tab = await stage.open(site)
+  const sockets: WebSocketRoute[] = []
+  let isCut = false
+  await tab.page.routeWebSocket(/v1\/link/, (socket) =>
+    isCut ? socket.close() : void sockets.push(socket.connectToServer()),
+  )
+  await tab.go('#/data/documents?key=plans/all')
+  await tab.page.reload()
+
+  await report.check('changes of every kind that wait while the history is cut off are made again', async () => {
+    await tab.shows(/calm[^]*"root"/)
+    isCut = true
+    await Promise.all(sockets.map((socket) => socket.close()))
+    await tab.page.getByLabel('body').fill('middle end')
+    const edits = {
+      title: '"new"',
+      count: '3',
+      steps: '["b", "c"]',
+      order: '["z", "w", "y"]',
+      tags: '["q"]',
+      done: 'false',
+    }
+    for (const [name, Value] of Object.entries({ ...edits, 'about › owner': '"bob"' }))
+      await act(tab, button(tab.page.getByRole('group', { name, exact: true }), 'Change'), { Value })
+    await tab.shows('not saved yet')
+    const meanwhile = plan.change((doc) => {
+      doc.text('body').insert(0, 'start ')
+      doc.counter('count').add(10)
+      doc.tree('outline').create(undefined, 1, 'later')
+    })
+    await meanwhile.anchored()
+    await site.client.store.forgetDoc('plans/all')
+    isCut = false
+    const has = (): unknown[] => [
+      ...[
+        plan.text('body').toString(),
+        plan.register('title').get(),
+        plan.counter('count').value,
+        plan.list('steps').values(),
+      ],
+      ...[plan.movableList('order').values(), plan.addWinsSet('tags').values(), plan.enableWinsFlag('done').value],
+      plan.map('about').get('owner'),
+    ]
+    const wanted = ['start middle end', 'new', 13n, ['b', 'c'], ['z', 'w', 'y'], ['q'], false, 'bob']
+    await until('the program has all', () => isDeepStrictEqual(has(), wanted), {
+      why: () => [...has(), ...tab.problems].join('\n'),
+    })
+    await tab.shows(/^saved[^]*"later"/m)
+    expect((await tab.page.getByLabel('body').inputValue()) === wanted[0], 'the page has another text')
+    tab.expectQuiet()
+  })
+  await tab.close()
 }
