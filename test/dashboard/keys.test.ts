@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import type { Access, Permission, Store } from '../../src/api/index.ts'
 import { fill } from '../../src/cli/txn/document.ts'
-import { commit, transactionOf, wordsOf } from '../../src/dashboard/data/changes.ts'
+import { commandFor, commit, transactionOf, wordsOf } from '../../src/dashboard/data/changes.ts'
 import { allowedSpans, homeOf, keyOf, keyText, readablePrefixes, spanOf } from '../../src/dashboard/data/keys.ts'
 import { readListing, readPreviews } from '../../src/dashboard/data/listing.ts'
 import type { Row } from '../../src/dashboard/data/listing.ts'
@@ -151,6 +151,16 @@ describe('on a node', () => {
       expect(await store.get(fromLatin1(key))).toBeUndefined()
     }
   })
+})
+
+test('a change is shown as put or del, unless its key or value is no argument', () => {
+  const base = { modRevision: 7, lease: 9 }
+  const shown = (key: string, value: Uint8Array | undefined): string =>
+    commandFor({ key, base, value }).command.join(' ')
+  expect(shown('a', utf8('b'))).toBe('nitrostate put a b --if-rev 7 --lease 9')
+  expect(shown('a', undefined)).toBe('nitrostate del a --if-rev 7')
+  const odd = [utf8('-'), utf8('\0'), Uint8Array.of(255), utf8('b'.repeat(200_000))]
+  expect([shown('a\xff', undefined), ...odd.map((value) => shown('a', value))]).toEqual(Array(5).fill('nitrostate txn'))
 })
 
 test('no argument of a command is taken for a flag', () => {

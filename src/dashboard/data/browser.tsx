@@ -10,7 +10,7 @@ import { Table, rowsAtOnce } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { bytesText, counted } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
-import { commit, transactionOf, wordsOf } from './changes.ts'
+import { commandFor, commit, wordsOf } from './changes.ts'
 import { Filter, Icon } from './controls.tsx'
 import { useWatched } from './fresh.ts'
 import { KeyCard } from './key.tsx'
@@ -210,8 +210,7 @@ function NewKey({ prefix }: { readonly prefix: string }): VNode {
         run,
         onOpen: begin,
       }}
-      command={['nitrostate', 'txn']}
-      input={transactionOf({ key, base: undefined, value: value ?? new Uint8Array() })}
+      {...(value === undefined ? { command: undefined } : commandFor({ key, base: undefined, value }))}
       onDone={() => go(hrefAt({ prefix: folderOf(key), key }))}
     >
       <Field label="Key" value={typed} onInput={setTyped} required hint="A slash begins a folder." />

@@ -2,7 +2,7 @@
 import { fromLatin1, latin1 } from '../../../base/index.ts'
 import type { Entry, Store } from '../../api/index.ts'
 import { del, get, key as keyIs, put } from '../../store/index.ts'
-import { textIn } from './keys.ts'
+import { textIn, wordOf } from './keys.ts'
 
 export interface Change {
   readonly key: string
@@ -24,6 +24,22 @@ export async function commit(store: Store, change: Change): Promise<{ readonly f
     .commit()
   return outcome.succeeded ? undefined : { found: outcome.results[0] }
 }
+
+/** `put` or `del`; `txn` for what can't be an argument. The value `-` would make `put` read its input. */
+export function commandFor(change: Change): { readonly command: readonly string[]; readonly input?: string } {
+  const { key, base, value } = change
+  const flags = ['--if-rev', String(base?.modRevision ?? 0)]
+  const lease = base === undefined || base.lease === 0 ? [] : ['--lease', String(base.lease)]
+  const text = value && value.length <= argumentBytesMax ? textIn(value) : undefined
+  const command =
+    value === undefined
+      ? wordsOf('del', [wordOf(key)], flags)
+      : wordsOf('put', [wordOf(key), text === '-' ? undefined : text], [...flags, ...lease])
+  return command === undefined ? { command: ['nitrostate', 'txn'], input: transactionOf(change) } : { command }
+}
+
+/** Linux takes no argument beyond 128 KiB. */
+const argumentBytesMax = 100_000
 
 /** What `nitrostate txn` is to read. */
 export function transactionOf({ key, base, value }: Change): string {

@@ -11,34 +11,39 @@ import { Table, rowsAtOnce } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { bytesText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
+import type { Session } from '../session/session.ts'
 import { committed } from '../session/who.ts'
 import { Filter, Icon, Narrow } from './controls.tsx'
 import { DocumentCard } from './document.tsx'
 import { usePolled } from './fresh.ts'
 import { allowedSpans, homeOf, keyOf, keyText, readablePrefixes } from './keys.ts'
 
-const hrefAt = (key?: string): string => hrefOf('data', ['documents'], { key })
+export const documentHref = (key?: string): string => hrefOf('data', ['documents'], { key })
+
+/** The first `most` documents that begin with what is typed, of those that the user may read. */
+export async function readDocuments(
+  session: Session,
+  typed: string,
+  most: number,
+  signal: AbortSignal,
+): Promise<DocumentEntry[]> {
+  const found: DocumentEntry[] = []
+  for (const prefix of readablePrefixes(session, keyOf(typed))) {
+    const limit = most - found.length
+    if (limit === 0) break
+    for await (const one of session.client.store.docs({ ...committed, prefix: fromLatin1(prefix), limit, signal }))
+      found.push(one)
+  }
+  return found
+}
 
 export function Documents(): VNode {
   const session = useSession()
   const key = useRoute().query.get('key') || undefined
   const [typed, setTyped] = useState('')
-  const prefixes = readablePrefixes(session, keyOf(typed))
-  const [live] = usePolled(
-    async (signal) => {
-      const found: DocumentEntry[] = []
-      for (const prefix of prefixes) {
-        const limit = rowsAtOnce + 1 - found.length
-        if (limit === 0) break
-        for await (const one of session.client.store.docs({ ...committed, prefix: fromLatin1(prefix), limit, signal }))
-          found.push(one)
-      }
-      return found
-    },
-    [session, typed],
-  )
+  const [live] = usePolled((signal) => readDocuments(session, typed, rowsAtOnce + 1, signal), [session, typed])
   const name = (one: DocumentEntry): VNode => (
-    <a class="name" href={hrefAt(one.key)} aria-current={one.key === key ? 'true' : undefined}>
+    <a class="name" href={documentHref(one.key)} aria-current={one.key === key ? 'true' : undefined}>
       <Icon of="key" />
       <span>{keyText(latin1(utf8(one.key)))}</span>
     </a>
@@ -70,7 +75,7 @@ export function Documents(): VNode {
           )}
         </Loaded>
       </section>
-      {key !== undefined && <DocumentCard key={key} name={key} back={hrefAt()} />}
+      {key !== undefined && <DocumentCard key={key} name={key} back={documentHref()} />}
     </div>
   )
 }
@@ -87,7 +92,7 @@ function OpenDocument(): VNode {
       {...{ label: 'New document', confirm: 'Begin', look: 'primary', command: undefined, run }}
       may={!session.readOnly && allowedSpans(session, 'write', '').length > 0}
       onOpen={() => setName(keyText(homeOf(session)))}
-      onDone={() => go(hrefAt(name))}
+      onDone={() => go(documentHref(name))}
     >
       <Field
         label="Name"

@@ -6,7 +6,7 @@ import type { EntryVersion } from '../../api/index.ts'
 import { Command, useAttempt } from '../parts/action.tsx'
 import { Failure, Notice } from '../parts/notice.tsx'
 import { useSession } from '../session/session.ts'
-import { commit, transactionOf } from './changes.ts'
+import { commandFor, commit } from './changes.ts'
 import { Difference, DraftFields } from './value.tsx'
 import { bytesIn, draftOf, isJson, noBytes } from './values.ts'
 
@@ -30,7 +30,7 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
   const focus = (): void => form.current?.querySelector('textarea')?.focus()
   useLayoutEffect(focus, [])
   const value = useMemo(() => bytesIn(draft), [draft])
-  const input = useMemo(() => value && transactionOf({ key: name, base, value }), [value, base])
+  const line = useMemo(() => value && commandFor({ key: name, base, value }), [value, base])
   // While it is saved, the change that arrives may be this one.
   const isOvertaken = !isBusy && present?.modRevision !== base?.modRevision
   const save = (event: Event): void => {
@@ -78,10 +78,10 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
         </button>
         {base !== undefined && base.lease !== 0 && <span class="hint">It keeps its lease.</span>}
       </div>
-      {input !== undefined && (
+      {line !== undefined && (
         <div class="field">
           <span class="hint">The same on the command line</span>
-          <Command words={['nitrostate', 'txn']} input={input} />
+          <Command words={line.command} input={line.input} />
         </div>
       )}
     </form>

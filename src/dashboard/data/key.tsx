@@ -9,7 +9,7 @@ import { Loaded, Notice } from '../parts/notice.tsx'
 import { bytesText, countText, spanText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { commit, transactionOf, wordsOf } from './changes.ts'
+import { commandFor, commit, wordsOf } from './changes.ts'
 import { Detail } from './controls.tsx'
 import { Editor } from './editor.tsx'
 import { useWatched } from './fresh.ts'
@@ -125,8 +125,7 @@ function Delete({ name, present, onDone }: Omit<KeyProps, 'history'> & { readonl
   return (
     <Action
       {...{ may: true, label: 'Delete', title: 'Delete this key?', look: 'danger', run, onDone }}
-      command={['nitrostate', 'txn']}
-      input={transactionOf(change)}
+      {...commandFor(change)}
       onOpen={() => setBase(present)}
     >
       <p>

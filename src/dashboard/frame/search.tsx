@@ -1,13 +1,15 @@
-/** Finds services, keys and users by name. The key `/` opens it. */
+/** Finds services, keys, documents and users by name. The key `/` opens it. */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { latin1 } from '../../../base/index.ts'
+import { latin1, utf8 } from '../../../base/index.ts'
 import { roleHref } from '../access/permissions.tsx'
 import { userHref } from '../access/users.tsx'
-import { keyText } from '../data/keys.ts'
+import { documentHref, readDocuments } from '../data/documents.tsx'
+import { allowedSpans, keyOf, keyText, rangeOf } from '../data/keys.ts'
 import { Dialog } from '../parts/dialog.tsx'
 import { Field } from '../parts/layout.tsx'
 import { pause, useLive } from '../parts/live.ts'
+import { Failure } from '../parts/notice.tsx'
 import { go, hrefOf, pages } from '../parts/route.ts'
 import { useFleet } from '../services/fleet.tsx'
 import { keepShortcut, keptShortcut } from '../session/login.ts'
@@ -16,12 +18,14 @@ import type { Session } from '../session/session.ts'
 import { committed } from '../session/who.ts'
 
 interface Found {
-  readonly kind: 'page' | 'service' | 'key' | 'user' | 'role'
+  readonly kind: 'page' | 'service' | 'key' | 'document' | 'user' | 'role'
   readonly name: string
   readonly href: string
 }
 
 const ofEachKind = 6
+/** Of the ranges of keys that a user may read, so many are searched. */
+const spansMax = 16
 
 export function Search(): VNode {
   const [isOpen, setOpen] = useState(false)
@@ -56,17 +60,29 @@ function matching(names: readonly string[], typed: string): readonly string[] {
   return found.sort((one, other) => Math.sign(placeIn(one)) - Math.sign(placeIn(other))).slice(0, ofEachKind)
 }
 
-async function ask({ client, users, may, isRoot }: Session, typed: string): Promise<readonly Found[]> {
-  const range = { prefix: typed, keysOnly: true, limit: ofEachKind, ...committed }
-  const [keys, people, roles] = await Promise.all([
-    may('read', { prefix: typed }) ? client.store.range(range) : { entries: [] },
+async function readKeys(session: Session, typed: string, signal: AbortSignal): Promise<readonly string[]> {
+  const spans = allowedSpans(session, 'read', keyOf(typed)).slice(0, spansMax)
+  const options = { keysOnly: true, limit: ofEachKind, signal, ...committed }
+  const read = await Promise.all(spans.map((span) => session.client.store.range({ ...rangeOf(span), ...options })))
+  return read.flatMap(({ entries }) => entries.map(({ key }) => keyText(latin1(key)))).slice(0, ofEachKind)
+}
+
+async function ask(session: Session, typed: string, signal: AbortSignal): Promise<readonly Found[]> {
+  const { users, isRoot } = session
+  const [keys, documents, people, roles] = await Promise.all([
+    readKeys(session, typed, signal),
+    // A cluster whose members are not all upgraded has no documents, which must not hide the rest.
+    readDocuments(session, typed, ofEachKind, signal).catch(() => []),
     isRoot ? users.userList(committed) : [],
     isRoot ? users.roleList(committed) : [],
   ])
   return [
-    ...keys.entries
-      .map(({ key }) => keyText(latin1(key)))
-      .map((key): Found => ({ kind: 'key', name: key, href: hrefOf('data', [], { key }) })),
+    ...keys.map((key): Found => ({ kind: 'key', name: key, href: hrefOf('data', [], { key }) })),
+    ...documents.map(({ key }): Found => ({
+      kind: 'document',
+      name: keyText(latin1(utf8(key))),
+      href: documentHref(key),
+    })),
     ...matching(people, typed).map((name): Found => ({ kind: 'user', name, href: userHref(name) })),
     ...matching(roles, typed).map((name): Found => ({ kind: 'role', name, href: roleHref(name) })),
   ]
@@ -80,7 +96,7 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
   const asked = useLive<readonly Found[]>(
     async ({ signal, show }) => {
       await pause(100, signal)
-      const found = typed === '' || signal.aborted ? [] : await ask(session, typed)
+      const found = typed === '' || signal.aborted ? [] : await ask(session, typed, signal)
       show(() => found)
     },
     [session, typed],
@@ -108,7 +124,7 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
   return (
     <Dialog title="Search" onClose={onClose}>
       <form class="stack" ref={form} onSubmit={submit} onKeyDown={move}>
-        <Field label="A service, a user, or the beginning of a key" value={typed} onInput={setTyped} />
+        <Field label="A service, a user, or the beginning of a key or document" value={typed} onInput={setTyped} />
         <ul class="found">
           {found.map(({ kind, name, href }) => (
             <li key={href}>
@@ -118,6 +134,7 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
             </li>
           ))}
         </ul>
+        <Failure error={asked.error} />
         <p class={found.length === 0 ? 'empty' : 'unseen'} role="status">
           {isAsking ? 'Searching…' : found.length === 0 ? 'Nothing is found.' : `${found.length} found`}
         </p>

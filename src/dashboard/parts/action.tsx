@@ -1,6 +1,6 @@
 /** What people do, each with the command line that does the same. */
 import type { ComponentChildren, VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Dialog } from './dialog.tsx'
 import { Failure } from './notice.tsx'
 import { commandLine } from './words.ts'
@@ -88,6 +88,8 @@ export interface ActionProps {
 /** A button that asks before it acts. */
 export function Action(props: ActionProps): VNode | null {
   const [isOpen, setOpen] = useState(false)
+  // A dialog that has gone with its button must not come back with it.
+  if (isOpen && !props.may) setOpen(false)
   if (!props.may) return null
   const open = (): void => {
     props.onOpen?.()
@@ -106,6 +108,10 @@ export function Action(props: ActionProps): VNode | null {
 function Asking(props: ActionProps & { onClose: () => void }): VNode {
   const { label, confirm, title, command, input, run, look, children, onClose, onDone } = props
   const { isBusy, error, start } = useAttempt()
+  const form = useRef<HTMLFormElement>(null)
+  // While a field that is required is empty, the command line would be wrong.
+  const [isFilled, setFilled] = useState(false)
+  useLayoutEffect(() => setFilled(form.current?.matches(':valid') === true))
   const submit = (event: Event): void => {
     event.preventDefault()
     const dialog = (event.currentTarget as HTMLFormElement).closest('dialog')
@@ -118,9 +124,9 @@ function Asking(props: ActionProps & { onClose: () => void }): VNode {
   }
   return (
     <Dialog title={title ?? label} onClose={onClose}>
-      <form class="stack" onSubmit={submit}>
+      <form class="stack" ref={form} onSubmit={submit}>
         {children}
-        {command !== undefined && (
+        {command !== undefined && isFilled && (
           <div class="field">
             <span class="hint">The same on the command line</span>
             <Command words={command} input={input} />

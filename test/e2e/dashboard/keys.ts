@@ -103,7 +103,10 @@ async function odd(report: Report, site: Site, tab: Tab, isShort: boolean): Prom
   if (isShort) return
   await report.check('the command line that is shown does the same, whatever key and value hold', async () => {
     const [key, value] = [`-odd/it's $(touch ran) "é"`, "two\nlines! `ran` \\n 100% '"]
-    const dialog = await fillIn(tab, 'New key', { Key: key, Value: value })
+    const dialog = await fillIn(tab, 'New key', { Key: '' })
+    await dialog.locator('.command').waitFor({ state: 'detached' })
+    await dialog.getByLabel('Key', { exact: true }).fill(key)
+    await dialog.getByLabel('Value', { exact: true }).fill(value)
     await paste(site, dialog)
     expect((await stored(site, key)) === value, `it has stored ${await stored(site, key)}`)
     await button(dialog, 'Create').click()
@@ -167,6 +170,12 @@ async function more(report: Report, site: Site, tab: Tab): Promise<void> {
     await tab.shows(/flags\/\s+2 keys\s+2 keys in all/)
     await link(tab, 'flags/').click()
     await tab.shows('cart')
+    const dialog = await fillIn(tab, 'Delete all')
+    await store.deleteRange({ prefix: 'config/flags/' })
+    await tab.shows('There are no keys here.')
+    await store.put('config/flags/cart', 'on')
+    await tab.shows('1 key in all')
+    expect(!(await dialog.isVisible()), 'a dialog has come back by itself')
     await act(tab, 'Delete all')
     await tab.shows('There are no keys here.')
     const { entries } = await store.range({ prefix: 'config/' })

@@ -1,4 +1,5 @@
 /** Who may do little is offered little: a user who may read only `shop/`, and everybody at a read-only dashboard. */
+import { bytesOf, wantedKey } from '../../../src/runner/codec.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, furnish, openAs } from './acting.ts'
@@ -34,6 +35,9 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
     auth.roleAdd('secret-role'),
     auth.userAdd('secret-user', { noPassword: true }),
   ])
+  const stopped = bytesOf({ release: 1, instances: 1, running: false, single: false, on: {}, memoryMb: 0 })
+  const service = wantedKey({ namespace: 'default', name: 'secret-service' })
+  await store.put(service, stopped)
   const shop = { key: 'shop/', rangeEnd: 'shop0' }
   await auth.roleGrantPermission('shoppers', { ...shop, access: 'read' })
   const tab = await openAs(stage, site, (await trust.invite({ user: 'sam', role: 'shoppers' })).invite, '#/data')
@@ -54,9 +58,19 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
           '#/services': 'none that you may see',
           '#/access': /The roles of sam\s+shoppers\s+read keys that begin with shop\//,
         },
-        /secret|helloworld/,
+        /secret/,
       ),
   )
+  await report.check('the search finds her keys and documents by their first letter, and nothing else', async () => {
+    await tab.page.keyboard.press('/')
+    await tab.page.getByRole('dialog').getByRole('textbox').fill('s')
+    await tab.shows(/shop\/price\s+key\s+shop\/plan\s+document/)
+    expect(!(await tab.text()).includes('secret'), 'it finds more')
+    await tab.page.getByRole('dialog').getByRole('link', { name: 'shop/plan' }).click()
+    await tab.shows('nitrostate doc get shop/plan')
+    tab.expectQuiet()
+  })
+  await store.delete(service)
   if (stage.isShort) return
 
   await report.check('a link to what she may not read says so', async () => {
