@@ -4,7 +4,7 @@
  *   vote         u8 kind, uint epoch, u64 view, [hash], u64 clock, u64 wall, uint signer, signature       a `nullify` has no hash
  *   certificate  u8 kind, uint epoch, u64 view, [hash], u8 count, {u64 clock, u64 wall, uint signer, signature}*
  *   block        u8 format, uint epoch, u64 view, u64 parentView, parentHash, u64 index, u64 logTime, u64 wallTime, u8 count, {id}*,
- *                blob change of members, empty for none, [uint heir]                                      the format is 3 with an heir, else 2
+ *                blob change of members, empty for none, [uint heir]; the format is 3 with an heir, else 2
  *   signed text  text `nitrostate simplex 1`, 32 bytes of the cluster's id, then the vote without signer and signature
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'

@@ -56,7 +56,7 @@ export class Turns {
     return signer === this.inTurn(block.view) || signer === this.namedBy(block.parentHash, block.view)
   }
 
-  /** Whether the signer of such a proposal leads, now that its proof is known: any block can name an heir, but only a certified one counts. */
+  /** Whether the signer of such a proposal leads, once its proof is known: any block can name an heir, only a certified one counts. */
   isLeader({ block, vote: { signer } }: Proposal): boolean {
     return (
       signer === this.inTurn(block.view) || this.ballots.known(block.view - 1)?.certified?.hash === block.parentHash
