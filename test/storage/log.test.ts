@@ -45,6 +45,15 @@ describe('a durable log', () => {
     expect(found.length).toBe(lengths.length)
   })
 
+  it('begins with a small segment, and goes on in one of the full size', async () => {
+    const files = new MemoryFiles()
+    const log = await openOn(files, { create: true, segmentBytes: 4 << 20 })
+    for (const index of [1, 2, 3]) await log.write({ entries: [entry(index, 1, 800_000)], hardState: state(1) })
+    await log.close()
+    const segments = await Promise.all([1, 2].map((sequence) => files.readFile(`data/log/wal-00000000000${sequence}`)))
+    expect(segments.map((bytes) => bytes?.length)).toEqual([2 << 20, 4 << 20])
+  })
+
   it('replaces a suffix by writing lower indexes', async () => {
     const files = new MemoryFiles()
     const log = await openOn(files, { create: true })

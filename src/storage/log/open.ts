@@ -34,11 +34,14 @@ export interface LogOptions {
   readonly create: boolean
   /** The part of an old log that is needed; all of it by default. */
   readonly retain?: Retain | undefined
-  /** Size of a segment file, a multiple of 512; a larger batch gets a larger segment. Default 16 MiB. */
+  /** Size of a segment file, a multiple of 512; a larger batch gets a larger segment. Default 16 MiB; the first has 2 MiB at most. */
   readonly segmentBytes?: number | undefined
   /** Longest time between a write and the witness that records it. Default 20. */
   readonly witnessIntervalMs?: number | undefined
 }
+
+/** A new node waits while its first segment is zeroed. Later ones are zeroed before they are needed. */
+const firstSegmentBytesMax = 2 << 20
 
 /**
  * Opens the log of a data directory. Throws `LogDamaged` (details: what, where, index) when anything that was acknowledged may be
@@ -50,7 +53,8 @@ export async function openLog(options: LogOptions): Promise<DurableLog> {
   const segmentBytes = options.segmentBytes ?? 16 << 20
   assert(incarnation.length === 16, 'an incarnation has 16 bytes')
   assert(segmentBytes % sectorBytes === 0 && segmentBytes >= 2 * sectorBytes, 'segmentBytes is a multiple of 512')
-  if (options.create) await createLog(files, directory, crypto, incarnation, segmentBytes)
+  if (options.create)
+    await createLog(files, directory, crypto, incarnation, Math.min(segmentBytes, firstSegmentBytesMax))
   const recovered = await recover(files, directory, crypto, incarnation, options.retain)
   const hook = options.hooks ?? ((): void => undefined)
   for (const name of recovered.obsolete) await files.remove(`${directory}/${name}`)
