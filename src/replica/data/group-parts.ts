@@ -11,4 +11,6 @@ export interface GroupParts {
   readonly machine: Machine | undefined
   /** Where applying begins: the machine's position, or, if the state is lost, the last position known of it. */
   readonly position: DurablePosition
+  /** Whether this process has just founded the cluster with its peers. */
+  readonly isFounded?: true
 }

@@ -183,7 +183,7 @@ export class Vault {
     if (this.options.consensus === 'bft') await makeVotes(this.ports, votesPlace(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId, raftId })
     await removeSeed(this.ports.files, this.options.dataDir)
-    return parts
+    return { ...parts, isFounded: true }
   }
 
   /** Makes the empty log and state of an admitted member, which gets all its state by snapshot. */

@@ -62,6 +62,8 @@ export class RaftOrdering implements Ordering, InboxParts {
   private readonly members: Members
   private readonly proposer: Proposer
   private leaderId = 0
+  /** In so many more ticks this founder opens the cluster's first election, unless there has been one. */
+  private openingTicks = 0
 
   constructor(options: RaftOptions) {
     this.options = options
@@ -154,14 +156,20 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   start(): void {
-    const { parts, peers, ports } = this.options
+    const { parts, peers, ports, timing } = this.options
     const { log, raftId } = parts
     ports.observer?.opened({ raftId, log, core: this.core })
     peers.relink()
     this.driver.start(this.writer)
-    const { voters } = this.configuration.confState
+    const {
+      clusterId,
+      confState: { voters },
+    } = this.configuration
     // The only voter need not wait for an election timeout.
     if (voters.length === 1 && voters[0] === raftId) this.core.campaign()
+    // Nor is there a leader to wait for in a new cluster. Its id draws one founder, so that votes are not split.
+    else if (parts.isFounded && voters[(clusterId[0] ?? 0) % voters.length] === raftId)
+      this.openingTicks = timing.electionTicks
   }
 
   stop(): void {
@@ -269,12 +277,19 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (state.role === 'leader' && this.options.standing.machine === undefined) this.members.handOver()
   }
 
+  /** Asks again and again, because founders that are still making their files hear nothing. A pre-vote raises no term. */
+  private openElection(): void {
+    this.openingTicks--
+    if (this.term === this.options.parts.position.term) this.core.campaign()
+  }
+
   private ticked(lateMs: number): void {
     const { events, standing, timing } = this.options
     this.logClock.now()
     // A leader that was late by a whole election timeout may have been replaced meanwhile.
     if (lateMs >= timing.electionTicks * timing.tickMs) this.core.suspectLease()
     events.ticked(lateMs)
+    if (this.openingTicks > 0) this.openElection()
     if (!this.isLeader) return
     const { machine } = standing
     if (machine === undefined) return this.members.handOver()
