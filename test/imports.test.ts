@@ -32,7 +32,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
     'types:node:http types:node:net node:worker_threads',
   'src/gateway/grpc': 'base net/http2 types:node:stream',
-  'src/gateway/etcd': 'base types:execution types:net types:net/http2 src/api src/gateway/grpc protobufjs node:',
+  'src/gateway/etcd': 'base types:execution net types:net/http2 src/api src/gateway/grpc protobufjs node:',
   'src/entry': 'base types:execution src/api src/identity src/client',
   'src/service':
     'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
@@ -71,8 +71,8 @@ const besides = new Set([
     'src/node/trust/operator.ts',
   ],
   ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
-  ...['net/node-http.ts', 'net/ws-pass.ts', 'src/server/process.ts'],
   ...['src/client/bare.ts', 'src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
+  ...['net/node-http.ts', 'net/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
   ...[
     'crdt/document.ts',
     'crdt/again.ts',
@@ -213,6 +213,32 @@ function loadedWith(path: string, outputs: Outputs, seen: Set<string> = new Set(
   const now = (outputs[path]?.imports ?? []).filter(({ kind }) => kind === 'import-statement')
   return [path, ...now.flatMap((one) => loadedWith(one.path, outputs, seen))]
 }
+
+describe('what is loaded at a start', () => {
+  test('`dev` loads neither the engine nor the client before it starts its nodes', async () => {
+    const entryPoints = ['alone', 'system-context', 'commands/dev'].map((name) => `src/cli/${name}.ts`)
+    const { metafile } = await build({
+      ...{ absWorkingDir: root, entryPoints, outdir: 'dist', logLevel: 'silent' },
+      ...{ bundle: true, write: false, metafile: true, format: 'esm', platform: 'node', packages: 'external' },
+    })
+    const loaded = new Set(entryPoints)
+    for (const path of loaded) {
+      for (const one of metafile.inputs[path]?.imports ?? []) if (one.kind === 'import-statement') loaded.add(one.path)
+    }
+    expect(loaded).toContain('src/cli/dev/child.ts')
+    expect([...loaded].filter((path) => /^(?:consensus|src\/(?:client|identity|node|storage))\//.test(path))).toEqual(
+      [],
+    )
+  })
+
+  test('the product takes values of node:http from net/node-http.ts, which does not load `fetch`', () => {
+    const imports = typescript().flatMap(importsOf)
+    const wrong = imports.filter(
+      ({ from, target, typesOnly }) => /^(?:net|src)\//.test(from) && target === 'node:http' && !typesOnly,
+    )
+    expect(wrong.map(({ from }) => from)).toEqual(['net/node-http.ts'])
+  })
+})
 
 describe('the client', () => {
   const entry = 'src/client/index.ts'

@@ -1,6 +1,6 @@
 /** The exit codes of commands, and one line of advice for each error that a person can do something about. */
 import { isNitroError, messageOf, type ErrorCode, type NitroError } from '../../base/index.ts'
-import { asTyped } from '../server/index.ts'
+import { asTyped } from '../server/process.ts'
 import { escapeText } from './bytes-text.ts'
 import { shortMessage } from './unreachable.ts'
 

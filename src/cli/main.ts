@@ -4,12 +4,9 @@ import { fileURLToPath } from 'node:url'
 import { beginWithFlags, gatewayFlags, leanFlags } from './node-flags.ts'
 
 const args = process.argv.slice(2)
-const isServer = args[0] === 'server'
-const isRunner = args[0] === 'service' && args[1] === 'runner'
-const isGateway = args[0] === 'gateway' && args[1] === 'http'
-if (isServer) beginWithFlags(process)
-if (isRunner) beginWithFlags(process, leanFlags)
-if (isGateway) beginWithFlags(process, gatewayFlags)
+if (args[0] === 'server') beginWithFlags(process)
+if (args[0] === 'service' && args[1] === 'runner') beginWithFlags(process, leanFlags)
+if (args[0] === 'gateway' && args[1] === 'http') beginWithFlags(process, gatewayFlags)
 // Loaded after `beginWithFlags`, which may start the process anew, so that these modules are not loaded twice.
 const { systemContext } = await import('./system-context.ts')
 
@@ -18,9 +15,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.
 process.stderr.on('error', () => {})
 
 const context = systemContext(fileURLToPath(import.meta.url))
-let code: number | undefined
-if (isServer) code = await (await import('./server-alone.ts')).serveAlone(args, context)
-if (isRunner || isGateway) code = await (await import('./runner/alone.ts')).runAlone(args, context)
+let code = await (await import('./alone.ts')).runAlone(args, context)
 code ??= await (await import('./program.ts')).runCli(args, context)
 await new Promise<void>((resolve) => process.stdout.write('', () => resolve()))
 process.exit(code)

@@ -16,8 +16,8 @@ export type { GroupParts } from './data/group-parts.ts'
 export { MemberKeys } from './data/member-keys.ts'
 export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'
-export { isMemberName, protocols } from './ports/options.ts'
-export type { Consensus } from './ports/options.ts'
+export { isMemberName } from './ports/options.ts'
+export { type Consensus, protocols } from './ports/protocols.ts'
 export { decodeOffer } from './members/offers.ts'
 export {
   placeFor,

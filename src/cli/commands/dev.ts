@@ -1,25 +1,19 @@
-/** `nitrostate dev` */
+/** `nitrostate dev`. What this file imports is loaded before the nodes are started, so it imports little. */
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import picocolors from 'picocolors'
 import { NitroError } from '../../../base/index.ts'
-import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
-import { protocols } from '../../replica/index.ts'
-import { homePath } from '../../server/index.ts'
+import { protocols } from '../../replica/ports/protocols.ts'
+import { homePath } from '../../server/process.ts'
 import { integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
-import { encryptedSettings, rootIdentity } from '../dev/encrypted.ts'
 import { openLifeline, type Lifeline } from '../dev/lifeline.ts'
 import { openDevDirectory, type DevDirectory } from '../dev/directory.ts'
 import { arePortsFree, assertPortsFree, untilPortsFree } from '../dev/ports.ts'
 import type { DevServices } from '../dev/services.ts'
-import { nextSteps } from '../dev/steps.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
-import { identityOf } from '../identity.ts'
-import { printRows } from '../output.ts'
 import { shellLine } from '../shell.ts'
-import { probe } from './node-probe.ts'
 
 interface DevOptions {
   readonly nodes: number
@@ -126,7 +120,8 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
   }
   const lifelines: Lifeline[] = []
   const isEncrypted = options.tls === true
-  const encryption = isEncrypted ? await encryptedSettings(directory.path) : []
+  const encrypted = isEncrypted ? await import('../dev/encrypted.ts') : undefined
+  const encryption = (await encrypted?.encryptedSettings(directory.path)) ?? []
   const { allowOrigin, consensus, programs } = options
   const operator = consensus === 'bft' ? await operatorOf(directory.path) : undefined
   const settings = {
@@ -140,7 +135,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     encryption,
   }
   const nodes = startCluster(context, settings)
-  const endpoints = addressesOf(nodes)
+  const endpoints = nodes.map(({ address }) => address)
   let services: DevServices | undefined
   try {
     await note(context, `Starting ${options.nodes} ${options.nodes === 1 ? 'node' : 'nodes'} in ${directory.path} ...`)
@@ -151,7 +146,8 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     }
     if (!first.aborted) {
       const tookMs = context.clock.monotonicMs() - started
-      const identity = isEncrypted ? await rootIdentity(context, directory.path, endpoints) : undefined
+      const identity = await encrypted?.rootIdentity(context, directory.path, endpoints)
+      const { introduce } = await import('../dev/introduction.ts')
       await introduce(context, nodes, { directory, tookMs, identity })
       if (options.services) {
         const { startServices } = await import('../dev/services.ts')
@@ -163,6 +159,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
       }
       const gateway = await services?.ready(first)
       const running = { endpoints, identity, gateway, dashboard: services?.dashboard(), hasServices: options.services }
+      const { nextSteps } = await import('../dev/steps.ts')
       if (!first.aborted) await note(context, await nextSteps(context, running))
       await untilOver(context, nodes, { directory: directory.path, lifelines, signal: first })
     }
@@ -181,40 +178,10 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
 
 /** The public key of the operator, whose key is made with the directory. */
 async function operatorOf(directory: string): Promise<string> {
+  const { makeOperatorKey, readOperatorKey } = await import('../../identity/index.ts')
   const path = join(directory, 'operator.key')
   const key = await makeOperatorKey(path).catch(() => readOperatorKey(path))
   return key.publicKey
-}
-
-interface Introduction {
-  readonly directory: DevDirectory
-  readonly tookMs: number
-  /** Path of the identity to use; undefined for a plain cluster. */
-  readonly identity: string | undefined
-}
-
-async function introduce(
-  context: CliContext,
-  nodes: readonly ClusterNode[],
-  { directory, tookMs, identity }: Introduction,
-): Promise<void> {
-  const endpoints = addressesOf(nodes)
-  const known = identity === undefined ? undefined : await identityOf(context, identity)
-  const shared = { endpoints, output: undefined, timeoutMs: 5000, login: { identity: known } }
-  const probes = await probe(context, shared, endpoints, ({ admin }, timeoutMs) => admin.status({ timeoutMs }))
-  const rows = nodes.map(({ address, child }, at) => ({
-    name: child.name,
-    address,
-    role: probes[at]?.answer?.role,
-    pid: child.pid,
-  }))
-  await printRows(context, 'table', rows, 'address')
-  const kept = directory.temporary ? 'The data is deleted at the end' : `The data stays in ${directory.path}`
-  await note(context, `\nReady after ${(tookMs / 1000).toFixed(1)} s. ${kept}.`)
-}
-
-function addressesOf(nodes: readonly ClusterNode[]): readonly string[] {
-  return nodes.map(({ address }) => address)
 }
 
 /** Waits for Ctrl-C. If a node ends by itself, prints how to start it again. Throws when no node runs any more. */

@@ -1,4 +1,4 @@
-/** `nitrostate gateway ...`. `main.ts` loads this file without the other commands, so it imports little. */
+/** `nitrostate gateway ...`. `alone.ts` loads this file without the other commands, so it imports little. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseAddress } from '../../../net/index.ts'
 import { defaultEndpoints, duration, endpointList, oneOf } from '../arguments.ts'

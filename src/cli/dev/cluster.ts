@@ -1,9 +1,9 @@
 /** A development cluster: several server processes that are started, watched and ended together. */
 import { join, resolve } from 'node:path'
-import { homePath } from '../../server/index.ts'
+import { homePath } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
 import { startChild, type Child, type ChildEnd } from './child.ts'
-import { getEncrypted } from './encrypted.ts'
+import { missing } from './readiness.ts'
 
 /** Options of {@link startCluster}. */
 export interface ClusterOptions {
@@ -148,19 +148,4 @@ export async function stopCluster(
 /** `exit code 1` or `SIGKILL`. */
 export function endText({ code, signal }: ChildEnd): string {
   return signal === null ? `exit code ${code ?? 'unknown'}` : `signal ${signal}`
-}
-
-async function getPlain(address: string, path: string): Promise<{ readonly status: number; readonly body: string }> {
-  const response = await fetch(`http://${address}${path}`, { signal: AbortSignal.timeout(1000) })
-  return { status: response.status, body: await response.text() }
-}
-
-/** The server's own text about what it still waits for; undefined when it is ready. */
-async function missing(address: string, isEncrypted: boolean): Promise<string | undefined> {
-  try {
-    const { status, body } = await (isEncrypted ? getEncrypted(address, '/readyz') : getPlain(address, '/readyz'))
-    return status === 200 ? undefined : body.trim()
-  } catch {
-    return 'does not answer yet: is the machine busy?'
-  }
 }

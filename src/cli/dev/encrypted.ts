@@ -1,7 +1,6 @@
 /** What an encrypted development cluster needs beside its servers: a secret for its founding, and an identity for whoever tries it. */
 import { randomBytes } from 'node:crypto'
 import { access, writeFile } from 'node:fs/promises'
-import { request } from 'node:https'
 import { join } from 'node:path'
 import { enter } from '../../client/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
@@ -9,7 +8,6 @@ import { ownerOf } from '../../node/index.ts'
 import type { CliContext } from '../context.ts'
 
 const secretBytes = 32
-const probeMs = 1_000
 
 /** Settings of the servers. The secret is made with the directory, and counts until the cluster has formed. */
 export async function encryptedSettings(directory: string): Promise<readonly string[]> {
@@ -38,22 +36,4 @@ export async function rootIdentity(
   } finally {
     await client.close()
   }
-}
-
-/** The answer to a request whose server need not prove who it is. Throws if there is none within a second. */
-export function getEncrypted(
-  address: string,
-  path: string,
-): Promise<{ readonly status: number; readonly body: string }> {
-  return new Promise((resolve, reject) => {
-    const asked = request(`https://${address}${path}`, { rejectUnauthorized: false, timeout: probeMs }, (response) => {
-      let body = ''
-      response.setEncoding('utf8')
-      response.on('data', (text: string) => (body += text))
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, body }))
-    })
-    asked.on('timeout', () => asked.destroy(new Error('no answer')))
-    asked.on('error', reject)
-    asked.end()
-  })
 }

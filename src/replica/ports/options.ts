@@ -5,17 +5,13 @@ import type { MachineLimits, Program } from '../../../execution/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import { defaultSizes, defaultTiming } from './ports.ts'
 import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
+import type { Consensus } from './protocols.ts'
 
 /** The part of an invite that its cluster asks for. */
 export interface InviteProof {
   readonly number: number
   readonly secret: Uint8Array
 }
-
-export const protocols = ['raft', 'bft'] as const
-
-/** `raft`: members may fail. `bft`: of four, one may also lie, of seven two. */
-export type Consensus = (typeof protocols)[number]
 
 /** The complete options of a replica. */
 export interface ReplicaOptions {
