@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The executable. It runs one command line and ends with its exit code. */
+import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { beginWithFlags, gatewayFlags, leanFlags } from './node-flags.ts'
 
@@ -7,6 +8,10 @@ const args = process.argv.slice(2)
 if (args[0] === 'server') beginWithFlags(process)
 if (args[0] === 'service' && args[1] === 'runner') beginWithFlags(process, leanFlags)
 if (args[0] === 'gateway' && args[1] === 'http') beginWithFlags(process, gatewayFlags)
+// Node 20 imports each file by way of other threads. `require` loads the same modules in three quarters of the time.
+const requiresFaster = process.versions.node.startsWith('20.') && process.features.require_module
+if (args[0] === 'server' && requiresFaster && import.meta.url.endsWith('.js'))
+  createRequire(import.meta.url)('../server/daemon.js')
 // Loaded after `beginWithFlags`, which may start the process anew, so that these modules are not loaded twice.
 const { systemContext } = await import('./system-context.ts')
 
