@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Scheduler } from '../../base/index.ts'
-import { keepSmall } from '../../src/cli/gateway/small-heap.ts'
+import { freeingBuffers, keepSmall } from '../../src/cli/gateway/small-heap.ts'
 
 /** Adds a MiB of garbage before each look, and gives the sizes in MiB at which it was collected. */
 function collections(liveMb: number, looks: number): number[] {
@@ -28,4 +28,11 @@ test('a small heap is collected when it has more than 4 MiB of garbage', () => {
 
 test('a large one when it has grown by a quarter', () => {
   expect(collections(200, 110)).toEqual([251, 251])
+})
+
+test('young objects are collected after each MiB that is passed on', () => {
+  let count = 0
+  const passed = freeingBuffers({ collectYoung: () => void count++ })
+  for (let piece = 0; piece < 40; piece++) passed(new Uint8Array(64 << 10))
+  expect(count).toBe(2)
 })

@@ -13,7 +13,7 @@ import { lineLogger } from '../runner/telling.ts'
 import type { LogFlags } from '../runner/telling.ts'
 import { takeSystemd } from '../systemd.ts'
 import { keepCertificate } from './certificate.ts'
-import { keepSmall, ownHeap } from './small-heap.ts'
+import { freeingBuffers, type Heap, keepSmall, ownHeap } from './small-heap.ts'
 
 type AsOptions = Pick<GatewayOptions, 'listen' | 'ifInUse' | 'namespace' | 'host' | 'allowOrigin' | 'metricsListen'>
 
@@ -60,7 +60,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
     client = reached.client
     const gateway = await startGateway({
       ...{ ...flags, client, clock, scheduler, random, logger, version, certificate, signal },
-      ...{ names: flags.serverName, isBehindProxy: flags.insecure, dashboard: dashboardOf(flags, reached) },
+      ...{ names: flags.serverName, isBehindProxy: flags.insecure, dashboard: dashboardOf(flags, reached, heap) },
     })
     const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway
     logger.info({ address, metrics, dashboard, version }, 'listening')
@@ -81,6 +81,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
 function dashboardOf(
   { dashboardListen, ifInUse, readOnly }: GatewayFlags,
   { identity }: Reached,
+  heap: Heap | undefined,
 ): GatewayOptions['dashboard'] {
   if (dashboardListen === 'off') return undefined
   return {
@@ -90,5 +91,6 @@ function dashboardOf(
     folder: join(createRequire(import.meta.url).resolve('nitrostate/package.json'), '../dist/src/dashboard/public'),
     isReadOnly: readOnly,
     encryption: identity?.encryption,
+    onBytes: heap && freeingBuffers(heap),
   }
 }

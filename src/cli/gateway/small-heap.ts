@@ -9,10 +9,12 @@ const lookMs = 100
 const garbageBytesMin = 4 << 20
 /** A collection takes time in proportion to what lives, so a large heap is collected less often. */
 const garbageShare = 0.25
+const passedBytesMax = 1 << 20
 
 export interface Heap {
   oldBytes(): number
   collect(): void
+  collectYoung(): void
 }
 
 /** Undefined unless Node was given `--expose-gc`. */
@@ -20,11 +22,11 @@ export function ownHeap(): Heap | undefined {
   const { gc } = globalThis
   const oldBytes = (): number =>
     getHeapSpaceStatistics().find((space) => space.space_name === 'old_space')?.space_used_size ?? 0
-  return gc && { oldBytes, collect: () => gc() }
+  return gc && { oldBytes, collect: () => gc(), collectYoung: () => gc({ type: 'minor' }) }
 }
 
 /** Returns the function that ends it. */
-export function keepSmall(heap: Heap, scheduler: Scheduler): () => void {
+export function keepSmall(heap: Omit<Heap, 'collectYoung'>, scheduler: Scheduler): () => void {
   let leastBytes = heap.oldBytes()
   const look = (): void => {
     if (heap.oldBytes() - leastBytes > Math.max(garbageBytesMin, leastBytes * garbageShare)) {
@@ -36,4 +38,15 @@ export function keepSmall(heap: Heap, scheduler: Scheduler): () => void {
   }
   let timer = scheduler.after(lookMs, look)
   return () => timer.cancel()
+}
+
+/** Is to be told of bytes that are passed on. V8 frees the buffers of sockets late; a collection of young objects is quick, and does. */
+export function freeingBuffers(heap: Pick<Heap, 'collectYoung'>): (bytes: Uint8Array) => void {
+  let passedBytes = 0
+  return ({ length }) => {
+    passedBytes += length
+    if (passedBytes < passedBytesMax) return
+    passedBytes = 0
+    heap.collectYoung()
+  }
 }

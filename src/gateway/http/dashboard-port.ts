@@ -30,6 +30,8 @@ export interface DashboardOptions {
   readonly isReadOnly?: boolean | undefined
   /** That of the identity of the gateway's client: links go to members with it. */
   readonly encryption?: Encryption | undefined
+  /** Hears of the bytes that links pass on. */
+  readonly onBytes?: ((bytes: Uint8Array) => void) | undefined
 }
 
 /** What the two ports of a gateway share. */
@@ -62,7 +64,7 @@ export class DashboardPort {
   private waiting: Promise<void> | undefined
 
   constructor(options: DashboardOptions, shared: Shared) {
-    const { folder, encryption, isReadOnly = false } = options
+    const { folder, encryption, isReadOnly = false, onBytes } = options
     const { names, certificate, isBehindProxy, calls, traffic, metrics } = shared
     // Not the domains of websites: whoever may deploy one chooses its name, and could point it at this port.
     const hosts = { has: (name: string) => names.has(name) || certificate?.().covers(name) === true }
@@ -76,7 +78,7 @@ export class DashboardPort {
     this.options = options
     this.shared = shared
     this.links = new Links({
-      ...{ ...shared, encryption, isReadOnly },
+      ...{ ...shared, encryption, isReadOnly, onBytes },
       ...{ watch: (socket) => traffic.watch(socket), counted: (outcome) => metrics?.linked(outcome) },
     })
     this.door = bareDoor({

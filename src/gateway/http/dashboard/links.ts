@@ -21,6 +21,7 @@ export interface LinksOptions extends GatewayPorts {
   readonly watch: (socket: Socket) => void
   /** Is told `ok`, or the code of an error. */
   readonly counted: (outcome: string) => void
+  readonly onBytes: ((bytes: Uint8Array) => void) | undefined
 }
 
 /** Below the two seconds after which a page gives up, so that it hears the reason. */
@@ -30,7 +31,6 @@ const staggerMs = 250
 const keepAliveMs = 30_000
 /** When all links are taken, one address is sure of this part of them. */
 const shares = 10
-const collectEveryBytes = 1 << 20
 
 export class Links {
   private readonly options: LinksOptions
@@ -38,7 +38,6 @@ export class Links {
   /** The sockets to members with the addresses of their pages, oldest first, and how many more are being opened. */
   private readonly open = new Map<Socket, string>()
   private opening = 0
-  private uncollectedBytes = 0
 
   constructor(options: LinksOptions) {
     this.options = options
@@ -76,7 +75,7 @@ export class Links {
     { request, page, head, key }: Asked,
     addresses: readonly string[] | undefined,
   ): Promise<undefined> {
-    const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch } = this.options
+    const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch, onBytes } = this.options
     if (page.destroyed) throw gone()
     if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
     const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
@@ -98,16 +97,8 @@ export class Links {
     // The two ends look after each other. This is for the day on which both vanish.
     for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
     joinLink(page, node, key, head)
-    for (const socket of [page, node]) socket.on('data', this.passed)
+    if (onBytes !== undefined) for (const socket of [page, node]) socket.on('data', onBytes)
     return undefined
-  }
-
-  /** V8 frees the buffers of sockets late, and the process keeps their memory. A collection of young objects is quick, and frees them. */
-  private readonly passed = ({ length }: Buffer): void => {
-    this.uncollectedBytes += length
-    if (this.uncollectedBytes < collectEveryBytes) return
-    this.uncollectedBytes = 0
-    globalThis.gc?.({ type: 'minor' })
   }
 
   /**
