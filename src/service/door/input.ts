@@ -26,6 +26,7 @@ export interface MediaType {
 
 export function mediaTypeOf(header: string | undefined): MediaType | undefined {
   if (header === undefined || header.trim() === '') return undefined
+  if (!header.includes(';')) return { name: header.trim().toLowerCase(), charset: undefined, boundary: undefined }
   const parameter = (name: string): string | undefined => {
     const found = new RegExp(`;\\s*${name}=(?:"([^"]*)"|([^;\\s]*))`, 'i').exec(header)
     return found?.[1] ?? found?.[2]
