@@ -6,6 +6,7 @@
  * A node, an app and a gateway are processes of their own on 127.0.0.1. A name of 100 letters goes out as JSON and comes back.
  * Both ways are loaded in turn, in reverse every other round. Figures are medians of the rounds, ratios those of each round's ratios.
  * Processor time is that of the app and the gateway, with all their threads, and not that of the callers.
+ * The last row has a bare pipe in place of the gateway: it shows what one more process costs.
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -20,6 +21,7 @@ import { scriptArgs } from './harness/usage.ts'
 
 const mainPath = resolve('dist/src/cli/main.js')
 const appPath = fileURLToPath(new URL('gateway/app.js', import.meta.url))
+const pipePath = fileURLToPath(new URL('gateway/pipe.js', import.meta.url))
 /** V8 compiles what runs often, and on a busy machine no time says when it has. */
 const warmupCalls = 50_000
 
@@ -51,7 +53,7 @@ async function costs(of: readonly ServerProcess[], port: number, callers: number
 
 await withDirectory(async (directory) => {
   const crowd = significant(loadPerCore())
-  const [nodePort, appPort = 0, gatewayPort = 0] = await freePorts(3)
+  const [nodePort, appPort = 0, gatewayPort = 0, pipePort = 0] = await freePorts(4)
   const node = `127.0.0.1:${nodePort}`
   start('node', mainPath, 'server', '--data-dir', join(directory, 'n1'), '--listen', node)
   const app = start('app', appPath, node, String(appPort))
@@ -67,22 +69,27 @@ await withDirectory(async (directory) => {
     '--dashboard-listen',
     '127.0.0.1:0',
   )
+  const pipe = start('pipe', pipePath, String(pipePort), String(appPort))
   await eventually(60_000, () => load(gatewayPort, 1, 0))
-  for (const port of [appPort, gatewayPort]) {
+  for (const port of [appPort, gatewayPort, pipePort]) {
     for (let calls = 0; calls < warmupCalls;) calls += await load(port, 100, 1_000)
   }
   const rows: string[][] = []
-  for (const callers of [100, 10, 1]) {
+  const ways = [
+    ...[100, 10, 1].map((callers) => ({ title: String(callers), callers, between: gateway, port: gatewayPort })),
+    { title: '1, through a bare pipe', callers: 1, between: pipe, port: pipePort },
+  ]
+  for (const { title, callers, between, port } of ways) {
     const measured: { own: number; ofGateway: number; ofApp: number }[] = []
     for (let round = 0; round < rounds; round++) {
       const first = round % 2 === 0 ? await costs([app], appPort, callers) : undefined
-      const [ofGateway = 0, ofApp = 0] = await costs([gateway, app], gatewayPort, callers)
+      const [ofGateway = 0, ofApp = 0] = await costs([between, app], port, callers)
       const [own = 0] = first ?? (await costs([app], appPort, callers))
       measured.push({ own, ofGateway, ofApp })
     }
     const times = (['own', 'ofGateway', 'ofApp'] as const).map((part) => median(measured.map((one) => one[part])))
     const ratios = measured.map(({ own, ofGateway, ofApp }) => (ofGateway + ofApp) / own)
-    rows.push([String(callers), ...times.map((us) => `${significant(us)} µs`), spread(ratios)])
+    rows.push([title, ...times.map((us) => `${significant(us)} µs`), spread(ratios)])
   }
   const mostKb = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${gateway.pid}/status`, 'latin1'))?.[1])
   const head = ['callers', "at the app's own HTTP", 'the gateway', 'the app behind it', 'ratio']
