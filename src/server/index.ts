@@ -4,7 +4,6 @@
  */
 export { homePath, pathFrom, readConfigFile } from './config-file.ts'
 export { decodeChunks, decodeInput, parseJson } from './input-text.ts'
-export { asTyped } from './invocation.ts'
 export { processHost, type ServerHost } from './host.ts'
 export { resolveServerOptions, type ServerOptions, type ServerOptionSources } from './options.ts'
 export { prettyLine } from './pretty-log.ts'
