@@ -40,6 +40,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/runner': 'base net src/api src/store src/sync src/client src/entry src/service prom-client node:',
   'src/gateway/http': 'base net src/api src/client src/service src/runner node:',
   'src/dashboard': 'base net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
+  'src/bundling': 'esbuild rolldown node:',
   'src/server':
     'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
@@ -55,7 +56,7 @@ const allowed: Readonly<Record<string, string>> = {
 }
 
 /** Folders that see everything. */
-const seesAll = new Set(['test', 'bench', 'tools', 'vitest.config.ts'])
+const seesAll = new Set(['test', 'bench', 'vitest.config.ts'])
 
 /** What other folders may name: the public list, and the entry that is safe in a client. */
 const publicFiles = new Set(['index.ts', 'codec.ts'])

@@ -2,9 +2,9 @@
 import { runInNewContext } from 'node:vm'
 import { transformSync } from 'esbuild'
 import { expect, test } from 'vitest'
-import { innerNames, platformNames, withNumberedPrivates } from '../../tools/dashboard/names.ts'
-import { shaken } from '../../tools/dashboard/shake.ts'
-import { without } from '../../tools/dashboard/unreached.ts'
+import { innerNames, platformNames, withNumberedPrivates } from '../../src/bundling/names.ts'
+import { shaken } from '../../src/bundling/shake.ts'
+import { without } from '../../src/bundling/unreached.ts'
 
 const outside = platformNames()
 const run = (code: string): unknown => runInNewContext(transformSync(code, { loader: 'ts' }).code)

@@ -35,6 +35,6 @@ export function without(names: readonly string[], path: string, code: string): s
     })
     return false
   })
-  if (missing.size > 0) throw new Error(`${path} has no ${[...missing].join(', ')}: see tools/dashboard/unreached.ts`)
+  if (missing.size > 0) throw new Error(`${path} has no ${[...missing].join(', ')}: see src/bundling/unreached.ts`)
   return edited(code, edits)
 }

@@ -46,7 +46,7 @@ async function build(): Promise<void> {
   for (const name of packages) cpSync(`node_modules/${name}/LICENSE`, `${to}/licenses/${name.replace('/', '-')}`)
   const paths = [
     ...[...script.sources, ...Object.keys(style.metafile.inputs), ...copied.map((name) => `${from}/${name}`)],
-    ...['package-lock.json', 'tsconfig.base.json', `${from}/tsconfig.json`, ...filesIn('tools/dashboard')],
+    ...['package-lock.json', 'tsconfig.base.json', `${from}/tsconfig.json`, ...filesIn('src/bundling')],
     ...[...filesIn(`${to}/public`), ...filesIn(`${to}/licenses`)],
   ]
   const built: Built = { stamps: Object.fromEntries(paths.map((path) => [path, stampOf(path)])), held: script.held }
