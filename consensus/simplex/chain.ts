@@ -74,11 +74,11 @@ export class Chain {
   }
 
   /**
-   * The blocks up to the final one, in order; none if one of them is missing. Throws `StateDiverged` if it does not
+   * The blocks up to a final one, by default the newest, in order; none if one of them is missing. Throws `StateDiverged` if it does not
    * follow from the last one.
    */
-  deliver(): readonly FinalBlock[] {
-    const { certificate, final: hash } = this
+  deliver(upTo?: Certificate): readonly FinalBlock[] {
+    const [certificate, hash] = [upTo ?? this.certificate, upTo?.hash ?? this.final]
     const path: FinalBlock[] = []
     for (let at = hash; at !== this.delivered.hash;) {
       const block = this.blocks.get(at)

@@ -356,9 +356,9 @@ export class Simplex {
   // ---- blocks
 
   /** Hands out what is final, in order, as far as it is here without a gap. */
-  private deliver(): void {
+  private deliver(upTo?: Certificate): void {
     if (this.chain.isWhole || this.end !== undefined) return
-    const blocks = this.chain.deliver()
+    const blocks = this.chain.deliver(upTo)
     if (blocks.length === 0) return
     for (const { block } of blocks) this.options.content.ordered(block)
     this.effects.final.push(...blocks)
@@ -378,6 +378,8 @@ export class Simplex {
     if (!isLinked || !(isAsked || this.ballots.makesFinal(certificate, hashes.at(-1)))) return
     for (const [at, block] of blocks.entries()) this.chain.add(hashes[at] as string, block)
     if (certificate !== undefined) this.certified(certificate)
+    // A later block may be known to be final. It did not fit into this answer, or lies behind the end of the epoch, where nobody keeps it.
+    if (certificate !== undefined && certificate.view > this.chain.delivered.view) this.deliver(certificate)
     this.deliver()
     this.goOn()
   }

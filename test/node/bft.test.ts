@@ -120,3 +120,17 @@ test('a member that was away for longer than the others keep their logs takes a 
   await Promise.all([a, b, c, again].map((node) => node.close()))
   world.stop()
 })
+
+test('a member that was away for more than one answer holds catches up from the logs of the others', async () => {
+  const world = new World()
+  world.usual = { consensus: 'bft' }
+  const [a, b, c, d] = (await world.form('a', 'b', 'c', 'd')) as [Node, Node, Node, Node]
+  await d.close()
+  for (let at = 0; at < 12; at++) await a.store.put(`k${at}`, new Uint8Array(512 << 10))
+  await world.pass(1_000)
+  const back = await world.open('d', { peers: { a: 'a:1', b: 'b:1', c: 'c:1', d: 'd:1' } })
+  await world.pass(3_000)
+  expect(back.status().appliedIndex).toBeGreaterThanOrEqual(a.status().appliedIndex)
+  await Promise.all([a, b, c, back].map((node) => node.close()))
+  world.stop()
+})
