@@ -53,19 +53,12 @@ export const nodeKeys: Keys = {
   derive,
 }
 
-/** Keys that were read lately: members verify the same few signers again and again. */
-const known = new Map<string, KeyObject>()
-const knownMax = 64
+/** Keys that were read, for as long as their bytes are kept: members verify the same few signers again and again. */
+const known = new WeakMap<Uint8Array, KeyObject>()
 
 function verifying(publicKeys: Uint8Array): KeyObject {
-  const bytes = publicKeys.subarray(0, publicBytes)
-  const name = hex(bytes)
-  let key = known.get(name)
-  if (key === undefined) {
-    key = publicKey('ed25519', bytes)
-    if (known.size === knownMax) known.clear()
-    known.set(name, key)
-  }
+  let key = known.get(publicKeys)
+  if (key === undefined) known.set(publicKeys, (key = publicKey('ed25519', publicKeys.subarray(0, publicBytes))))
   return key
 }
 
