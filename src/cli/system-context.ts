@@ -47,7 +47,7 @@ function invocationOf(mainPath: string): Pick<CliContext, 'invocation' | 'invoke
     : { invocation: shellLine(['node', mainPath]), invokedFrom: undefined }
 }
 
-function output(stream: NodeJS.WriteStream): OutputStream {
+export function output(stream: NodeJS.WriteStream): OutputStream {
   return {
     isTerminal: stream.isTTY,
     get columns() {
@@ -56,8 +56,8 @@ function output(stream: NodeJS.WriteStream): OutputStream {
     },
     write: (chunk) =>
       new Promise((resolve) => {
-        if (stream.write(chunk)) resolve()
-        else stream.once('drain', resolve)
+        // A stream whose reader has gone never drains, but it does call back.
+        if (stream.write(chunk, () => resolve())) resolve()
       }),
   }
 }
