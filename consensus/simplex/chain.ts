@@ -51,6 +51,19 @@ export class Chain {
     return { epoch, view, hash, nextIndex: nextIndexOf(block), logTime, wallTime }
   }
 
+  /** Whether a block is here with all its ancestors. Without them nobody can tell which batches come before it. */
+  hasAllUpTo(hash: string): boolean {
+    for (let at = hash; at !== this.delivered.hash;) {
+      const block = this.blocks.get(at)
+      if (block === undefined) {
+        this.missing(at)
+        return false
+      }
+      at = block.parentHash
+    }
+    return true
+  }
+
   /** What made the newest block final by votes of this epoch. */
   get proof(): Certificate | undefined {
     return this.certificate?.epoch === this.delivered.epoch ? this.certificate : undefined

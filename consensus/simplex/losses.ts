@@ -20,7 +20,7 @@ export class Losses {
     this.content = content
   }
 
-  /** The views before this one that are not over and have no block here, the newest first; 64 at most. */
+  /** The views before this one that are not over and have no block here, or not all before it, the newest first; 64 at most. */
   before(view: number): readonly number[] {
     const { ballots } = this
     const lost: number[] = []
@@ -32,7 +32,7 @@ export class Losses {
   }
 
   private isLost(hash: string | undefined): boolean {
-    const block = hash === undefined ? undefined : this.chain.get(hash)
+    const block = hash !== undefined && this.chain.hasAllUpTo(hash) ? this.chain.get(hash) : undefined
     return block === undefined || this.content.lacks(block.batches)
   }
 

@@ -163,7 +163,7 @@ export class Simplex {
     if (epoch !== this.epoch) return this.meet(from, message, epoch)
     this.ballots.overhear(from, message)
     if (message.type === 'vote') this.hear(from, message.vote)
-    else if (message.type === 'proposal') this.consider(message.proposal)
+    else if (message.type === 'proposal') this.consider(from, message.proposal)
     else if (message.type === 'chain') this.learn(message.blocks, message.certificate)
     else if (message.type === 'certificate') {
       const { certificate } = message
@@ -247,7 +247,7 @@ export class Simplex {
   }
 
   /** A leader's proposal has come. */
-  private consider(proposal: Proposal): void {
+  private consider(from: MemberId, proposal: Proposal): void {
     const { block, proof, vote } = proposal
     const { view } = block
     const isFitting = vote.kind === 'notarize' && vote.view === view && this.turns.mayBeLeader(proposal)
@@ -264,6 +264,8 @@ export class Simplex {
       this.certified(certificate)
     }
     if (view <= this.finalView || !this.turns.isLeader(proposal)) return
+    // The proof is not signed. Whoever passes a proposal on with another one must not make this member vote against the leader.
+    if (from !== vote.signer && this.succession.judge(proposal) !== 'yes') return
     const round = this.ballots.of(view)
     if (round.proposal === undefined) round.proposal = proposal
     else round.isSplit = round.certificates.notarize === undefined

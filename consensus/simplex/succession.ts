@@ -35,7 +35,7 @@ export class Succession {
       if (certificate !== undefined || isFinal) {
         const tip = chain.tipOf(certificate?.hash ?? chain.final)
         if (certificate !== undefined) proof.push(certificate)
-        return tip && { tip, proof: proof.reverse() }
+        return tip !== undefined && chain.hasAllUpTo(tip.hash) ? { tip, proof: proof.reverse() } : undefined
       }
       if (nullified === undefined) return undefined
       proof.push(nullified)
@@ -59,7 +59,7 @@ export class Succession {
     const isOpened = proof.length === 0 ? isFirst : proof.at(-1)?.view === view - 1
     if (!isOpened) return 'never'
     const tip = chain.tipOf(parentHash)
-    if (tip === undefined || !chain.isWhole) return 'wait'
+    if (tip === undefined || !chain.isWhole || !chain.hasAllUpTo(parentHash)) return 'wait'
     const { logTime, wallTime } = timesOf(tip, proof)
     if (block.change !== undefined && block.batches.length > 0) return 'never'
     if (chain.isEndedBy(parentHash) && (block.change !== undefined || block.batches.length > 0)) return 'never'

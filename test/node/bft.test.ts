@@ -1,9 +1,11 @@
 /** Clusters whose members may lie. `npm run test:bft` runs all suites on them that are the same for every protocol. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
+import { OwnBatches } from '../../src/replica/simplex/own-batches.ts'
+import { SimplexOrdering } from '../../src/replica/simplex/simplex-ordering.ts'
 import { storeSuite } from '../compliance/store.ts'
 import { World } from './world.ts'
 
@@ -132,5 +134,30 @@ test('a member that was away for more than one answer holds catches up from the 
   await world.pass(3_000)
   expect(back.status().appliedIndex).toBeGreaterThanOrEqual(a.status().appliedIndex)
   await Promise.all([a, b, c, back].map((node) => node.close()))
+  world.stop()
+})
+
+test('a member that catches up in parts does not send again what a later part has ordered', async () => {
+  const world = new World()
+  world.usual = { consensus: 'bft' }
+  const nodes = (await world.form('a', 'b', 'c', 'd')) as [Node, Node, Node, Node]
+  const [a, , , d] = nodes
+  await d.store.put('first', 'of the session')
+  // From here on d hears nothing, and its batch reaches the others behind more than one answer holds.
+  const { message } = SimplexOrdering.prototype
+  const deaf = vi.spyOn(SimplexOrdering.prototype, 'message').mockImplementation(function (this: never, ...given) {
+    return this['options']['parts']['raftId'] === d.status().id || message.apply(this, given)
+  })
+  const expired = vi.spyOn(OwnBatches.prototype, 'expired')
+  for (let at = 0; at < 10; at++) await a.store.put(`k${at}`, new Uint8Array(512 << 10))
+  const putting = d.store.put('once', 'only', { timeoutMs: 60_000 })
+  for (let at = 0; at < 40; at++) await a.store.put('k', `${at}`)
+  await world.pass(100)
+  deaf.mockRestore()
+  await a.store.put('k', 'last')
+  await putting
+  expect(expired.mock.results.filter(({ value }) => value !== undefined)).toEqual([])
+  vi.restoreAllMocks()
+  await Promise.all(nodes.map((node) => node.close()))
   world.stop()
 })

@@ -68,6 +68,14 @@ test('blocks that do not lead to the final one are not believed', () => {
   expect(judged()).toEqual(['wait', 'wait'])
 })
 
+test('an answer that comes after the next state is of no use', () => {
+  const { batches, past, tick } = member()
+  tick()
+  batches.missed(60)
+  past.hear(chainFrom(10))
+  expect(batches.blindUntil).toBe(60 + viewsAllowed)
+})
+
 test('what was not known is not known after a restart either', () => {
   const again = newBatches()
   again.remember(member().batches.recent)

@@ -300,11 +300,12 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.ticker.guarded(() => this.settle(core))
   }
 
-  /** Hands final blocks to the machine. What no block took in time goes into another batch. */
+  /** Hands final blocks to the machine. What no block took in time goes into another batch, once all of them are known. */
   private commit(core: Simplex): void {
     if (!this.committer.run()) return
     this.jump.landed()
-    const again = this.batches.expire(core.finalView).flatMap(({ id }) => this.own.expired(id, core.view) ?? [])
+    const over = core.chain.isWhole ? this.batches.expire(core.finalView) : []
+    const again = over.flatMap(({ id }) => this.own.expired(id, core.view) ?? [])
     if (again.length > 0) this.submit(core, again)
     this.wake()
   }

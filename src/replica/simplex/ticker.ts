@@ -1,5 +1,5 @@
 /** Runs a turn at the end of each turn of the event loop in which something happened, and ticks in between. */
-import type { Clock, Scheduler } from '../../../base/index.ts'
+import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
 
 export interface TickerEvents {
   turn(): void
@@ -14,7 +14,7 @@ export class Ticker {
   private readonly tickMs: number
   private readonly events: TickerEvents
   private isScheduled = false
-  private isAlarmed = false
+  private alarmed: { readonly atMs: number; readonly timer: Timer } | undefined
   private isStopped = false
   private tickAtMs = 0
 
@@ -44,14 +44,15 @@ export class Ticker {
     })
   }
 
-  /** Makes sure that `due` is told at this time, unless it is to be told already. */
+  /** Makes sure that `due` is told at this time, unless it is to be told before. */
   alarm(atMs: number): void {
-    if (this.isAlarmed || this.isStopped || atMs === Infinity) return
-    this.isAlarmed = true
-    this.scheduler.after(Math.max(1, Math.ceil(atMs - this.clock.monotonicMs())), () => {
-      this.isAlarmed = false
+    if (this.isStopped || atMs >= (this.alarmed?.atMs ?? Infinity)) return
+    this.alarmed?.timer.cancel()
+    const timer = this.scheduler.after(Math.max(1, Math.ceil(atMs - this.clock.monotonicMs())), () => {
+      this.alarmed = undefined
       this.guarded(() => this.events.due())
     })
+    this.alarmed = { atMs, timer }
   }
 
   /** Runs work whose failure ends this member. */
