@@ -5,6 +5,7 @@ import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { OwnBatches } from '../../src/replica/simplex/own-batches.ts'
+import { Questions } from '../../src/replica/simplex/questions.ts'
 import { SimplexOrdering } from '../../src/replica/simplex/simplex-ordering.ts'
 import { storeSuite } from '../compliance/store.ts'
 import { World } from './world.ts'
@@ -154,7 +155,11 @@ test('a member that catches up in parts does not send again what a later part ha
   for (let at = 0; at < 40; at++) await a.store.put('k', `${at}`)
   await world.pass(100)
   deaf.mockRestore()
+  const { wanted } = Questions.prototype
+  const onlyOnce = vi.spyOn(Questions.prototype, 'wanted').mockReturnValue().mockImplementationOnce(wanted)
   await a.store.put('k', 'last')
+  await world.pass(100)
+  onlyOnce.mockRestore()
   await putting
   expect(expired.mock.results.filter(({ value }) => value !== undefined)).toEqual([])
   vi.restoreAllMocks()
