@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
+import { carryOut } from '../../src/documents/fold-task.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/memory.ts'
+import { inlineFolding } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { documentsSuite } from '../compliance/documents.ts'
 import { World } from './world.ts'
@@ -51,6 +53,22 @@ test('a device connects at once without a cluster, and brings what it has when t
   await world.until(() => again.open === 0)
   expect((await (await node.store.doc('notes/1')).read()).value()).toEqual({ body: 'written on a train' })
   await late.close()
+  await node.close()
+  world.stop()
+})
+
+test('a document that grows too large refuses the rest and takes deletions, also while permissions are in force', async () => {
+  const world = new World()
+  world.folding = inlineFolding(world.time, () => carryOut)
+  const [node] = (await world.form('a')) as [Node]
+  await node.auth.userAdd('root', { password: 'secret' })
+  await node.auth.userGrantRole('root', 'root')
+  await node.auth.enable()
+  const note = await node.store.doc('notes/1')
+  const paste = note.change((doc) => doc.text('body').insert(0, 'z'.repeat(1_400_000)))
+  await expect(paste.anchored()).rejects.toMatchObject({ code: 'LimitExceeded' })
+  await note.change((doc) => doc.text('body').delete(2, doc.text('body').length - 2)).anchored()
+  expect((await note.read()).value()).toEqual({ body: 'zz' })
   await node.close()
   world.stop()
 })

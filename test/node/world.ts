@@ -6,6 +6,7 @@ import type { Client } from '../../src/client/index.ts'
 import type { DocumentStorage } from '../../src/documents/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
+import type { Folding } from '../../src/replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { simulatedSecrets } from '../../src/testing/secrets.ts'
@@ -26,6 +27,8 @@ export class World {
   }
   /** Options of nodes for which a test gives no others. */
   usual: NodeOptions = { consensus }
+  /** What folds documents. Default: a thread, which this time does not wait for. */
+  folding: Folding | undefined
   private readonly random = seededRandom(5)
   private running = true
   private end: () => void = () => undefined
@@ -68,6 +71,7 @@ export class World {
     const ports = {
       ...{ clock: this.time, scheduler: this.time, random: this.random, crypto: nodeCrypto },
       ...{ files, kv: this.kv(name), transport: this.network.transport(name), secrets: this.secrets },
+      ...(this.folding && { folding: this.folding }),
     }
     const sizes = { logSegmentBytes: 1 << 20 }
     return openNode({ name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options })

@@ -153,6 +153,8 @@ export class Folder {
   private async hold(leading: Leading, name: string): Promise<boolean> {
     const isHeld = await this.propose(leading, 'hold', encodeDocumentKey(fromLatin1(name)))
     const document = this.options.documents()?.find(name)
+    // Otherwise the same fold would be made again at once, without end.
+    if (isHeld && document?.isHeld === false) throw new NitroError('Unavailable', 'the log did not take its hold')
     if (document !== undefined) leading.queue.unshift(document)
     return isHeld
   }

@@ -144,7 +144,8 @@ export class Proposer {
   /** Proposes a command that nobody but the leader may bring into the log. Returns the index of its entry; undefined if it was dropped. */
   proposeOwn(program: string, method: string, args: Uint8Array): number | undefined {
     const writer = new ByteWriter(args.length + 16)
-    encodeCommand(writer, { program, method, args })
+    // Users may ask for a hold, too, so the machine wants to know whose it is.
+    encodeCommand(writer, { program, method, args, caller: method === 'hold' ? 'owner' : undefined })
     this.builder.clear()
     this.builder.add(writer.take())
     try {

@@ -180,4 +180,12 @@ describe('a hold', () => {
     expect(world.proposed).toEqual(['fold', 'hold', 'fold'])
     expect([world.base('note'), world.first.documents.all.get('note')?.held]).toEqual([long, 0])
   })
+
+  test('that the log does not take lets the document rest, and is told of', async () => {
+    const world = new FoldWorld(3)
+    for (const { documents } of world.members) documents.hold = () => undefined
+    world.write('note', 'x'.repeat(1100 << 10))
+    await world.time.pass(1_500)
+    expect([world.proposed, world.first.logged]).toEqual([['hold'], ['a document could not be folded']])
+  })
 })
