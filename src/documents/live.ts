@@ -219,7 +219,10 @@ export class Opening extends FollowedValues implements LiveDocument {
   }
 
   private async readOn(options: ReadOptions): Promise<void> {
+    const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
+    // Our first change has overtaken the answer, which may know of no document yet.
+    if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)
     this.hasReached(state.revision)
     this.keeping?.saveLater()

@@ -83,6 +83,24 @@ describe('a change that the log refuses', () => {
 })
 
 describe('what nobody notices', () => {
+  test('a read that found no document, and is answered after the first change, is no deletion', async () => {
+    const scene = new Scene()
+    const { log, time } = scene
+    // In a new cluster a document is read once more after it was opened.
+    log.revision = 0
+    const query = log.query.bind(log)
+    log.query = async (...args) => {
+      const answer = await query(...args)
+      await new Promise<void>((resolve) => time.after(500, resolve))
+      return answer
+    }
+    const note = await scene.open()
+    expect(await scene.outcome(type(note, 'one '))).toBe('anchored')
+    await time.pass(2_000)
+    expect(await scene.outcome(type(note, 'two'))).toBe('anchored')
+    expect(log.value('n')).toEqual({ body: 'one two' })
+  })
+
   test('two processes that draw one replica id: the second one takes another', async () => {
     const scene = new Scene()
     const [ann, ben] = [await scene.open(7), await scene.open(7)]
