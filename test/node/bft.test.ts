@@ -149,7 +149,7 @@ test('a member that catches up in parts does not send again what a later part ha
   const deaf = vi.spyOn(SimplexOrdering.prototype, 'message').mockImplementation(function (this: never, ...given) {
     return this['options']['parts']['raftId'] === d.status().id || message.apply(this, given)
   })
-  const expired = vi.spyOn(OwnBatches.prototype, 'expired')
+  const again = vi.spyOn(OwnBatches.prototype, 'again')
   for (let at = 0; at < 10; at++) await a.store.put(`k${at}`, new Uint8Array(512 << 10))
   const putting = d.store.put('once', 'only', { timeoutMs: 60_000 })
   for (let at = 0; at < 40; at++) await a.store.put('k', `${at}`)
@@ -161,7 +161,7 @@ test('a member that catches up in parts does not send again what a later part ha
   await world.pass(100)
   onlyOnce.mockRestore()
   await putting
-  expect(expired.mock.results.filter(({ value }) => value !== undefined)).toEqual([])
+  expect(again.mock.results.flatMap(({ value }) => value)).toEqual([])
   vi.restoreAllMocks()
   await Promise.all(nodes.map((node) => node.close()))
   world.stop()

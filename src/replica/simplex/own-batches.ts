@@ -104,12 +104,13 @@ export class OwnBatches {
     for (const context of own.reads) readState(context, index)
   }
 
-  /** A batch may not be ordered any more: what was in it goes into another one. */
-  expired(id: string, view: number): Batch | undefined {
-    const own = this.underWay.get(id)
-    if (own === undefined) return undefined
-    this.underWay.delete(id)
-    return this.send(own, view)
+  /** These batches may not be ordered any more: what was in those of this member goes into others. */
+  again(expired: readonly Batch[], view: number): readonly Batch[] {
+    return expired.flatMap(({ id }) => {
+      const own = this.underWay.get(id)
+      this.underWay.delete(id)
+      return own === undefined ? [] : this.send(own, view)
+    })
   }
 
   /** The node stops: whether these commands are ordered is unknown. */

@@ -304,8 +304,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private commit(core: Simplex): void {
     if (!this.committer.run()) return
     this.jump.landed()
-    const over = core.chain.isWhole ? this.batches.expire(core.finalView) : []
-    const again = over.flatMap(({ id }) => this.own.expired(id, core.view) ?? [])
+    const again = core.chain.isWhole ? this.own.again(this.batches.expire(core.finalView), core.view) : []
     if (again.length > 0) this.submit(core, again)
     this.wake()
   }
