@@ -8,9 +8,9 @@ const args = process.argv.slice(2)
 if (args[0] === 'server') beginWithFlags(process)
 if (args[0] === 'service' && args[1] === 'runner') beginWithFlags(process, leanFlags)
 if (args[0] === 'gateway' && args[1] === 'http') beginWithFlags(process, gatewayFlags)
-// Node 20 imports each file by way of other threads. `require` loads the same modules in three quarters of the time.
+// Node 20 imports each file by way of other threads. `require` takes three quarters of that time. A bundle has no such files.
 const requiresFaster = process.versions.node.startsWith('20.') && process.features.require_module
-if (args[0] === 'server' && requiresFaster && import.meta.url.endsWith('.js'))
+if (args[0] === 'server' && requiresFaster && import.meta.url.endsWith('/src/cli/main.js'))
   createRequire(import.meta.url)('../server/daemon.js')
 // Loaded after `beginWithFlags`, which may start the process anew, so that these modules are not loaded twice.
 const { systemContext } = await import('./system-context.ts')
