@@ -32,7 +32,7 @@ async function fileSizeLimit(report: Scene['report'], directory: string): Promis
   const cluster = await Cluster.make({ directory: join(directory, 'limited'), founders: ['n1'] })
   try {
     await report.check('a process that may not make files large enough says DiskFull and ends with 1', async () => {
-      const limited = ['sh', '-c', 'trap "" XFSZ; ulimit -f 8192; exec "$@"', 'limited']
+      const limited = ['sh', '-c', 'trap "" XFSZ; ulimit -f 2048; exec "$@"', 'limited']
       const { code } = await cluster.start('n1', { wrapper: limited }).end()
       const said = /^error: DiskFull: .*/m.exec(cluster.server('n1').stderr)?.[0]
       expect(code === 1 && said !== undefined, () => `exit code ${code}\n${cluster.server('n1').tail()}`)
