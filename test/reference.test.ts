@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { defaultLimits, knownFlags } from '../execution/index.ts'
 import { runBoxed } from './cli/box.ts'
+import { commands } from './cli/tree.ts'
 import { readSource } from './sources.ts'
 
 describe('docs/reference/limits.md', () => {
@@ -30,17 +31,16 @@ describe('docs/reference/cli.md', () => {
         .split(/^(?:Examples:|\S.*step by step:)$/m)[0]
         ?.replaceAll(/^(?:Arguments|Common options):\n(?: .*\n)*/gm, '') ?? ''
     const flags = [...lists.matchAll(/^ {2}(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag)
-    const commands = [...lists.matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name = '']) => name)
+    const names = [...lists.matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name = '']) => name)
     return {
       usage: /^Usage: (.*)$/m.exec(out)?.[1] ?? '',
       flags: flags.filter((flag) => flag !== '--help' && flag !== '--version').toSorted(),
-      commands: commands.filter((name) => name !== 'help'),
+      commands: names.filter((name) => name !== 'help'),
     }
   }
 
-  test('describes every command there is, and no other', async () => {
-    const paths = (await help('')).commands
-    for (const path of paths) paths.push(...(await help(path)).commands.map((command) => `${path} ${command}`))
+  test('describes every command there is, and no other', () => {
+    const paths = [...commands.keys()].filter((path) => path !== 'help')
     expect(intro).toContain('# Command line')
     expect([...described.keys()].filter((path) => path !== 'Shared flags').toSorted()).toEqual(paths.toSorted())
   })
@@ -61,9 +61,9 @@ describe('docs/reference/cli.md', () => {
         ])
         continue
       }
-      const { usage, flags, commands } = await help(path)
+      const { usage, flags, commands: below } = await help(path)
       expect({ path, flags: written }).toEqual({ path, flags })
-      if (commands.length === 0) expect(section).toContain(`\n${usage.replace(' [options]', '')}\n`)
+      if (below.length === 0) expect(section).toContain(`\n${usage.replace(' [options]', '')}\n`)
     }
   })
 })

@@ -1,5 +1,6 @@
 /** The commands for keys and clusters that change something, and so name their environment. Those for services do it by themselves. */
 import type { Command } from 'commander'
+import { wordsOf } from './help.ts'
 
 /** By their first words, the second ones that do; empty for all. */
 const changing: Readonly<Record<string, readonly string[]>> = {
@@ -19,9 +20,7 @@ const changing: Readonly<Record<string, readonly string[]>> = {
 }
 
 export function isChanging(command: Command): boolean {
-  const path: string[] = []
-  for (let at = command; at.parent !== null; at = at.parent) path.unshift(at.name())
-  const [first = '', second = ''] = path
+  const [first = '', second = ''] = wordsOf(command)
   const seconds = changing[first]
   return seconds !== undefined && (seconds.length === 0 || seconds.includes(second))
 }

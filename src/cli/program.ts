@@ -51,65 +51,34 @@ import { announce } from './namespace.ts'
 import { withServices } from './service-words.ts'
 import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
 
-const examples = `
-Examples:
-  nitrostate dev                        # start three nodes on this machine
-  nitrostate put config/mode blue       # write a key
-  nitrostate get config/mode            # print its newest value
-  nitrostate range config/ -o json      # list all keys that begin with config/, as JSON
-  nitrostate watch --prefix config/     # print every change of these keys
-  nitrostate status                     # show the state of the nodes
-  nitrostate help member add            # print help for one command
-
-Exit codes:
-  0 ok   1 error   2 wrong usage   3 not found   4 lease or lock lost   5 cluster unavailable
-  6 "server" only: the node can't start again with its data directory
-
-Data goes to standard output, all messages go to standard error. Set NO_COLOR=1 for output
-without colours.`
-
 /** Makes the whole command tree, for a command line whose last `childWords` words follow `--`. */
-function buildProgram(context: CliContext, childWords: number): Command {
+export function buildProgram(context: CliContext, childWords: number): Command {
   const root = new Command('nitrostate')
-    .description('A consensus-backed distributed state engine: run nodes, read and write keys, operate a cluster.')
+    .description('Keys, locks, documents and services on a cluster that survives crashes.')
     .version(version, '-V, --version', 'print the version')
-    .addHelpText('after', examples)
   usesCluster(root, rootNames)
     .hook('preAction', refuseUnusedOptions)
     .hook('preAction', (_root, command) => readProof(context, command))
     .hook('preAction', (_root, command) => (isChanging(command) ? announce(context, command) : undefined))
+  // In the order in which people meet them.
   const groups: readonly (readonly [heading: string, commands: readonly Command[]])[] = [
-    ['Nodes:', [devCommand(context), serverCommand(context)]],
+    [
+      'Cluster:',
+      [
+        ...[devCommand(context), serverCommand(context), statusCommand(context), healthCommand(context)],
+        ...[memberCommand(context), transferCommand(context), hashCommand(context), benchCommand(context)],
+      ],
+    ],
     [
       'Keys:',
       [
-        putCommand(context),
-        getCommand(context),
-        delCommand(context),
-        rangeCommand(context),
-        txnCommand(context),
-        watchCommand(context, childWords),
-        leaseCommand(context),
-        historyCommand(context),
-        compactCommand(context),
+        ...[putCommand(context), getCommand(context), delCommand(context), rangeCommand(context)],
+        ...[watchCommand(context, childWords), txnCommand(context), leaseCommand(context)],
+        ...[historyCommand(context), compactCommand(context)],
       ],
     ],
     [
-      'Services:',
-      [
-        // In the order in which people meet them.
-        newCommand(context, root),
-        runCommand(context, childWords),
-        servicesCommand(context),
-        callCommand(context),
-        logsCommand(context),
-        serviceCommand(context),
-        gatewayCommand(context),
-      ],
-    ],
-    ['Documents:', [docCommand(context)]],
-    [
-      'Locks and elections:',
+      'Locks:',
       [
         lockCommand(context, childWords),
         electCommand(context, childWords),
@@ -117,30 +86,22 @@ function buildProgram(context: CliContext, childWords: number): Command {
         locksCommand(context),
       ],
     ],
-    ['Export and backup:', [exportCommand(context), importCommand(context), snapshotCommand(context)]],
     [
-      'Users and permissions:',
+      'Services:',
       [
-        inviteCommand(context),
-        loginCommand(context),
-        envCommand(context),
-        trustCommand(context),
-        authCommand(context),
-        userCommand(context),
-        roleCommand(context),
+        ...[newCommand(context, root), runCommand(context, childWords), servicesCommand(context)],
+        ...[callCommand(context), logsCommand(context), serviceCommand(context), gatewayCommand(context)],
       ],
     ],
+    ['Documents:', [docCommand(context)]],
     [
-      'Cluster:',
+      'Access:',
       [
-        statusCommand(context),
-        healthCommand(context),
-        memberCommand(context),
-        transferCommand(context),
-        hashCommand(context),
-        benchCommand(context),
+        ...[inviteCommand(context), loginCommand(context), envCommand(context), trustCommand(context)],
+        ...[authCommand(context), userCommand(context), roleCommand(context)],
       ],
     ],
+    ['Backup:', [snapshotCommand(context), exportCommand(context), importCommand(context)]],
     ['Other:', [completionCommand(context, root), helpCommand()]],
   ]
   for (const [heading, commands] of groups) {
@@ -153,7 +114,10 @@ function buildProgram(context: CliContext, childWords: number): Command {
 
 /** Only for the list of commands: `help` is replaced by `--help` before the command line is parsed. */
 function helpCommand(): Command {
-  return new Command('help').description('print help for a command').argument('[command...]', 'the command')
+  return new Command('help')
+    .description('print help for a command')
+    .argument('[command...]', 'the command')
+    .option('--all', 'list every command, the shared options and the exit codes')
 }
 
 /** Turns `help member add` into `member add --help`. An unknown command gets no `--help`, so that the answer says that it is unknown. */
@@ -186,10 +150,11 @@ export async function tellFailure(
 /** Runs one command line and resolves with the exit code; never rejects. */
 export async function runCli(given: readonly string[], context: CliContext): Promise<number> {
   const root = buildProgram(context, wordsAfterDashes(given))
-  const { args, remark = '' } = await withServices(withoutHelp(given, root), root, context)
+  const wantsAll = ['help --all', '--help --all', '-h --all', '--all --help'].includes(given.join(' '))
+  const { args, remark = '' } = await withServices(wantsAll ? ['--help'] : withoutHelp(given, root), root, context)
   const pending: Promise<void>[] = []
   forEachCommand(root, (command) => {
-    layOutHelp(command)
+    layOutHelp(command, wantsAll)
     command
       .exitOverride()
       .showSuggestionAfterError()
@@ -213,7 +178,7 @@ export async function runCli(given: readonly string[], context: CliContext): Pro
 }
 
 /** Calls `visit` for a command and everything below it. */
-export function forEachCommand(command: Command, visit: (command: Command) => void): void {
+function forEachCommand(command: Command, visit: (command: Command) => void): void {
   visit(command)
   for (const child of command.commands) forEachCommand(child, visit)
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isServiceName, reservedCommands } from '../../base/index.ts'
-import { runBoxed } from '../cli/box.ts'
+import { root } from '../cli/tree.ts'
 
 /** The commands that were there before services had names. */
 const first = [
@@ -38,10 +38,8 @@ const first = [
   ...['user', 'watch'],
 ]
 
-test('no command takes a word that a service may have as its name', async () => {
-  const { out } = await runBoxed(['--help'])
-  const [lists = ''] = out.split('\nExamples:')
-  const commands = [...lists.matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name = '']) => name)
+test('no command takes a word that a service may have as its name', () => {
+  const commands = root.commands.map((one) => one.name()).filter((name) => name !== '__complete')
   expect(commands).toEqual(expect.arrayContaining(first))
   expect(commands.filter((name) => !first.includes(name) && !reservedCommands.includes(name))).toEqual([])
 })

@@ -43,6 +43,11 @@ export interface Outcome {
 }
 
 export async function runBoxed(args: readonly string[], options: BoxOptions = {}): Promise<Outcome> {
+  const { context, outcome } = box(options)
+  return outcome(await runCli(args, context))
+}
+
+export function box(options: BoxOptions = {}): { context: CliContext; outcome: (code: number) => Outcome } {
   const out: Uint8Array[] = []
   const err: Uint8Array[] = []
   const connections: (readonly string[])[] = []
@@ -94,9 +99,11 @@ export async function runBoxed(args: readonly string[], options: BoxOptions = {}
       }
     },
   }
-  const code = await runCli(args, context)
-  const outBytes = concatBytes(out)
-  return { code, out: text(outBytes), outBytes, err: text(concatBytes(err)), connections, logins, closed }
+  const outcome = (code: number): Outcome => {
+    const outBytes = concatBytes(out)
+    return { code, out: text(outBytes), outBytes, err: text(concatBytes(err)), connections, logins, closed }
+  }
+  return { context, outcome }
 }
 
 export function nodeStatus(overrides: Partial<NodeStatus> = {}): NodeStatus {

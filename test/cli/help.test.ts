@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { runBoxed } from './box.ts'
+import { actions, commands, mistakesIn } from './tree.ts'
 
 const defaults = ['127.0.0.1:7401', '127.0.0.1:7402', '127.0.0.1:7403']
 
@@ -27,17 +28,31 @@ test('a guess is a slip of the fingers away, not any word of that length', async
     expect((await run(word)).err, word).not.toContain('Did you')
 })
 
-/** The help pages of a command and of all commands below it. */
-async function pagesOf(path: readonly string[]): Promise<string[]> {
-  const { out } = await runBoxed([...path, '--help'])
-  if (!/^Usage: .* \[command\]$/m.test(out)) return [out]
-  const [lists = ''] = out.split('\nExamples:')
-  const names = [...lists.matchAll(/^ {2}(?!help )([a-z][\w-]*)/gm)].map(([, name = '']) => name)
-  return [out, ...(await Promise.all(names.map((name) => pagesOf([...path, name])))).flat()]
-}
+test('the first page fits a screen, begins with what people do first, and names every first word', async () => {
+  const { out } = await run('--help')
+  const lines = out.trimEnd().split('\n')
+  expect(lines.length).toBeLessThan(24)
+  expect(lines.filter((line) => line.length > 80)).toEqual([])
+  const steps = [...out.matchAll(/^ {2}nitrostate (.*?) {2}/gm)].map(([, line = '']) => line)
+  expect(steps.slice(0, 2)).toEqual(['dev', 'put greeting hello'])
+  expect(steps.filter((line) => !line.startsWith('helloworld ')).flatMap(mistakesIn)).toEqual([])
+  const named = [...out.matchAll(/^\w+: {2,}(.*)$/gm)].flatMap(([, words = '']) => words.split(' '))
+  expect(named).toEqual([...commands.keys()].filter((path) => !path.includes(' ')))
+  expect(out).toContain('nitrostate help --all')
+  expect(await runBoxed([])).toMatchObject({ code: 2, err: out })
+})
+
+test('help --all lists every command that does something, with the shared options and the exit codes', async () => {
+  const { code, out } = await run('help --all')
+  const listed = [...out.matchAll(/^ {2}([a-z][\w -]*?) {2}/gm)].map(([, path]) => path)
+  expect({ code, listed }).toEqual({ code: 0, listed: [...actions.keys()] })
+  expect(out).toMatch(/--endpoints[^]*Exit codes/)
+  expect(out.split('\n').filter((line) => line.length > 80)).toEqual([])
+  expect((await run('--help --all')).out).toBe(out)
+})
 
 test('help pages have at most 100 columns, and the options of a command stand before those that all commands share', async () => {
-  const pages = await pagesOf([])
+  const pages = await Promise.all([...commands.keys()].map(async (path) => (await run(`${path} --help`)).out))
   expect(pages.length).toBeGreaterThan(50)
   for (const page of pages) {
     expect(page.split('\n').filter((line) => line.length > 100)).toEqual([])

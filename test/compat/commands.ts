@@ -18,7 +18,7 @@ export async function commands(report: Report, { released, current }: Builds): P
     let [seen, flags] = [0, 0]
     const waiting = ['']
     for (let path = waiting.shift(); path !== undefined; path = waiting.shift()) {
-      const [was, is] = await Promise.all([help(released, path), help(current, path)])
+      const [was, is] = await Promise.all([help(released, path), help(current, path, path === '' ? ['--all'] : [])])
       expect(was !== undefined, `the release has no help for "${path}"`)
       expect(is !== undefined, `the command "${path}" is gone`)
       compare(path, was, is)
@@ -45,8 +45,12 @@ function compare(path: string, was: Help, is: Help): void {
 }
 
 /** Undefined when there is no such command: then the help of the one above is printed. */
-async function help(build: Build, path: string): Promise<Help | undefined> {
-  const { out } = await nitrostate([...path.split(' ').filter((word) => word !== ''), '--help'], '', build.main)
+async function help(build: Build, path: string, more: readonly string[] = []): Promise<Help | undefined> {
+  const { out } = await nitrostate(
+    [...path.split(' ').filter((word) => word !== ''), '--help', ...more],
+    '',
+    build.main,
+  )
   const usage = /^Usage: nitrostate(.*)$/m.exec(out)?.[1]?.trim() ?? ''
   if (!usage.startsWith(path)) return undefined
   // behind the lists stand texts and examples, which begin at the left edge

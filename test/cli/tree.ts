@@ -1,0 +1,33 @@
+/** The table of all commands, for tests that hold a rule for each of them. */
+import type { Command } from 'commander'
+import { wordsOf } from '../../src/cli/help.ts'
+import { buildProgram } from '../../src/cli/program.ts'
+import { box } from './box.ts'
+
+export const root = buildProgram(box().context, 0)
+
+const below = (command: Command): Command[] =>
+  command.commands.filter((one) => one.name() !== '__complete').flatMap((one) => [one, ...below(one)])
+
+/** Groups and commands, by their words, in the order of the help. */
+export const commands: ReadonlyMap<string, Command> = new Map(below(root).map((one) => [wordsOf(one).join(' '), one]))
+
+/** Those that are no groups. */
+export const actions: ReadonlyMap<string, Command> = new Map(
+  [...commands].filter(([, command]) => command.commands.length === 0),
+)
+
+/** The commands and flags in a line without `nitrostate` that do not exist. A word in capitals stands for any. */
+export function mistakesIn(line: string): string[] {
+  const words = (line.split(' -- ')[0] ?? '').split(' ').filter((word) => word !== '')
+  let command = root
+  for (const word of words) {
+    if (command.commands.length === 0 || !/^[a-z]/.test(word)) break
+    const next = command.commands.find((one) => one.name() === word)
+    if (next === undefined) return [`"${line}": there is no command ${word}`]
+    command = next
+  }
+  const known = ['--help', '--version', ...command.options.flatMap(({ short, long }) => [short, long])]
+  const flags = words.flatMap((word) => /^--?[a-z][a-z-]*/.exec(word) ?? [])
+  return flags.filter((flag) => !known.includes(flag)).map((flag) => `"${line}": there is no flag ${flag}`)
+}
