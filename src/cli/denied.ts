@@ -6,22 +6,16 @@ import { shellLine } from './shell.ts'
 /** Commands that read all keys with a given prefix. */
 const byPrefix: ReadonlySet<string | undefined> = new Set(['range', 'export', 'list'])
 
-/** The advice for a `PermissionDenied` with these details. It names a key only if the user typed it, so it reveals no other keys. */
-export function permissionHint(
-  args: readonly string[],
-  { user, access, key }: ErrorDetails,
-  invocation: string,
-): string {
-  if (typeof user !== 'string' || typeof access !== 'string') {
-    return 'log in with --user root and the password in NITROSTATE_PASSWORD, or use --data-dir on the machine of a member'
-  }
+/** The advice for a `PermissionDenied` about a key. It names the key only if the user typed it, so it reveals no other keys. */
+export function permissionHint(args: readonly string[], { user, access, key }: ErrorDetails): string | undefined {
+  if (typeof user !== 'string' || typeof access !== 'string') return undefined
   const isDocument = args[0] === 'doc'
   const text = isDocument ? documentOf(args) : key instanceof Uint8Array ? textOf(key) : undefined
   const isTyped = text !== undefined && args.includes(text)
   const isRange = args.includes('--prefix') || byPrefix.has(args[isDocument ? 1 : 0])
   const range = isRange ? ['--prefix'] : []
   const grant = ['role', 'grant-permission', 'ROLE', access, isTyped ? text : 'KEY', ...range]
-  return `root can allow it: ${invocation} ${shellLine(grant)} && ${invocation} ${shellLine(['user', 'grant-role', user, 'ROLE'])}`
+  return `root can allow it: nitrostate ${shellLine(grant)} && nitrostate ${shellLine(['user', 'grant-role', user, 'ROLE'])}`
 }
 
 /** The key or prefix in a command line like `doc watch notes/7`. A document is under the same permissions as the key of its name. */

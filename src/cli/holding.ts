@@ -3,6 +3,7 @@ import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Hold } from '../api/index.ts'
 import { note, type CliContext } from './context.ts'
 import { ExitWith, exitCodes } from './exit-codes.ts'
+import { failed } from './failure.ts'
 import { printRecord } from './output.ts'
 import type { SharedOptions } from './shared.ts'
 
@@ -44,7 +45,14 @@ async function acquired(context: CliContext, { name, acquire }: Holding, signal:
   } catch (error) {
     const isLate = isNitroError(error, 'Timeout') && error.details['waitMs'] !== undefined
     if (!isLate && !signal.aborted) throw error
-    await note(context, isLate ? `${name} is held by others.` : `Stopped waiting for ${name}.`)
+    if (isLate)
+      throw await failed(
+        context,
+        exitCodes.error,
+        `${name} is held by others`,
+        'see who holds it with "nitrostate locks"',
+      )
+    await note(context, `Stopped waiting for ${name}.`)
     throw new ExitWith(exitCodes.error)
   }
 }

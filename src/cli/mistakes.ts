@@ -1,31 +1,33 @@
 /** Advice after the message about an invalid or refused command line: the intended command, where to find it, or who can allow it. */
-import type { Command, CommanderError } from 'commander'
-import { isNitroError, type NitroError } from '../../base/index.ts'
+import { type Command, CommanderError } from 'commander'
+import { isNitroError } from '../../base/index.ts'
 import { permissionHint } from './denied.ts'
+import { errorText, hintLine } from './failure.ts'
 import { habitOf } from './habits.ts'
 import { shellLine } from './shell.ts'
 
-/** Mistakes of users who do not know the commands and options. The help of the command lists them. */
+/** Mistakes that a habit from another program may explain. */
 const unknownWords: ReadonlySet<string> = new Set([
   ...['commander.unknownCommand', 'commander.unknownOption', 'commander.excessArguments'],
   ...['commander.optionMissingArgument', 'commander.missingArgument'],
 ])
 
-/** A line for standard error, or nothing. */
-export function adviceFor(
-  args: readonly string[],
-  root: Command,
-  error: CommanderError | NitroError,
-  invocation: string,
-): string {
-  const { code } = error
-  // The message about a refused call has its advice in it.
-  if (isNitroError(error, 'PermissionDenied') && error.details['service'] !== undefined) return ''
-  if (isNitroError(error, 'PermissionDenied')) return `hint: ${permissionHint(args, error.details, invocation)}\n`
-  const isUnknown = unknownWords.has(code)
-  const habit = isUnknown || code === 'InvalidArgument' ? habitOf(args) : undefined
-  if (habit !== undefined) return `hint: ${invocation} ${shellLine(habit)}\n`
-  return isUnknown ? `See "${invocation} ${[...pathOf(args, root), '--help'].join(' ')}".\n` : ''
+/** What standard error gets for a command line that has failed. Commander has written its own messages already. */
+export function failureText(args: readonly string[], root: Command, error: unknown, invocation: string): string {
+  const words = pathOf(args, root)
+  const isUsage = error instanceof CommanderError
+  const habit =
+    (isUsage && unknownWords.has(error.code)) || isNitroError(error, 'InvalidArgument') ? habitOf(args) : undefined
+  const meant = habit && `${invocation} ${shellLine(habit)}`
+  if (!isUsage) {
+    const hint = isNitroError(error, 'PermissionDenied') ? permissionHint(args, error.details) : meant
+    return errorText(error, invocation, { words, hint })
+  }
+  if (meant !== undefined) return `hint: ${meant}\n`
+  // A group without a command has printed its help.
+  return error.code === 'commander.help'
+    ? ''
+    : hintLine(`see "nitrostate ${[...words, '--help'].join(' ')}"`, invocation)
 }
 
 /**
@@ -38,9 +40,11 @@ export function withoutGuess(text: string, args: readonly string[]): string {
   return isSlip && habitOf(args) === undefined ? text : text.replace(/\n\(Did you mean .*\)/, '')
 }
 
-/** The names of the command that the arguments lead to. */
+/** The names of the command that the arguments lead to. Each shared option before a name has a value. */
 function pathOf(args: readonly string[], root: Command): readonly string[] {
-  const [name, ...more] = args
+  const [name = '', ...more] = args
+  if (root.commands.length > 0 && name.startsWith('-'))
+    return pathOf(more.slice(/^(?:-\w|--[\w-]+)$/.test(name) ? 1 : 0), root)
   const found = root.commands.find((command) => command.name() === name)
   return found === undefined ? [] : [found.name(), ...pathOf(more, found)]
 }

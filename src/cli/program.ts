@@ -1,6 +1,5 @@
 /** The command tree. Only this file turns thrown errors into a message and an exit code. */
 import { Command, CommanderError } from 'commander'
-import { isNitroError } from '../../base/index.ts'
 import { version } from '../server/index.ts'
 import { isChanging } from './changing.ts'
 import { wordsAfterDashes } from './child.ts'
@@ -44,9 +43,9 @@ import { txnCommand } from './commands/txn.ts'
 import { userCommand } from './commands/user.ts'
 import { watchCommand } from './commands/watch.ts'
 import type { CliContext } from './context.ts'
-import { errorText, exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
+import { exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
 import { layOutHelp } from './help.ts'
-import { adviceFor, withoutGuess } from './mistakes.ts'
+import { failureText, withoutGuess } from './mistakes.ts'
 import { announce } from './namespace.ts'
 import { withServices } from './service-words.ts'
 import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
@@ -142,8 +141,7 @@ export async function tellFailure(
 ): Promise<number> {
   const isUsage = error instanceof CommanderError
   if (isUsage && error.exitCode === 0) return exitCodes.ok
-  if (!isUsage && !(error instanceof ExitWith)) await context.stderr.write(errorText(error, context.invocation))
-  if (isUsage || isNitroError(error)) await context.stderr.write(adviceFor(args, root, error, context.invocation))
+  if (!(error instanceof ExitWith)) await context.stderr.write(failureText(args, root, error, context.invocation))
   return isUsage ? exitCodes.usage : exitCodeFor(error)
 }
 

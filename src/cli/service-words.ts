@@ -90,7 +90,7 @@ function noCommand(word: string, root: Command, invocation: string): string {
   const group = root.commands.find((command) => command.name() === 'service')
   return group?.commands.some((command) => command.name() === word) === true
     ? `hint: the command is "${invocation} service ${word}"\n`
-    : `It is no command either. See "${invocation} --help".\n`
+    : `hint: it is no command either; see "${invocation} --help"\n`
 }
 
 /** Whether a word is a built-in command with a slip of the fingers. */

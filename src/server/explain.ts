@@ -49,6 +49,10 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
   InviteInvalid: (options) =>
     `Make an invite for this machine on a member, then start this node with it:\n` +
     `  nitrostate invite --data-dir DIR\n  ${startCommand(options, '--invite INVITE')}`,
+  Unavailable: silentAdvice,
+  Timeout: silentAdvice,
+  DataCorrupt: replaceAdvice,
+  SnapshotInvalid: () => 'Restore another backup; "nitrostate snapshot verify FILE" checks one.',
   NotBootstrapped: (options) =>
     `A new cluster forms once every node of --peers is running with the same list: ${peerList(options)}.`,
 }
@@ -58,11 +62,11 @@ export function explainFatal(error: unknown, options: ServerOptions): string {
   if (!isNitroError(error) || error.code === 'Internal') {
     return (
       `error: internal: ${stackOf(error) ?? messageOf(error)}\n` +
-      'This is a defect in NitroState; the node stopped rather than go on. Its data directory is good: start it again.\n'
+      'hint: This is a defect in NitroState; the node stopped rather than go on. Its data directory is good: start it again.\n'
     )
   }
-  const next = advice[error.code]?.(options, error)
-  return asTyped(`error: ${error.code}: ${error.message}\n${next === undefined ? '' : `${next}\n`}`, options.invocation)
+  const next = advice[error.code]?.(options, error) ?? 'see "nitrostate server --help"'
+  return asTyped(`error: ${error.code}: ${error.message}\nhint: ${next}\n`, options.invocation)
 }
 
 /** The exit code for an error that ended the server. */
@@ -106,6 +110,10 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
     'To bring it back as a new member, keep the old directory aside and run:\n' +
     `${aside}  nitrostate member add ${name} ${address(options)} --endpoints ${others(options)}\n  ${startCommand(options)}`
   )
+}
+
+function silentAdvice(options: ServerOptions): string {
+  return `See whether the other members answer, then start this node again:\n  nitrostate status --endpoints ${others(options)}`
 }
 
 function replaceAdvice(options: ServerOptions): string {

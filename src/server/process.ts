@@ -2,7 +2,7 @@
 export { homePath } from './config-file.ts'
 export { processHost } from './host.ts'
 export { decodeInput } from './input-text.ts'
-export { asTyped } from './invocation.ts'
+export { asTyped, namesCommand } from './invocation.ts'
 export { prettyLine } from './pretty-log.ts'
 export { nextStop, stopWithin } from './shutdown.ts'
 export { type Notify, Supervisor } from './supervisor.ts'

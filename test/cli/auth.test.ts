@@ -7,6 +7,7 @@ import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { simulatedSecrets } from '../../src/testing/secrets.ts'
 import { FakeStore } from './fake-store.ts'
+import { errorText } from '../../src/cli/index.ts'
 import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
 
 const world = new World()
@@ -79,7 +80,10 @@ test('a refusal says who may not do what, and what root types to allow it', asyn
   expect(await refused('put a 1', { user: 'ada', known: true })).toMatch(/only root may do this\nhint: .*--user/)
   expect(await refused('put a 1', { user: 'eve' })).toContain('there is no user eve')
   // A service gives the advice itself.
-  expect(await refused('put a 1', { user: 'ada', service: 'shop/billing/pay' })).not.toContain('hint')
+  const message = 'ada may not call it; root can allow it: nitrostate user grant-role ada ROLE'
+  expect(
+    errorText(new NitroError('PermissionDenied', message, { details: { user: 'ada', service: 'shop/billing' } })),
+  ).toBe('error: PermissionDenied: ada may not call it\nhint: root can allow it: nitrostate user grant-role ada ROLE\n')
 })
 
 test('roles get permissions of keys, prefixes, ranges and programs', async () => {

@@ -182,7 +182,7 @@ describe('an unknown first word', () => {
       const { code, err } = await run('gett greeting', options)
       expect({ code, err }).toEqual({
         code: 2,
-        err: `error: unknown command 'gett'\n(Did you mean get?)\nSee "nitrostate --help".\n`,
+        err: `error: unknown command 'gett'\n(Did you mean get?)\nhint: see "nitrostate --help"\n`,
       })
       expect((await run('nobody', options)).code).toBe(2)
     }

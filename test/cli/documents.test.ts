@@ -132,7 +132,7 @@ test('doc delete and doc forget say what they did, and exit with 3 if there is n
   expect(await run('doc delete a -o value')).toMatchObject({ code: 0, out: 'a\n' })
   for (const line of ['doc delete a', 'doc forget a', 'doc get a']) {
     expect(await run(line), line).toMatchObject({
-      ...{ code: 3, out: '', err: 'error: NotFound: there is no document "a"\n' },
+      ...{ code: 3, out: '', err: 'error: NotFound: there is no document "a"\nhint: see "nitrostate doc list"\n' },
     })
   }
 })
@@ -170,7 +170,7 @@ test('while documents are not in force, every command says so at once', async ()
     expect({ line, code, err }).toEqual({
       line,
       code: 5,
-      err: expect.stringMatching(/documents are not in force yet.*flag 4/),
+      err: expect.stringMatching(/documents are not in force yet.*\nhint: .*flag 4/),
     })
   }
   await older.close()

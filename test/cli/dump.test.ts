@@ -97,7 +97,7 @@ test('import counts the lines of an array too, and notices that it is cut off', 
 test('import of a file that does not exist says only that', async () => {
   const { code, err, connections } = await runBoxed(['import', 'test/cli/none.jsonl'])
   expect({ code, connections }).toEqual({ code: 2, connections: [] })
-  expect(err).toBe('error: InvalidArgument: test/cli/none.jsonl does not exist\n')
+  expect(err).toBe('error: InvalidArgument: test/cli/none.jsonl does not exist\nhint: see "nitrostate import --help"\n')
   expect((await runBoxed(['import', 'test/cli'])).err).toContain('test/cli is a directory, not a file')
 })
 

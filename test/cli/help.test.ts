@@ -148,7 +148,7 @@ test('what is advised never deletes more than was typed', async () => {
 
 test('a range that would be empty is not advised', async () => {
   for (const typed of ['watch k --prefix k', 'get user name', 'watch user name'])
-    expect((await run(typed)).err, typed).not.toContain('hint:')
+    expect((await run(typed)).err, typed).not.toContain('hint: nitrostate')
 })
 
 test('a value without quotes is answered with them', async () => {
@@ -159,7 +159,7 @@ test('a value without quotes is answered with them', async () => {
 
 test('a mistake that is no habit gets no other command', async () => {
   for (const typed of ['get a --nonsense', 'get', 'gett a', 'range --limit 0'])
-    expect((await run(typed)).err, typed).not.toContain('hint:')
+    expect((await run(typed)).err, typed).not.toContain('hint: nitrostate')
   expect((await runBoxed(['get', "it's", 'j k'])).err).toContain(
     String.raw`hint: nitrostate range --start 'it'\''s' --end 'j k'`,
   )

@@ -62,7 +62,7 @@ test('a terminal is never steered by what others have written, and a pipe gets e
 test('get of a missing key exits with 3 and prints no data', async () => {
   const { code, out, err } = await runBoxed(['get', 'nobody'])
   expect({ code, out }).toEqual({ code: 3, out: '' })
-  expect(err).toBe('error: NotFound: there is no key "nobody"\n')
+  expect(err).toBe('error: NotFound: there is no key "nobody"\nhint: see "nitrostate range --keys-only"\n')
 })
 
 test('get marks bytes that are no text as base64 in JSON', async () => {

@@ -112,8 +112,12 @@ describe('nitrostate lock', () => {
     ]) {
       expect((await run(args)).code, args).toBe(2)
     }
-    expect((await run('elect a -- date')).err).toBe('error: InvalidArgument: <value> is missing before "--"\n')
-    expect((await run('lock -- date')).err).toBe('error: InvalidArgument: <name> is missing before "--"\n')
+    expect((await run('elect a -- date')).err).toBe(
+      'error: InvalidArgument: <value> is missing before "--"\nhint: see "nitrostate elect --help"\n',
+    )
+    expect((await run('lock -- date')).err).toBe(
+      'error: InvalidArgument: <name> is missing before "--"\nhint: see "nitrostate lock --help"\n',
+    )
   })
 })
 

@@ -80,5 +80,5 @@ test('a user who was made without a password, and still has none, is no success'
   const node = { store: new FakeStore(), leases: {}, session: {}, auth } as unknown as NonNullable<BoxOptions['node']>
   const { code, out, err } = await runBoxed(['user', 'passwd', 'robot'], { node, input: 'pw\n' })
   expect({ code, out }).toEqual({ code: 1, out: '' })
-  expect(err).toMatch(/NoPasswordUser: robot .* still has none: only the owner .* --data-dir/)
+  expect(err).toMatch(/NoPasswordUser: robot .* still has none\nhint: only the owner .* --data-dir/)
 })

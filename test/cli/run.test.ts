@@ -1,7 +1,7 @@
 /** `run`, `services` and `service`, on a real node in memory without a runner. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
-import { errorText } from '../../src/cli/exit-codes.ts'
+import { errorText } from '../../src/cli/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import {
   bytesOf,
@@ -97,7 +97,9 @@ test('a release that fails is told with its last lines', () => {
   const error = new NitroError('BuildFailed', 'npm ci ended with exit code 1', {
     details: { lines: ['npm error 404'] },
   })
-  expect(errorText(error)).toBe('error: BuildFailed: npm ci ended with exit code 1\n  | npm error 404\n')
+  expect(errorText(error)).toBe(
+    'error: BuildFailed: npm ci ended with exit code 1\n  | npm error 404\nhint: mend it, and try again with "nitrostate run"\n',
+  )
 })
 
 test('the hint about a failed release names the service', async () => {

@@ -405,7 +405,10 @@ test('put and del with --if-rev change a key only at that revision, and else say
   const second = Number((await run(`put mode b --if-rev ${first} -o value`)).out)
   for (const args of ['put mode c --if-rev 0', `put mode c --if-rev ${first}`, `del mode --if-rev ${first}`]) {
     const { code, err } = await run(args)
-    expect([code, err], args).toEqual([1, `error: the key is at revision ${second}, so nothing was changed\n`])
+    expect([code, err], args).toEqual([
+      1,
+      `error: the key is at revision ${second}, so nothing was changed\nhint: read it anew with "nitrostate get KEY -o json"\n`,
+    ])
   }
   expect((await run(`del --prefix mode --if-rev ${second}`)).code).toBe(2)
   expect((await run('get mode')).out).toBe('b')

@@ -27,6 +27,8 @@ export function mistakesIn(line: string): string[] {
     if (next === undefined) return [`"${line}": there is no command ${word}`]
     command = next
   }
+  // Where a group's command is filled in later, its flags are not known.
+  if (command !== root && command.commands.length > 0 && words.includes('ANY')) return []
   const known = ['--help', '--version', ...command.options.flatMap(({ short, long }) => [short, long])]
   const flags = words.flatMap((word) => /^--?[a-z][a-z-]*/.exec(word) ?? [])
   return flags.filter((flag) => !known.includes(flag)).map((flag) => `"${line}": there is no flag ${flag}`)

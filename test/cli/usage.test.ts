@@ -71,7 +71,7 @@ test('a mistake in words names the help that has them', async () => {
     ['snapshot make', 'snapshot --help'],
     ['member add n4 --nonsense', 'member add --help'],
   ] as const) {
-    expect((await runBoxed(line.split(' '))).err, line).toContain(`See "nitrostate ${help}".`)
+    expect((await runBoxed(line.split(' '))).err, line).toContain(`see "nitrostate ${help}"`)
   }
 })
 
@@ -119,8 +119,8 @@ test('advice names the program as it is typed here, also in texts that come from
   expect(await said(new NitroError('IdentityLost', 'run `nitrostate member replace n2` then'))).toBe(
     'error: IdentityLost: run `npx nitrostate member replace n2` then\n',
   )
-  expect(await said(new NitroError('MemberUnknown', 'no "nitrostate x"'))).toBe(
-    'error: MemberUnknown: no "nitrostate x"\nhint: see "npx nitrostate member list"\n',
+  expect(await said(new NitroError('MemberUnknown', 'no key "nitrostate x"'))).toBe(
+    'error: MemberUnknown: no key "nitrostate x"\nhint: see "npx nitrostate member list"\n',
   )
   expect(await said(new NitroError('PermissionDenied', 'no', { details: { user: 'app', access: 'read' } }))).toContain(
     'npx nitrostate role grant-permission ROLE read KEY && npx nitrostate user grant-role app ROLE\n',

@@ -84,7 +84,7 @@ test('a fatal error is explained with its code and the exact next commands', asy
   expect(await code).toBe(6)
   expect(host.written).toBe(
     'error: IdentityLost: the cluster knows n1 under another incarnation\n' +
-      'Next, while the other members have a quorum:\n' +
+      'hint: Next, while the other members have a quorum:\n' +
       '  mv data/n1 data/n1.lost\n' +
       '  nitrostate member replace n1 --endpoints 127.0.0.1:7402,127.0.0.1:7403\n' +
       '  nitrostate server --name n1 --data-dir data/n1 --listen 127.0.0.1:7401 --join 127.0.0.1:7402,127.0.0.1:7403\n',

@@ -5,9 +5,9 @@ import { readRelease, readWanted, releaseKey, wantedKey } from '../../runner/cod
 import type { Description, EndpointDescription, ServiceError } from '../../service/index.ts'
 import { endpointName, nearestName, serviceName } from '../../service/tools.ts'
 import { untilInterrupted, type Guest } from '../app.ts'
-import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
-import { ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'
+import { type ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'
+import { failed, withHint } from '../failure.ts'
 import { printEach, printJson } from '../json-output.ts'
 import { announce } from '../namespace.ts'
 import { printRows } from '../output.ts'
@@ -39,11 +39,14 @@ export async function callService(context: CliContext, command: Command, guest: 
     else await callEndpoint(context, command, guest, { ...asked, service, endpoint: asked.endpoint })
   } catch (error) {
     if (isNitroError(error, 'ServiceNotFound')) throw await absent(context, guest, service, error)
+    const seeHelp = `see "nitrostate call ${service} ${asked.endpoint} --help"`
+    if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) throw withHint(error, seeHelp)
+    if (isNitroError(error, 'HandlerFailed')) throw withHint(error, `see why with "nitrostate logs ${service}"`)
     if (!isNitroError(error) || !ofService.has(error.code)) throw error
     const { reason = error.code } = error as Partial<ServiceError>
     const happened = error.executed === 'maybe' ? ' (the call may have run)' : ''
-    await note(context, `error: ${escapeText(`${reason}: ${error.message}`)}${happened}`)
-    throw new ExitWith(exitCodeFor(error))
+    const hint = error.code === 'ServiceError' ? seeHelp : `see "nitrostate services ${service}"`
+    throw await failed(context, exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
   }
 }
 
@@ -77,7 +80,8 @@ async function contractOf(guest: Guest, service: string, endpoint: string): Prom
   const names = description.endpoints.map(({ name }) => name)
   const nearest = nearestName(endpoint, names)
   const advice = nearest === undefined ? `it has ${names.join(', ')}` : `did you mean ${nearest}?`
-  throw new NitroError('EndpointNotFound', `the service ${service} has no endpoint ${endpoint}; ${advice}`)
+  const error = new NitroError('EndpointNotFound', `the service ${service} has no endpoint ${endpoint}; ${advice}`)
+  throw withHint(error, `see "nitrostate call ${service}"`)
 }
 
 async function callEndpoint(
@@ -145,21 +149,19 @@ async function absent(context: CliContext, guest: Guest, name: string, error: Ni
       .catch(() => undefined)
   const wanted = await read(wantedKey({ namespace, name }), readWanted)
   const release = wanted && (await read(releaseKey({ namespace, name }, wanted.release), readRelease))
-  const end = async (exitCode: number, message: string): Promise<ExitWith> => {
-    await note(context, `error: ${escapeText(message)}`)
-    return new ExitWith(exitCode)
-  }
+  const seeInstances = `see "nitrostate services ${name}"`
   if (wanted === undefined) {
     const { nearest } = error.details
-    const advice = typeof nearest === 'string' ? `did you mean ${nearest}?` : `see "${context.invocation} services"`
-    return end(exitCodes.notFound, `ServiceNotFound: the namespace ${namespace} has no service ${name}; ${advice}`)
+    const guess = typeof nearest === 'string' ? `; did you mean ${nearest}?` : ''
+    const message = `ServiceNotFound: the namespace ${namespace} has no service ${name}${guess}`
+    return failed(context, exitCodes.notFound, message, 'see "nitrostate services"')
   }
   if (release !== undefined && release.kind !== 'app') {
     const what = release.kind === 'port' ? `listens on PORT, and the gateway serves it below /${name}` : 'is a worker'
-    return end(exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`)
+    return failed(context, exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`, seeInstances)
   }
-  const why = wanted.running
-    ? `is not ready; see "${context.invocation} services ${name}"`
-    : `is stopped; "${context.invocation} service start ${name}" starts it`
-  return end(exitCodes.unavailable, `Unavailable: ${name} ${why}`)
+  const [state, hint] = wanted.running
+    ? ['not ready', seeInstances]
+    : ['stopped', `"nitrostate service start ${name}" starts it`]
+  return failed(context, exitCodes.unavailable, `Unavailable: ${name} is ${state}`, hint)
 }

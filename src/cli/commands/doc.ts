@@ -183,19 +183,11 @@ function withDocuments(
     try {
       for await (const _ of first) break
     } catch (error) {
-      if (isNitroError(error, 'UnknownProgram')) throw notInForce(error)
       // Whoever may not list all documents may still be allowed to see this one.
       if (!isNitroError(error, 'PermissionDenied')) throw error
     }
     await run(client, shared)
   })
-}
-
-function notInForce(cause: Error): NitroError {
-  const message =
-    'documents are not in force yet: every member must have a release that knows flag 4, and none may hold it back ' +
-    'with --flags-up-to; see "nitrostate status"'
-  return new NitroError('UnknownProgram', message, { cause })
 }
 
 function missing(key: string): NitroError {

@@ -2,6 +2,7 @@
 import { Option } from 'commander'
 import type { Entry } from '../../api/index.ts'
 import { integer } from '../arguments.ts'
+import { withHint } from '../failure.ts'
 
 export function ifRevisionOption(least: 0 | 1): Option {
   const words = `only if the key was last changed at this revision${least === 0 ? '; 0: only if it is missing' : ''}`
@@ -11,5 +12,5 @@ export function ifRevisionOption(least: 0 | 1): Option {
 /** No `Conflict`, whose exit code says that another try may help. */
 export function notAsSeen(found: Entry | undefined): Error {
   const state = found === undefined ? 'there is no such key' : `the key is at revision ${found.modRevision}`
-  return new Error(`${state}, so nothing was changed`)
+  return withHint(new Error(`${state}, so nothing was changed`), 'read it anew with "nitrostate get KEY -o json"')
 }

@@ -2,8 +2,9 @@
 import type { Command } from 'commander'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { note, type CliContext } from '../context.ts'
-import { nobodyHint } from '../exit-codes.ts'
+import { nobodyThere } from '../advice.ts'
+import type { CliContext } from '../context.ts'
+import { hintLine } from '../failure.ts'
 import { openClient, sharedOptions, withNode, type SharedOptions } from '../shared.ts'
 import { onlyReason } from '../unreachable.ts'
 
@@ -55,7 +56,7 @@ async function askOne<T>(
 /** Writes advice if no node can be reached at all. */
 export async function noteIfNobody(context: CliContext, probes: readonly Probe<unknown>[]): Promise<void> {
   if (probes.every(({ error }) => error.startsWith('Unavailable: ')))
-    await note(context, `hint: ${nobodyHint(context.invocation)}`)
+    await context.stderr.write(hintLine(nobodyThere, context.invocation))
 }
 
 /** The endpoints to ask: the given endpoints, or with `cluster` the addresses of all members. */

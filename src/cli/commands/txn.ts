@@ -40,7 +40,7 @@ export function txnCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async (_options: unknown, command: Command) => {
       if (context.stdin.isTerminal) await note(context, 'Type the transaction, then press Ctrl-D.')
-      const document = parse(await readText(context.stdin), context.invocation)
+      const document = parse(await readText(context.stdin))
       await withClient(context, command, async ({ store }, { output = 'table', timeoutMs }) => {
         const result = await fill(store.txn(), document).commit({ timeoutMs })
         await printResult(context, output, result)
@@ -48,8 +48,7 @@ export function txnCommand(context: CliContext): Command {
     })
 }
 
-function parse(text: string, invocation: string): unknown {
-  if (text.trim() === '')
-    throw new NitroError('InvalidArgument', `standard input is empty; see "${invocation} txn --help"`)
+function parse(text: string): unknown {
+  if (text.trim() === '') throw new NitroError('InvalidArgument', 'standard input is empty')
   return text.trimStart().startsWith('{') ? parseJson(text, 'standard input') : parseTxn(text)
 }

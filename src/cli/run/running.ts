@@ -6,7 +6,7 @@ import { checkPlace, deploy, readService } from '../../runner/deploy/index.ts'
 import { isFolder, listFolder, openCode, usesServices } from '../../runner/sources/index.ts'
 import type { Code } from '../../runner/sources/index.ts'
 import { note, type CliContext } from '../context.ts'
-import { errorText } from '../exit-codes.ts'
+import { errorText } from '../failure.ts'
 import { showProgress } from '../progress.ts'
 import { readSettings, settingsOf } from './settings.ts'
 import type { SettingFlags, Settings } from './settings.ts'
@@ -90,7 +90,7 @@ export async function runAtEachSave(
     throw new NitroError('InvalidArgument', `--watch needs a folder, and ${wish.typed} is none`)
   const saves = new Saves(context, wish.typed, site.signal)
   const say = async (error: unknown): Promise<void> => {
-    if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation))
+    if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation, { words: ['run'] }))
     else if (!(error instanceof DOMException)) throw error
   }
   let [last, over, underWay] = ['', new AbortController(), Promise.resolve()]

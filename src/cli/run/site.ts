@@ -22,7 +22,7 @@ export interface Site extends DeployPorts {
 
 /** Connects, and runs `run`. Whoever is refused hears of the role that allows it. */
 export async function withSite<T>(context: CliContext, command: Command, run: (site: Site) => Promise<T>): Promise<T> {
-  const { clock, scheduler, invocation } = context
+  const { clock, scheduler } = context
   const namespace = namespaceOf(context, command)
   return withClient(context, command, async (client, shared) => {
     try {
@@ -47,7 +47,7 @@ export async function withSite<T>(context: CliContext, command: Command, run: (s
         ['service', 'namespace', 'add', namespace],
         ['user', 'grant-role', user, developerRole(namespace)],
       ]
-      const remedy = steps.map((step) => `${invocation} ${shellLine(step)}`).join(' && ')
+      const remedy = steps.map((step) => `nitrostate ${shellLine(step)}`).join(' && ')
       const message = `${user} is no developer of the namespace ${namespace}; root can allow it: ${remedy}`
       throw new NitroError('PermissionDenied', message, { details: { user, service: namespace }, cause: error })
     }

@@ -4,7 +4,7 @@ import { settled } from '../../runner/deploy/index.ts'
 import type { Deployed, ServiceState } from '../../runner/deploy/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
-import { withHint } from '../exit-codes.ts'
+import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
 import type { Site } from './site.ts'
 

@@ -1,0 +1,153 @@
+/** For each error code, the command that helps. It stands here and not beside the codes, because browsers load those. */
+import type { ErrorCode } from '../../base/index.ts'
+
+/** `COMMAND` stands for the words of the command that has failed. */
+export const seeHelp = 'see "nitrostate COMMAND --help"'
+/** The advice if no node can be reached. */
+export const nobodyThere = 'is the cluster running at --endpoints? "nitrostate dev" starts one on this machine'
+
+const seeStatus = 'see "nitrostate status"'
+const tryAgain = `try again, or ${seeStatus}`
+const seeHolders = 'see who holds what with "nitrostate locks"'
+const seeDocuments = 'see "nitrostate doc list"'
+const seeLeases = 'see "nitrostate lease list"'
+const seeMembers = 'see "nitrostate member list"'
+const seeUsers = 'see "nitrostate user list"'
+const seeRoles = 'see "nitrostate role list"'
+const seePrograms = 'see the programs in force with "nitrostate status"; "nitrostate server --programs FILE" loads one'
+const tooLarge = `send less at a time; ${seeHelp}`
+const anotherIdentity =
+  'get another identity with "nitrostate login INVITE"; a member makes invites with "nitrostate invite --user NAME --data-dir DIR"'
+const replace = 'give its place to a member with an empty directory: "nitrostate member replace NAME"'
+const mayHaveHappened = 'the write may or may not have happened: find out with "nitrostate get KEY"'
+
+/** A command that knows more gives its error other advice, and so does a message that names a command. */
+export const advice: Readonly<Record<ErrorCode, string>> = {
+  InvalidArgument: seeHelp,
+  KeyTooLarge: seeHelp,
+  ValueTooLarge: `spread the value over several keys; ${seeHelp}`,
+  RequestTooLarge: tooLarge,
+  LimitExceeded: `ask for less at a time, or end what is no longer needed; ${seeHelp}`,
+  NotCanonical: seeHelp,
+  UnknownProgram: seePrograms,
+  UnknownMethod: seePrograms,
+  ProgramError: `nothing was changed; ${seeHelp}`,
+  NonDeterministic: 'mend the program, and load it as a new version with "nitrostate server --programs FILE"',
+  NotFound: seeHelp,
+  Compacted: 'history does not go back that far: ask for a later revision; the newest is in "nitrostate status"',
+  FutureRevision: 'the newest revision is in "nitrostate status"',
+  LeaseNotFound: seeLeases,
+  LeaseExists: `leave --id out, or ${seeLeases}`,
+  InsufficientRights: 'see the counter with "nitrostate doc get KEY"',
+  HistoryCompacted: 'read the document anew with "nitrostate doc get KEY"',
+  PastMissing: 'read the document anew with "nitrostate doc get KEY"',
+  ProtocolMismatch:
+    'a cluster keeps the protocol with which it was founded; see --consensus in "nitrostate server --help"',
+  DocumentGone: seeDocuments,
+  NotHeld: seeHolders,
+  CapacityMismatch: `choose another name, or ${seeHolders}`,
+  LeaseLost: `the lease was revoked, or could not be renewed in time; ${seeStatus}`,
+  LockLost: `others may hold it now; ${seeHolders}`,
+  Reentrant: seeHolders,
+  Conflict: tryAgain,
+
+  UserEmpty:
+    'get an identity with "nitrostate login INVITE", log in with --user and the password in NITROSTATE_PASSWORD, or as the owner with --data-dir',
+  UserNotFound: seeUsers,
+  UserExists: seeUsers,
+  RoleEmpty: seeRoles,
+  RoleNotFound: `${seeRoles}; "nitrostate role add ROLE" adds a role`,
+  RoleExists: seeRoles,
+  RoleNotGranted: 'see the roles of a user with "nitrostate user get NAME"',
+  PermissionNotGiven: seeHelp,
+  PermissionNotGranted: 'name exactly the keys that "nitrostate role get ROLE" shows',
+  PermissionDenied:
+    'log in with --user root and the password in NITROSTATE_PASSWORD, or use --data-dir on the machine of a member; ' +
+    seeHelp,
+  RootUserNotFound: 'run "nitrostate user add root", then "nitrostate user grant-role root root"',
+  RootRoleNotGranted: 'run "nitrostate user grant-role root root"',
+  InvalidAuthManagement: `root keeps its user and role until "nitrostate auth disable"; ${seeHelp}`,
+  AuthFailed:
+    'the password is read from NITROSTATE_PASSWORD; if root has lost it: "nitrostate user passwd root --data-dir DIR"',
+  NoPasswordUser: 'the owner can set the first password: "nitrostate user passwd NAME --data-dir DIR"',
+  AuthNotEnabled: 'leave --user out, or put permissions in force with "nitrostate auth enable"',
+  InvalidAuthToken: 'give another token to "nitrostate login --with-token"',
+  AuthOldRevision: 'the password has changed, or the identity was revoked: log in again; see "nitrostate login --help"',
+
+  InviteInvalid: 'whoever runs the cluster can make another one: "nitrostate invite", on a member with --data-dir',
+  CertificateInvalid: anotherIdentity,
+  CertificateRevoked: anotherIdentity,
+  EncryptionRequired:
+    'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
+
+  Unavailable: `is the cluster running at --endpoints? ${seeStatus}; "nitrostate dev" starts one on this machine`,
+  Timeout: `the cluster may have no leader: ${seeStatus}, or allow more time with --timeout`,
+  Cancelled: mayHaveHappened,
+  NotLeader: `the cluster may be electing a leader: ${tryAgain}`,
+  ProposalDropped: `the leader is busy or changing: ${tryAgain}`,
+  Overloaded: `too many requests at once: slow down and ${tryAgain}`,
+  SessionEvicted: mayHaveHappened,
+  Superseded: mayHaveHappened,
+  ConnectionClosed: `the node closed the connection: ${tryAgain}`,
+  Closed: `the node is stopping: ${tryAgain}`,
+
+  IdentityLost: `if that is not the wrong --data-dir, ${replace}`,
+  NotBootstrapped: `start every node named in --peers; ${seeStatus}`,
+  MemberUnknown: seeMembers,
+  MemberExists: `${seeMembers}; if this member has lost its data, use "nitrostate member replace NAME"`,
+  MembershipChangePending: `another change is in progress: try again in a moment, or ${seeMembers}`,
+  LearnerNotReady: 'the learner is still catching up: watch it in "nitrostate member list" and try again',
+  UnsafeMembershipChange: `add other members or bring them back first: ${seeMembers}`,
+  Removed: `give --endpoints of the members that are left; ${seeMembers}`,
+
+  WrongCluster: 'check --endpoints, and see with "nitrostate env list" which cluster is meant',
+  DuplicateName: `stop the other process, or choose another name; ${seeHelp}`,
+  UnsupportedVersion: 'the versions of client and nodes are too far apart: compare "nitrostate --version" on both',
+  MalformedFrame: 'something else may listen at --endpoints: compare with "nitrostate member list"',
+  FrameTooLarge: tooLarge,
+  AddressInUse: `stop what listens there, or choose another address; ${seeHelp}`,
+  InsecureAddress: `listen on 127.0.0.1, or encrypt; ${seeHelp}`,
+
+  ServiceNotFound: 'see "nitrostate services"',
+  EndpointNotFound: '"nitrostate call SERVICE" lists the endpoints',
+  ServiceError: '"nitrostate call SERVICE ENDPOINT --help" shows what it takes',
+  HandlerFailed: 'see why with "nitrostate logs SERVICE"',
+  BuildFailed: 'mend it, and try again with "nitrostate run"',
+  ReleaseFailed: 'the whole output is in "nitrostate logs SERVICE"',
+  NoRoom: 'the change is kept, and takes effect as soon as it can; see "nitrostate service host list"',
+
+  DataCorrupt: `read the log of the node; if its data is damaged, ${replace}`,
+  LogDamaged: replace,
+  StateDamaged: 'the member gets its state anew: watch it in "nitrostate status"',
+  SnapshotInvalid: 'the file is damaged or not a snapshot: save another with "nitrostate snapshot save FILE"',
+  DiskFull: 'free space on that disk and try again; see "df -h"',
+  DiskFailed: 'check the disk with "dmesg", then try again',
+  DirectoryUnusable:
+    'see with "ls -ld" who may use this directory: run the command as that user, or choose another one',
+  DirectoryLocked: `stop the other process, or give another --data-dir; ${seeHelp}`,
+  StateDiverged: `compare the nodes with "nitrostate hash --cluster"; if one differs, ${replace}`,
+  UnsupportedFormat: 'use the version that has written the data; this one is "nitrostate --version"',
+
+  Internal: 'this is a defect: report it with the log of the node and "nitrostate --version"',
+}
+
+/** For `NotFound`: what lists the things that a command looks for, by the command's first words. The longest match counts. */
+export const lists: Readonly<Record<string, string>> = {
+  get: 'range --keys-only',
+  history: 'range --keys-only',
+  doc: 'doc list',
+  env: 'env list',
+  logs: 'services',
+  services: 'services',
+  service: 'services',
+  'service update': 'services SERVICE --releases',
+  'service config': 'service config get SERVICE',
+  'service config get': 'services',
+  'service config versions': 'services',
+  'service config rollback': 'service config versions SERVICE',
+  'service host': 'service host list',
+  'service namespace': 'service namespace list',
+  'service stream': 'service stream list',
+  'service stream retry': 'service stream groups STREAM',
+  'trust revoke': 'trust invites',
+}

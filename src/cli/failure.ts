@@ -1,0 +1,74 @@
+/** The one form of a failure: `error: CODE: what happened`, and below it `hint: what to do next`, which names a command. */
+import { isNitroError, messageOf, type NitroError } from '../../base/index.ts'
+import { asTyped, namesCommand } from '../server/process.ts'
+import { advice, lists, seeHelp } from './advice.ts'
+import { escapeText } from './bytes-text.ts'
+import { note, type CliContext } from './context.ts'
+import { ExitWith } from './exit-codes.ts'
+import { shortMessage } from './unreachable.ts'
+
+const ownHints = new WeakMap<Error, string>()
+
+/** Gives an error another hint than that of its code, for a command that knows more. */
+export function withHint<T extends Error>(error: T, hint: string): T {
+  ownHints.set(error, hint)
+  return error
+}
+
+/** The line with advice. Command lines in it begin with `"nitrostate `, and are shown as the person types them. */
+export function hintLine(hint: string, invocation: string): string {
+  return `hint: ${asTyped(hint, invocation)}\n`
+}
+
+/** For a command that words its failure itself: tells it, and gives what ends the command. */
+export async function failed(context: CliContext, exitCode: number, message: string, hint: string): Promise<ExitWith> {
+  await note(context, `error: ${escapeText(message)}\n${hintLine(escapeText(hint), context.invocation).trimEnd()}`)
+  return new ExitWith(exitCode)
+}
+
+/** What is known of the command line that has failed. */
+export interface Occasion {
+  /** The words of its command, such as `member add`. */
+  readonly words?: readonly string[]
+  /** Advice that follows from what was typed. It comes before that of the error's code. */
+  readonly hint?: string | undefined
+}
+
+/** The lines for an error. */
+export function errorText(error: unknown, invocation = 'nitrostate', { words = [], hint }: Occasion = {}): string {
+  const general = (text: string): string => text.replace('COMMAND --help', [...words, '--help'].join(' '))
+  const own = error instanceof Error ? ownHints.get(error) : undefined
+  if (!isNitroError(error))
+    return `error: ${escapeText(messageOf(error))}\n${hintLine(own ?? general(seeHelp), invocation)}`
+  const [message, remedy] = withoutRemedy(error)
+  const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
+  const lines = error.code === 'BuildFailed' || error.code === 'ReleaseFailed' ? lastLines(error.details['lines']) : ''
+  const head = `error: ${error.code}: ${asTyped(message, invocation)}${happened}\n${lines}`
+  // Advice in the middle of a message stays there, and gets no rival.
+  if (own === undefined && remedy === undefined && namesCommand(message)) return head
+  const next = own ?? remedy ?? hint ?? general(adviceOf(error, words))
+  return head + hintLine(next, invocation)
+}
+
+/** Messages are for programs, too, so some end with their own advice. That part, from the last `;` or `:` before a command, is the hint. */
+function withoutRemedy(error: NitroError): readonly [message: string, remedy?: string] {
+  const message = escapeText(shortMessage(error))
+  const at = message.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
+  // With many endpoints, each has a reason of its own.
+  if (at < 0 || !namesCommand(message) || Array.isArray(error.details['endpoints'])) return [message]
+  const semicolon = message.lastIndexOf('; ', at)
+  const cut = semicolon < 0 ? message.lastIndexOf(': ', at) : semicolon
+  return cut < 0 ? [message] : [message.slice(0, cut), message.slice(cut + 2)]
+}
+
+function adviceOf({ code }: NitroError, words: readonly string[]): string {
+  const found = words.map((_word, at) => lists[words.slice(0, at + 1).join(' ')]).findLast((one) => one !== undefined)
+  return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : advice[code]
+}
+
+/** The last lines that a program has written, set off from our own. */
+export function lastLines(lines: unknown): string {
+  return Array.isArray(lines)
+    ? lines.map((line) => `  | ${escapeText(String(line).replaceAll('\t', '  '))}\n`).join('')
+    : ''
+}

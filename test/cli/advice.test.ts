@@ -1,0 +1,75 @@
+/** Each error names a command that helps, and what is named exists. */
+import { expect, test } from 'vitest'
+import { NitroError, errorCodes, type ErrorCode } from '../../base/index.ts'
+import { advice, lists } from '../../src/cli/advice.ts'
+import { errorText } from '../../src/cli/index.ts'
+import { linesOf, typescript } from '../sources.ts'
+import { runBoxed } from './box.ts'
+import { actions, commands, mistakesIn, root } from './tree.ts'
+
+const codes = Object.keys(errorCodes) as ErrorCode[]
+/** The command lines in a text. A part that is filled in later becomes a word in capitals. */
+const linesIn = (text: string): string[] =>
+  [
+    ...text
+      .replaceAll(/\$\{[^}]*\}/g, (part) => (part.endsWith('invocation}') ? 'nitrostate' : ' ANY'))
+      .matchAll(/(?<="|^ {2}|` {2})nitrostate ([^"`#|&>]+)/g),
+  ].map(([, line = '']) => line.trim())
+
+test('an error of any code is two lines, and the second names a command', () => {
+  for (const code of codes) {
+    const form = new RegExp(`^error: ${code}: no\\b.*\nhint: .*"(?:npx nitrostate |df|dmesg|ls).*\n$`)
+    const text = errorText(new NitroError(code, 'no'), 'npx nitrostate', { words: ['get'] })
+    expect(text).toMatch(form)
+    expect(text).not.toMatch(/"nitrostate|COMMAND/)
+  }
+})
+
+test('the advice for codes names only commands and flags that exist', () => {
+  const flags = new Set([root, ...commands.values()].flatMap(({ options }) => options.map(({ long }) => long)))
+  const texts = Object.values(advice)
+  expect([...texts.flatMap(linesIn), ...Object.entries(lists).flat()].flatMap(mistakesIn)).toEqual([])
+  const named = texts.flatMap((text) => text.match(/--[a-z-]+/g) ?? [])
+  expect(named.filter((flag) => flag !== '--help' && !flags.has(flag))).toEqual([])
+})
+
+test('so do all messages and examples in the source', () => {
+  const product = typescript().filter(({ path }) => path.startsWith('src/'))
+  const named = product.flatMap((source) => linesOf(source).flatMap(linesIn))
+  expect(named.length).toBeGreaterThan(250)
+  // Examples call the service helloworld, and some have shared options before their command.
+  expect(named.filter((line) => !/^(?:helloworld|-o )/.test(line)).flatMap(mistakesIn)).toEqual([])
+})
+
+test('a command or flag that does not exist is found', () => {
+  expect(['member ls', 'get a --prefix', 'member list -o json'].map((line) => mistakesIn(line).length)).toEqual([
+    1, 1, 0,
+  ])
+})
+
+test('every command answers a wrong flag with its own help', async () => {
+  for (const path of actions.keys()) {
+    if (path === 'help') continue
+    const { code, err } = await runBoxed([...path.split(' '), '--nonsense'])
+    expect([code, err.split('\n').at(-2)]).toEqual([2, `hint: see "nitrostate ${path} --help"`])
+  }
+})
+
+test.each([
+  ['get a --timeout soon', 'see "nitrostate get --help"'],
+  ['-o json --timeout=1s member add n4 nowhere', 'see "nitrostate member add --help"'],
+  ['doc watch a --prefix b', 'see "nitrostate doc watch --help"'],
+  ['-o json get nobody', 'see "nitrostate range --keys-only"'],
+])('"%s" is answered with: %s', async (line, hint) => {
+  expect((await runBoxed(line.split(' '))).err.split('\n').slice(1)).toEqual([`hint: ${hint}`, ''])
+})
+
+test('advice at the end of a message becomes the hint', () => {
+  const said = (message: string): string => errorText(new NitroError('NotFound', message), 'npx nitrostate')
+  expect(said('no service: shop; "nitrostate services" lists them')).toBe(
+    'error: NotFound: no service: shop\nhint: "npx nitrostate services" lists them\n',
+  )
+  expect(said('there is no key "nitrostate status"')).toContain(
+    'error: NotFound: there is no key "nitrostate status"\n',
+  )
+})
