@@ -1,5 +1,6 @@
 /** The lowest layer, used by all others: bytes, values, hashes, errors, assertions, and the ports. */
 export * from './assert.ts'
+export * from './backoff.ts'
 export * from './buffer.ts'
 export * from './bytes.ts'
 export * from './errors.ts'

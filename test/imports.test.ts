@@ -19,36 +19,38 @@ const allowed: Readonly<Record<string, string>> = {
   execution: 'base crdt',
   net: 'base ws node:',
   'net/http2': 'base node:net types:node:stream',
+  'src/waiting': 'base',
   'src/api': 'base types:crdt types:execution',
-  'src/documents': 'base crdt src/api types:execution node:worker_threads',
+  'src/documents': 'base src/waiting crdt src/api types:execution node:worker_threads',
   'src/wire': 'base src/api net types:consensus types:execution msgpackr',
-  'src/store': 'base src/api src/documents types:execution',
-  'src/sync': 'base src/api types:execution croner',
-  'src/client': 'base net src/api src/documents src/wire src/store src/sync src/storage types:execution',
+  'src/store': 'base src/waiting src/api src/documents types:execution',
+  'src/sync': 'base src/waiting src/api types:execution croner',
+  'src/client': 'base src/waiting net src/api src/documents src/wire src/store src/sync src/storage types:execution',
   'src/storage': 'base consensus execution types:src/documents classic-level @noble/hashes node:',
-  'src/replica': 'base consensus crdt execution net src/api src/wire src/storage',
+  'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage',
   'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
-    'base src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
+    'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
     'types:node:http types:node:net node:worker_threads',
   'src/gateway/grpc': 'base net/http2 types:node:stream',
-  'src/gateway/etcd': 'base types:execution net types:net/http2 src/api src/gateway/grpc protobufjs node:',
+  'src/gateway/etcd': 'base src/waiting types:execution net types:net/http2 src/api src/gateway/grpc protobufjs node:',
   'src/entry': 'base types:execution src/api src/identity src/client',
   'src/service':
-    'base types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
+    'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
-  'src/runner': 'base net src/api src/store src/sync src/client src/entry src/service prom-client node:',
-  'src/gateway/http': 'base net src/api src/client src/service src/runner node:',
-  'src/dashboard': 'base net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
+  'src/runner': 'base src/waiting net src/api src/store src/sync src/client src/entry src/service prom-client node:',
+  'src/gateway/http': 'base src/waiting net src/api src/client src/service src/runner node:',
+  'src/dashboard':
+    'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
   'src/bundling': 'esbuild rolldown node:',
   'src/server':
-    'base execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
+    'base src/waiting execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/replica src/node src/server src/service src/runner',
   'src/cli':
-    'base execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage src/replica src/node ' +
+    'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage src/replica src/node ' +
     'src/entry src/server src/service src/runner src/gateway/http src/testing ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',

@@ -17,6 +17,7 @@ import type {
 } from '../api/index.ts'
 import { LazyDocuments, createLeases, createStore } from '../store/index.ts'
 import type { StoreEngine } from '../store/index.ts'
+import { inTime, pause } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
 import { createAdmin } from './admin.ts'
@@ -229,29 +230,20 @@ export class RemoteClient implements BareClient {
   }
 
   /** Resolves when the first endpoint has answered. */
-  connected(): Promise<void> {
+  async connected(): Promise<void> {
     const { signal, connectTimeoutMs, failFast, ports } = this.settings
-    return new Promise((resolve, reject) => {
-      const end = (settle: () => void): void => {
-        timer.cancel()
-        signal?.removeEventListener('abort', abort)
-        this.onUp = () => undefined
-        this.onRoundFailed = () => undefined
-        this.onRefused = () => undefined
-        settle()
-      }
-      const abort = (): void => end(() => reject(signal?.reason))
-      const timer = ports.scheduler.after(connectTimeoutMs, () => end(() => reject(this.connector.unavailable())))
-      if (signal?.aborted === true) return abort()
-      signal?.addEventListener('abort', abort)
-      this.onUp = () => end(resolve)
+    signal?.throwIfAborted()
+    const answered = new Promise<void>((resolve, reject) => {
+      this.onUp = resolve
+      this.onRefused = reject
       this.onRoundFailed = () => {
         const refusal = this.connector.permanentRefusal() ?? (failFast ? this.connector.unavailable() : undefined)
-        if (refusal !== undefined) end(() => reject(refusal))
+        if (refusal !== undefined) reject(refusal)
       }
-      this.onRefused = (error) => end(() => reject(error))
-      void this.connector.dial()
     })
+    const connected = inTime(ports.scheduler, connectTimeoutMs, answered, signal, () => this.connector.unavailable())
+    void this.connector.dial()
+    await connected
   }
 
   private up(): void {
@@ -288,10 +280,6 @@ export class RemoteClient implements BareClient {
         },
       )
     })
-  }
-
-  private pause(ms: number): Promise<void> {
-    return new Promise((resolve) => this.settings.ports.scheduler.after(ms, resolve))
   }
 
   /** Makes a call of the control interface that has no method of its own here. */
@@ -333,7 +321,8 @@ export class RemoteClient implements BareClient {
     await this.documents.close()
     this.login?.close()
     // A command line may live for no longer than this: its renewal must not be lost.
-    if (this.renewing !== undefined) await Promise.race([this.renewing, this.pause(renewalPauseMs)])
+    if (this.renewing !== undefined)
+      await Promise.race([this.renewing, pause(this.settings.ports.scheduler, renewalPauseMs)])
     this.streaming.abort(new NitroError('Closed', 'the client was closed'))
     this.closeParts?.()
     this.commands.close()

@@ -3,7 +3,7 @@
  * tells the leader's address, and it leaves a node that knows no leader for a node that knows one. All nodes of one client belong to
  * one cluster; a node of another cluster is refused (`WrongCluster`).
  */
-import { emptyBytes, equalBytes, isNitroError, messageOf, NitroError } from '../../base/index.ts'
+import { Backoff, NitroError, emptyBytes, equalBytes, isNitroError, messageOf } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import { clientHello, isPermanentRefusal, isUrl } from '../../net/index.ts'
 import type { Hello, Link, Session } from '../../net/index.ts'
@@ -73,7 +73,7 @@ export class Connector {
   /** The endpoint whose connection ended last. */
   private left = ''
   private dialing = false
-  private rounds = 0
+  private readonly backoff: Backoff
   private pause: Timer | undefined
   private whenEmpty: (() => void) | undefined
 
@@ -81,6 +81,7 @@ export class Connector {
     this.settings = settings
     this.isBehindProxy = settings.endpoints.some(isUrl)
     this.events = events
+    this.backoff = new Backoff(settings.ports.random, pauseMinMs, pauseMaxMs)
     this.startId = settings.ports.random.bytes(16)
   }
 
@@ -148,11 +149,8 @@ export class Connector {
   }
 
   private dialLater(): void {
-    const { scheduler, random } = this.settings.ports
-    const boundMs = Math.min(pauseMaxMs, pauseMinMs * 2 ** Math.min(this.rounds++, 10))
-    const jitter = 0.5 + random.u32() / 2 ** 33
     this.pause?.cancel()
-    this.pause = scheduler.after(boundMs * jitter, () => void this.dial())
+    this.pause = this.settings.ports.scheduler.after(this.backoff.nextMs(), () => void this.dial())
   }
 
   private plan(addresses: readonly string[]): DialPlan {
@@ -197,7 +195,7 @@ export class Connector {
     })
     if (session.remote.clusterId.length > 0) this.clusterId = session.remote.clusterId
     this.note(address, undefined)
-    this.rounds = 0
+    this.backoff.reset()
     this.connections.add(connection)
     const { login } = this.events
     if (login === undefined) return connection

@@ -2,9 +2,10 @@
 import { fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
 import { documentEventOf, documentsBounds } from '../../execution/codec.ts'
 import type { KeptDocuments, WatchHandle } from '../api/index.ts'
+import { pause } from '../waiting/index.ts'
 import type { Keeper } from './keeper.ts'
 import type { DocumentLog } from './log.ts'
-import { Persistence, pause } from './patience.ts'
+import { Persistence } from './patience.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Device } from './shelf.ts'
 
@@ -87,7 +88,7 @@ export class KeptPrefix implements KeptDocuments {
         ended: (error) => {
           this.watch = undefined
           // Some changes are no longer told of, or not to us: look at everything again.
-          if (!isNitroError(error, 'Closed')) void pause(this.parts.ports, gatherMs).then(() => this.begin())
+          if (!isNitroError(error, 'Closed')) void pause(this.parts.ports.scheduler, gatherMs).then(() => this.begin())
         },
       },
     )
@@ -97,7 +98,7 @@ export class KeptPrefix implements KeptDocuments {
   private async gather(): Promise<void> {
     if (this.isGathering) return
     this.isGathering = true
-    await pause(this.parts.ports, gatherMs)
+    await pause(this.parts.ports.scheduler, gatherMs)
     this.isGathering = false
     if (this.isClosed) return
     const names = [...this.changed]

@@ -16,6 +16,7 @@ import type {
   Receipt,
   RequestOptions,
 } from '../api/index.ts'
+import { pause } from '../waiting/index.ts'
 import { loadAgain } from './again.ts'
 import { Anchoring } from './anchoring.ts'
 import { checkCount, checkRequest } from './checks.ts'
@@ -26,7 +27,7 @@ import type { Initial } from './initial.ts'
 import type { Keeping } from './keeping.ts'
 import { openState } from './log.ts'
 import type { Beginning, DocumentLog } from './log.ts'
-import { Persistence, pause, within } from './patience.ts'
+import { Persistence, within } from './patience.ts'
 import { Reading } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -293,7 +294,7 @@ export class Opening extends FollowedValues implements LiveDocument {
       while (this.reached < revision) {
         this.checkOpen()
         await this.readOn({ signal: options.signal })
-        if (this.reached < revision) await pause(this.parts.ports, 50)
+        if (this.reached < revision) await pause(this.parts.ports.scheduler, 50)
       }
     }
     if (this.reached < revision) await this.inTime(read(), options)

@@ -1,17 +1,14 @@
 /** Waiting, by the ports of whoever owns the time. */
 import { NitroError, fraction, isNitroError } from '../../base/index.ts'
+import { inTime, pause } from '../waiting/index.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const pauseMinMs = 50
 const pauseMaxMs = 10_000
 
-export function pause({ scheduler }: DocumentPorts, ms: number): Promise<void> {
-  return new Promise((resolve) => void scheduler.after(ms, resolve))
-}
-
 /** After so many lost attempts: whoever lost more often leaves the others more time. */
 export async function pauseAmongMany(ports: DocumentPorts, attempts: number): Promise<void> {
-  if (attempts > 2) await pause(ports, fraction(ports.random) * Math.min(500, 25 * attempts))
+  if (attempts > 2) await pause(ports.scheduler, fraction(ports.random) * Math.min(500, 25 * attempts))
 }
 
 /** Works that are done one after the other. */
@@ -76,19 +73,5 @@ export function within<T>(
   signal: AbortSignal | undefined,
   work: Promise<T>,
 ): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => end(() => reject(signal?.reason as Error))
-    const end = (settle: () => void): void => {
-      timer.cancel()
-      signal?.removeEventListener('abort', abort)
-      settle()
-    }
-    const timer = scheduler.after(ms, () => end(() => reject(new NitroError('Timeout', `no answer in ${ms} ms`))))
-    work.then(
-      (value) => end(() => resolve(value)),
-      (error: Error) => end(() => reject(error)),
-    )
-    if (signal?.aborted === true) abort()
-    else signal?.addEventListener('abort', abort, { once: true })
-  })
+  return inTime(scheduler, ms, work, signal, () => new NitroError('Timeout', `no answer in ${ms} ms`))
 }

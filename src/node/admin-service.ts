@@ -22,6 +22,7 @@ import {
   planUpdate,
 } from '../replica/index.ts'
 import type { Group, Replica } from '../replica/index.ts'
+import { nextTurn, pause } from '../waiting/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
@@ -110,7 +111,7 @@ export class AdminService {
         const again = isNitroError(error) && changeRetries.has(error.code) && params['forwarded'] !== true
         if (!again || this.replica.ended || clock.monotonicMs() + changePauseMs >= untilMs) throw error
       }
-      await new Promise<void>((resolve) => scheduler.after(changePauseMs, resolve))
+      await pause(scheduler, changePauseMs)
     }
   }
 
@@ -149,7 +150,7 @@ export class AdminService {
     const { clock, scheduler } = this.replica.ports
     const untilMs = clock.monotonicMs() + answersWithinMs
     while (this.passedOn.size > 0 && clock.monotonicMs() < untilMs) {
-      await new Promise<void>((resolve) => scheduler.after(answersPauseMs, resolve))
+      await pause(scheduler, answersPauseMs)
     }
   }
 
@@ -296,7 +297,7 @@ export class AdminService {
   async hash(): Promise<HashInfo> {
     const { group, replica } = this
     while (!group.applier.atBoundary && !group.halted) {
-      await new Promise<void>((resolve) => replica.ports.scheduler.endOfTurn(resolve))
+      await nextTurn(replica.ports.scheduler)
     }
     const { machine } = group.applier
     if (machine === undefined || !group.applier.atBoundary) {

@@ -11,6 +11,7 @@ import { decodeResult, errorResult } from '../../execution/codec.ts'
 import type { Answer } from '../../execution/codec.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
+import { pause } from '../waiting/index.ts'
 import {
   CommandBatchWriter,
   decodeCall,
@@ -282,7 +283,7 @@ export class ClientPort {
       if (this.streams > streamsMax) throw new NitroError('Overloaded', `${streamsMax} streams are already open`)
       for await (const data of this.options.admin.snapshot()) {
         while (!this.over && this.session.bufferedBytes > streamUnsentMax) {
-          await new Promise<void>((resolve) => this.options.scheduler.after(lookAgainMs, resolve))
+          await pause(this.options.scheduler, lookAgainMs)
         }
         if (this.over) return
         this.send(frameKinds.stream, encodeStreamChunk({ id, seq, data }))

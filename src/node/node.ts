@@ -1,7 +1,7 @@
 /**
  * The Node, which users open. It combines a replica, the listening port, the local engine and the interfaces over that engine.
  */
-import { NitroError, systemAsyncContext, utf8 } from '../../base/index.ts'
+import { NitroError, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
 import { flagsUpTo } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type {
@@ -33,7 +33,8 @@ import { createStreams } from '../store/streams.ts'
 import { scheduleOf } from '../sync/cron.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
-import { CommandSession, QueryRetrier, WatchSession, checkTimeout } from '../wire/index.ts'
+import { atMost } from '../waiting/index.ts'
+import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import { useMsgpackr } from '../wire/node.ts'
 import { Acts } from './acts.ts'
 import { AdminService } from './admin-service.ts'
@@ -351,16 +352,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0)
         throw new NitroError('Timeout', `the node is not ready: ${this.replica.waitingFor}`, { executed: 'no' })
-      await new Promise<void>((resolve) => {
-        const timer = scheduler.after(Math.min(leftMs, 1_000), () => wake())
-        const wake = (): void => {
-          timer.cancel()
-          signal?.removeEventListener('abort', wake)
-          resolve()
-        }
-        signal?.addEventListener('abort', wake)
-        void this.replica.nextChange().then(wake)
-      })
+      await atMost(scheduler, Math.min(leftMs, 1_000), this.replica.nextChange(), signal)
     }
   }
 

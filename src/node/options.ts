@@ -1,7 +1,7 @@
 /** The options that a node can be opened with. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { NitroError, checkList, checkObject } from '../../base/index.ts'
+import { NitroError, checkList, checkObject, checkOptionNames } from '../../base/index.ts'
 import type { Logger, Metrics } from '../../base/index.ts'
 import type { MachineLimits, Program } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
@@ -138,11 +138,7 @@ const optionNames: Readonly<Record<keyof NodeOptions, true>> = {
 /** Throws `InvalidArgument`. A misspelt `dataDir` would open a node in memory, and nobody would notice before the first restart. */
 export function checkOptions(options: NodeOptions): void {
   checkObject(options, 'what openNode is given', "{ dataDir: 'data/n1' }")
-  for (const name of Object.keys(options)) {
-    if (Object.hasOwn(optionNames, name)) continue
-    const known = Object.keys(optionNames).join(', ')
-    throw new NitroError('InvalidArgument', `${name}: openNode has no such option; known are ${known}`)
-  }
+  checkOptionNames(Object.keys(options), 'openNode', Object.keys(optionNames))
   const { peers, join, programs } = options
   for (const name of texts) checkText(options[name], name)
   checkFiles(options)

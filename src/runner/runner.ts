@@ -6,6 +6,7 @@ import { formatAddress, parseAddress } from '../../net/index.ts'
 import type { Client } from '../client/index.ts'
 import { createApp, service } from '../service/index.ts'
 import type { App } from '../service/index.ts'
+import { unlessAborted } from '../waiting/index.ts'
 import { answersOf, askedEndpoints } from './answering.ts'
 import { startHost } from './host/host.ts'
 import type { RunningHost } from './host/host.ts'
@@ -102,13 +103,4 @@ function appOf(options: RunnerOptions, advertise: string, host: () => RunningHos
     ...{ cluster: client, namespace: ownNamespace, name: runnerService, metadata: { host: name } },
     ...{ listen, advertise, drainMs, logger, metrics, limits: { callsMax }, ports: { host: alone } },
   }).handle(service(runnerService, { ...askedEndpoints, relay: relayEndpoint }), { logs, stats, relay })
-}
-
-function unlessAborted(work: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal?.reason)
-    if (signal?.aborted === true) abort()
-    signal?.addEventListener('abort', abort)
-    void work.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort))
-  })
 }

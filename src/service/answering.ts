@@ -3,6 +3,7 @@ import { NitroError, hex } from '../../base/index.ts'
 import { socketTransport } from '../../net/node.ts'
 import type { Listener } from '../../net/index.ts'
 import type { Engine } from '../api/index.ts'
+import { atMost } from '../waiting/index.ts'
 import type { Handlers } from './api.ts'
 import type { Subscription } from './broadcast/inbox.ts'
 import { Subscriptions } from './broadcast/subscriptions.ts'
@@ -207,13 +208,7 @@ export class Answering {
     this.door.drain()
     const leftMs = (): number => Math.max(0, endMs - clock.monotonicMs())
     const parted = this.calls.drain(leftMs() + partingMs)
-    await new Promise<void>((resolve) => {
-      const timer = scheduler.after(leftMs(), resolve)
-      void parted.then(() => {
-        timer.cancel()
-        resolve()
-      })
-    })
+    await atMost(scheduler, leftMs(), parted)
     await this.serving.drain(leftMs())
     await this.subscriptions.drain(leftMs())
     await parted

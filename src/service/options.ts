@@ -1,5 +1,5 @@
 /** The options of an app, checked, and completed from the environment. */
-import { NitroError, checkObject, readOrigin } from '../../base/index.ts'
+import { NitroError, checkObject, checkOptionNames, readOrigin } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
 import type { Codec } from './codecs/codec.ts'
@@ -67,11 +67,7 @@ export function readOptions(
   { environment, logger }: Pick<Host, 'environment' | 'logger'>,
 ): AppSettings {
   checkObject(options, 'what createApp is given', "{ name: 'greeter' }")
-  for (const name of Object.keys(options)) {
-    if (Object.hasOwn(texts, name) || Object.hasOwn(others, name)) continue
-    const known = [...Object.keys(texts), ...Object.keys(others)].join(', ')
-    throw new NitroError('InvalidArgument', `${name}: createApp has no such option; known are ${known}`)
-  }
+  checkOptionNames(Object.keys(options), 'createApp', [...Object.keys(texts), ...Object.keys(others)])
   const text = (name: keyof typeof texts): string | undefined => {
     const variable = texts[name]
     const given = options[name]

@@ -4,6 +4,7 @@ import type { Logger, Scheduler } from '../../base/index.ts'
 import { connect } from '../client/index.ts'
 import type { Client } from '../client/index.ts'
 import type { Node } from '../node/index.ts'
+import { pause } from '../waiting/index.ts'
 import type { Environment } from './host.ts'
 import type { AppSettings } from './options.ts'
 
@@ -67,7 +68,7 @@ export async function untilReached<T>(
       const isAway = isNitroError(error, 'Unavailable') && error.retryable
       if (!isAway || isClosing()) throw error
       if (!isTold) logger.warn({ reason: error.message }, 'this app waits for its cluster')
-      await new Promise<void>((resolve) => void scheduler.after(pauseMs, resolve))
+      await pause(scheduler, pauseMs)
     }
   }
 }

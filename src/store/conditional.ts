@@ -14,6 +14,7 @@ import type {
   UpdateOptions,
   UpdateResult,
 } from '../api/index.ts'
+import { inTime } from '../waiting/index.ts'
 import { key } from './conditions.ts'
 import { checkNumber, requireNumber } from './input.ts'
 import { del, get, put } from './operations.ts'
@@ -93,24 +94,9 @@ async function within(
     signal?.throwIfAborted()
     return value
   }
-  let stop = (): void => undefined
-  const over = new Promise<never>((_resolve, reject) => {
-    const timer = scheduler.after(leftMs, () => {
-      reject(new NitroError('Timeout', 'the function given to update did not end in time', { executed: 'no' }))
-    })
-    const abort = (): void => reject(signal?.reason)
-    if (signal?.aborted === true) abort()
-    signal?.addEventListener('abort', abort)
-    stop = () => {
-      timer.cancel()
-      signal?.removeEventListener('abort', abort)
-    }
-  })
-  try {
-    return await Promise.race([value, over])
-  } finally {
-    stop()
-  }
+  const late = (): Error =>
+    new NitroError('Timeout', 'the function given to update did not end in time', { executed: 'no' })
+  return inTime(scheduler, leftMs, value, signal, late)
 }
 
 /** Replaces the record if it has not changed since it was read. Resolves with the key's current record. */

@@ -24,6 +24,7 @@ import type {
   TimeToLive,
   TimeToLiveOptions,
 } from '../api/index.ts'
+import { unlessAborted } from '../waiting/index.ts'
 import { owned } from './entry.ts'
 import { checkNumber } from './input.ts'
 
@@ -62,22 +63,8 @@ class EngineLeases implements Leases {
   async keepAlive(id: number, { signal, timeoutMs }: RequestOptions = {}): Promise<number> {
     checkId(id)
     signal?.throwIfAborted()
-    return new Promise<number>((resolve, reject) => {
-      const aborted = (): void => reject(signal?.reason)
-      const settle = (): void => signal?.removeEventListener('abort', aborted)
-      signal?.addEventListener('abort', aborted)
-      this.renew(timeoutMs, {
-        id,
-        resolve: (ttlMs) => {
-          settle()
-          resolve(ttlMs)
-        },
-        reject: (reason) => {
-          settle()
-          reject(reason)
-        },
-      })
-    })
+    const renewed = new Promise<number>((resolve, reject) => this.renew(timeoutMs, { id, resolve, reject }))
+    return unlessAborted(renewed, signal)
   }
 
   private renew(timeoutMs: number | undefined, renewal: Renewal): void {

@@ -21,7 +21,7 @@ import {
 } from '../../execution/codec.ts'
 import type { SyncHolding, SyncResource } from '../../execution/codec.ts'
 import type { AcquireOptions, RequestOptions } from '../api/index.ts'
-import { onAbort } from './aborts.ts'
+import { inTime, onAbort, unlessAborted } from '../waiting/index.ts'
 import { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
 import { checkAcquire, waitOver } from './options.ts'
@@ -88,20 +88,10 @@ export class Acquirer {
   /** Gets the session for the grant. Several acquisitions may wait for one session to open, so each applies its own `timeoutMs` here. */
   private async session({ ttl, session, timeoutMs }: AcquireOptions, signal: AbortSignal): Promise<SharedSession> {
     const opening = this.pool.get(ttl, session)
-    if (timeoutMs === undefined) return orAborted(opening, signal)
-    const either = new AbortController()
-    const aborted = (): void => either.abort(signal.reason)
-    const detach = onAbort(signal, aborted)
-    if (signal.aborted) aborted()
-    const timer = this.ports.scheduler.after(timeoutMs, () =>
-      either.abort(new NitroError('Timeout', `no session was opened within ${timeoutMs} ms`, { executed: 'no' })),
-    )
-    try {
-      return await orAborted(opening, either.signal)
-    } finally {
-      timer.cancel()
-      detach()
-    }
+    if (timeoutMs === undefined) return unlessAborted(opening, signal)
+    const late = (): Error =>
+      new NitroError('Timeout', `no session was opened within ${timeoutMs} ms`, { executed: 'no' })
+    return inTime(this.ports.scheduler, timeoutMs, opening, signal, late)
   }
 
   /** Aborts `stop` with the caller's signal, and when the wait is over. */
@@ -266,18 +256,4 @@ function outOfQueue(): NitroError {
 
 function noSession(cause: unknown): NitroError {
   return new NitroError('LockLost', `${sessionTries} sessions in a row were over before it was granted`, { cause })
-}
-
-/** Settles as the promise does, or rejects when the signal aborts first. */
-function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    if (signal.aborted) {
-      promise.catch(() => undefined)
-      reject(signal.reason)
-      return
-    }
-    const aborted = (): void => reject(signal.reason)
-    signal.addEventListener('abort', aborted)
-    promise.finally(() => signal.removeEventListener('abort', aborted)).then(resolve, reject)
-  })
 }

@@ -7,11 +7,10 @@
  */
 import { NitroError, isNitroError } from '../../base/index.ts'
 import type { AssignOptions, Assignment, OwnedItem } from '../api/index.ts'
-import { onAbort } from './aborts.ts'
+import { onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
-import { pause } from './pause.ts'
 import { isWithin, runWithin } from './reentrancy.ts'
 import { groupResource } from './names.ts'
 import { sharesOf } from './shares.ts'

@@ -5,10 +5,11 @@
  * enough participants were in, even if some of them have left again meanwhile.
  */
 import { decodeRangeResult, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
-import type { Condition, HoldState, Together } from '../api/index.ts'
+import type { Together } from '../api/index.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
+import { Held } from './locks.ts'
 import type { SyncPorts } from './ports.ts'
 
 /** Waits until `count` participants are in. Gives the grant back if that fails. */
@@ -43,44 +44,15 @@ async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: 
   return inside
 }
 
-class Arrival implements Together {
+class Arrival extends Held implements Together {
   private readonly ports: SyncPorts
-  private readonly grant: Grant
   private readonly others: ReadonlySet<number>
 
   constructor(ports: SyncPorts, grant: Grant, together: Set<number>) {
+    super(grant)
     this.ports = ports
-    this.grant = grant
     together.delete(grant.sequence)
     this.others = together
-  }
-
-  get name(): Uint8Array {
-    return this.grant.name
-  }
-
-  get token(): number {
-    return this.grant.token
-  }
-
-  get lease(): number {
-    return this.grant.lease
-  }
-
-  get state(): HoldState {
-    return this.grant.state
-  }
-
-  get signal(): AbortSignal {
-    return this.grant.signal
-  }
-
-  throwIfLost(): void {
-    this.grant.throwIfLost()
-  }
-
-  guard(): Condition {
-    return this.grant.guard()
   }
 
   async leave({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
@@ -90,9 +62,5 @@ class Arrival implements Together {
       for (const sequence of others) if (entries.has(sequence)) return false
       return true
     })
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.grant[Symbol.asyncDispose]()
   }
 }

@@ -9,8 +9,8 @@ import {
   syncRange,
 } from '../../execution/codec.ts'
 import type { SyncEntry, SyncResource } from '../../execution/codec.ts'
+import { pause } from '../waiting/index.ts'
 import { watchKeys } from './key-watch.ts'
-import { pause } from './pause.ts'
 import type { SyncPorts } from './ports.ts'
 
 const retryMs = 250

@@ -1,7 +1,5 @@
 /** Locks, elections and the like over any engine, and the plain interface in memory or over a cluster. */
-export { onAbort } from './aborts.ts'
 export { groupOf } from './names.ts'
-export { pause } from './pause.ts'
 export { plainSync } from './plain.ts'
 export { EngineSync, createSync } from './sync.ts'
 export { scheduleLater } from './schedule.ts'

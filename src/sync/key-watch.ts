@@ -1,7 +1,7 @@
 /** Waits for events of keys: an engine's watch in the form of a promise. */
 import type { DecodedEvent, KeyRange } from '../../execution/codec.ts'
 import type { Engine, WatchHandle } from '../api/index.ts'
-import { onAbort } from './aborts.ts'
+import { onAbort } from '../waiting/index.ts'
 
 /** How many bytes of events may wait here. */
 const creditBytes = 64 * 1024

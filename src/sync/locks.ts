@@ -7,7 +7,7 @@ import { bytesOf } from './names.ts'
 import type { SyncPorts } from './ports.ts'
 
 /** The methods that all kinds have. */
-abstract class Held {
+export abstract class Held {
   protected readonly grant: Grant
 
   constructor(grant: Grant) {

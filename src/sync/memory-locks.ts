@@ -2,7 +2,7 @@
 import { NitroError, systemClock, systemScheduler, timerMsMax } from '../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import type { AcquireOptions, Condition, Hold, HoldState } from '../api/index.ts'
-import { onAbort } from './aborts.ts'
+import { onAbort } from '../waiting/index.ts'
 import { nameBytes } from './names.ts'
 import { checkSignal, checkTimes, waitOver } from './options.ts'
 

@@ -2,7 +2,7 @@
 import { NitroError, isClosedInOrder } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { LeaderView } from '../api/index.ts'
-import { onAbort } from './aborts.ts'
+import { onAbort } from '../waiting/index.ts'
 import { followEntries } from './entries.ts'
 import type { Entries } from './entries.ts'
 import { text } from './names.ts'

@@ -1,5 +1,5 @@
 /** Checks the options of acquisitions. */
-import { NitroError, utf8, timerMsMax } from '../../base/index.ts'
+import { NitroError, checkTimeout, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { SyncMode, SyncResource } from '../../execution/codec.ts'
 import type { AcquireOptions, Session } from '../api/index.ts'
@@ -19,7 +19,7 @@ export interface Wanted {
 /** Checks all options of an acquisition. Throws `InvalidArgument`, `KeyTooLarge`, `ValueTooLarge`. */
 export function checkAcquire({ value }: Pick<Wanted, 'value'>, options: AcquireOptions): void {
   checkTimes(options)
-  checkTimeout(options.timeoutMs)
+  if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs)
   checkSignal(options.signal)
   checkSession(options.session)
   checkLabel(options.label)
@@ -43,13 +43,6 @@ export function checkTimes({ ttl, maxHold, wait }: Pick<AcquireOptions, 'ttl' | 
 export function waitOver(wait: number | undefined): NitroError {
   const message = wait === 0 ? 'others hold it, or wait for it' : `not granted within ${wait} ms`
   return new NitroError('Timeout', message, { executed: 'no', details: { waitMs: wait ?? 0 } })
-}
-
-/** Checks the deadline of a request by the same rule as engines do. Throws `InvalidArgument`. */
-function checkTimeout(timeoutMs: number | undefined): void {
-  if (timeoutMs === undefined || (timeoutMs > 0 && timeoutMs <= timerMsMax)) return
-  const message = `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${timerMsMax}`
-  throw new NitroError('InvalidArgument', message)
 }
 
 /** Throws `InvalidArgument` unless `options` is an object. */

@@ -1,7 +1,5 @@
-/**
- * One timer for many deadlines, and the delay between attempts. Everything that retries takes its timing from here.
- */
-import { fraction } from '../../base/index.ts'
+/** One timer for many deadlines, and the delay between attempts: the timing of requests and watches. */
+import { Backoff } from '../../base/index.ts'
 import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
 
 /** The least time between two rings, so that many close deadlines cost one scan. */
@@ -45,26 +43,5 @@ export class Alarm {
   }
 }
 
-/** Exponential delays with jitter: each delay is uniform between half the current step and the whole step. Steps are 10 ms to 500 ms. */
-export class Backoff {
-  static readonly leastMs = 10
-  static readonly mostMs = 500
-  private readonly random: Random
-  private stepMs = Backoff.leastMs
-
-  constructor(random: Random) {
-    this.random = random
-  }
-
-  /** The delay before the next attempt. The step for the delay after it is twice as long. */
-  nextMs(): number {
-    const stepMs = this.stepMs
-    this.stepMs = Math.min(stepMs * 2, Backoff.mostMs)
-    return stepMs * (0.5 + fraction(this.random) / 2)
-  }
-
-  /** An attempt succeeded: starts from the least delay again. */
-  reset(): void {
-    this.stepMs = Backoff.leastMs
-  }
-}
+/** The delays between attempts of requests and watches. */
+export const requestBackoff = (random: Random): Backoff => new Backoff(random, 10, 500)

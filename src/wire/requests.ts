@@ -5,11 +5,11 @@
  * A request is in exactly one place: under way (then it has a tag), waiting for its next attempt, in a subclass's own queue,
  * or settled. A settled request stays settled: code that still finds one in a list skips it.
  */
-import { AssertionError, briefCopy, messageOf, NitroError, timerMsMax } from '../../base/index.ts'
-import type { Clock, Executed, Random, Scheduler, Timer } from '../../base/index.ts'
+import { AssertionError, NitroError, briefCopy, checkTimeout, messageOf } from '../../base/index.ts'
+import type { Backoff, Clock, Executed, Random, Scheduler, Timer } from '../../base/index.ts'
 import { decodeResult, okStatus } from '../../execution/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
-import { Alarm, Backoff } from './alarm.ts'
+import { Alarm, requestBackoff } from './alarm.ts'
 import type { CommandOwner } from './channel.ts'
 import { TagTable } from './tags.ts'
 
@@ -108,7 +108,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
     this.scheduler = options.scheduler
     this.random = options.random
     this.defaultTimeoutMs = checkTimeout(options.defaultTimeoutMs ?? 10_000)
-    this.backoff = new Backoff(options.random)
+    this.backoff = requestBackoff(options.random)
     this.deadlines = new Alarm(options.clock, options.scheduler, (nowMs) => this.expire(nowMs))
   }
 
@@ -357,12 +357,6 @@ export function worthRepeating(error: NitroError): boolean {
   // The machine has decided, and gives the same answer to the same command: only its caller can make another one.
   if (error.code === 'Conflict' || (error.code === 'Overloaded' && error.details['reason'] !== undefined)) return false
   return (error.retryable || error.code === 'Closed') && error.executed !== 'yes'
-}
-
-/** Returns `timeoutMs` if it can be kept. Throws `InvalidArgument` if it is not above 0, or is longer than a timer can hold. */
-export function checkTimeout(timeoutMs: number): number {
-  if (typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= timerMsMax) return timeoutMs
-  throw new NitroError('InvalidArgument', `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${timerMsMax}`)
 }
 
 function errorOf(result: Uint8Array): NitroError {

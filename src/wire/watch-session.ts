@@ -8,10 +8,10 @@
  *  - Bytes that the owner has received and not consumed are subtracted from the credit of the next attempt, too.
  */
 import { isNitroError, NitroError } from '../../base/index.ts'
-import type { Random, Scheduler, Timer } from '../../base/index.ts'
+import type { Backoff, Random, Scheduler, Timer } from '../../base/index.ts'
 import type { Caller, DecodedRevision } from '../../execution/codec.ts'
 import type { WatchDelivery, WatchHandle, WatchListener, WatchRequest } from '../api/index.ts'
-import { Backoff } from './alarm.ts'
+import { requestBackoff } from './alarm.ts'
 import { worthRepeating } from './requests.ts'
 import type { WatchChannel, WatchChunk, WatchPort, WatchSink } from './watch-channel.ts'
 
@@ -44,7 +44,7 @@ export class WatchSession {
     this.isPassing = isPassing
     this.scheduler = scheduler
     this.channel = channel
-    this.backoff = new Backoff(random)
+    this.backoff = requestBackoff(random)
   }
 
   get size(): number {

@@ -1,11 +1,11 @@
 /** Questions to runners, which are apps on a virtual cluster here, with logs that the test holds. */
 import { expect, test } from 'vitest'
 import { answersOf, askedEndpoints } from '../../src/runner/answering.ts'
-import { pause } from '../../src/sync/index.ts'
 import { askLogs, askStats, bytesOf, hostsPrefix } from '../../src/runner/index.ts'
 import type { LogLine, LogsQuestion } from '../../src/runner/index.ts'
 import { service } from '../../src/service/index.ts'
 import { cluster } from '../../src/testing/index.ts'
+import { pause } from '../../src/waiting/index.ts'
 
 const shop = { namespace: 'default', name: 'shop' }
 const line = (at: number, text = String(at)): LogLine => ({ at, instance: 1, stream: 'out', text })

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { systemClock, systemScheduler } from '../../../base/index.ts'
 import type { Entry, Store } from '../../api/index.ts'
-import { pause as pauseOn } from '../../sync/index.ts'
+import { pause as pauseOn } from '../../waiting/index.ts'
 import { Painter } from './painter.ts'
 
 export interface Live<T> {

@@ -4,6 +4,7 @@ import type { Logger } from '../../../base/index.ts'
 import { webTransport } from '../../../net/index.ts'
 import { connectBare } from '../../client/bare.ts'
 import type { BareClient, ConnectOptions } from '../../client/bare.ts'
+import { whenAborted } from '../../waiting/index.ts'
 import { pause } from '../parts/live.ts'
 import { isRefusal, isRefusalCode, keepLogin, onDeviceLeft, optionsOf } from './login.ts'
 import type { Login } from './login.ts'
@@ -71,7 +72,7 @@ export async function stay({ login, client, who, ending }: Visit, changed: (who:
       if (isRefusal(error) && (client.token === token || client.token === undefined)) ending.abort(error)
     }
   }
-  const ended = new Promise((resolve) => signal.addEventListener('abort', resolve))
+  const ended = whenAborted(signal)
   while (!signal.aborted) await Promise.race([pause(askEveryMs, signal).then(ask), ended])
   leave()
   await client.close()

@@ -7,11 +7,11 @@ import type { OpenPort } from '../../../net/node.ts'
 import { defaultNamespace, ownNamespace } from '../../runner/codec.ts'
 import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
 import type { HttpDoor } from '../../service/gateway.ts'
+import { atMost, nextTurn } from '../../waiting/index.ts'
 import { Calls } from './calls.ts'
 import type { DashboardOptions, DashboardPort, Shared } from './dashboard-port.ts'
 import { Front } from './front.ts'
 import { Namespaces, namespaceName } from './known/namespaces.ts'
-import { within } from './known/ports.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { encryptionOf, listenOn, mustBeGuarded } from './listening.ts'
 import type { Certificate, IfInUse } from './listening.ts'
@@ -228,9 +228,9 @@ class RunningGateway implements Gateway {
     this.dashboard?.stopAccepting()
     const drained = this.traffic.drain()
     this.door.drain()
-    await within(scheduler, graceMs, drained)
+    await atMost(scheduler, graceMs, drained)
     // The last answers of HTTP/2 and WebSockets leave at the end of their turn.
-    await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
+    await nextTurn(scheduler)
     await Promise.all([...this.listeners.map((one) => one.close()), this.dashboard?.close()])
     this.door.close()
     this.traffic.close()

@@ -2,7 +2,7 @@
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Credentials, Encryption, Listener, ListenerCredentials, Transport } from '../../../net/index.ts'
-import { pause } from '../../service/gateway.ts'
+import { pause } from '../../waiting/index.ts'
 import type { GatewayPorts } from './known/ports.ts'
 
 /** A certificate that browsers know, with its key. */

@@ -5,7 +5,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { LoginOptions } from '../../api/index.ts'
-import { onAbort } from '../../sync/index.ts'
+import { onAbort } from '../../waiting/index.ts'
 
 /** So many wrong passwords cost no time. */
 const freeCount = 5

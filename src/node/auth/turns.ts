@@ -2,7 +2,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
-import { onAbort } from '../../sync/index.ts'
+import { onAbort } from '../../waiting/index.ts'
 
 export interface TurnsOptions {
   readonly scheduler: Scheduler

@@ -3,6 +3,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { FoldOutcome, FoldTask } from '../../documents/fold-task.ts'
 import type { Folded, Folding, FoldSource } from '../../replica/index.ts'
+import { nextTurn } from '../../waiting/index.ts'
 
 /** Makes the port. `run` carries out a task, and rejects when it can't. */
 export function foldingBy(run: (task: FoldTask) => Promise<FoldOutcome>, close: () => void): Folding {
@@ -31,7 +32,7 @@ export function inlineFolding(
 ): Folding {
   const run = async (task: FoldTask): Promise<FoldOutcome> => {
     const carryOut = await load()
-    await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
+    await nextTurn(scheduler)
     return carryOut(task)
   }
   return foldingBy(run, () => undefined)

@@ -10,6 +10,7 @@ import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Credentials } from '../../../net/index.ts'
 import { isClaimed } from '../../replica/index.ts'
 import type { Configuration, Replica } from '../../replica/index.ts'
+import { atMost, pause } from '../../waiting/index.ts'
 import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import type { ClusterSecret } from './secret.ts'
@@ -78,14 +79,7 @@ export class TrustKeeper {
         hasFailed = true
       }
       this.options.encryption.hasLooked()
-      await new Promise<void>((resolve) => {
-        const timer = scheduler.after(pauseMs, resolve)
-        if (hasFailed) return
-        void change.then(() => {
-          timer.cancel()
-          resolve()
-        })
-      })
+      await (hasFailed ? pause(scheduler, pauseMs) : atMost(scheduler, pauseMs, change))
     }
   }
 
@@ -201,7 +195,7 @@ export class TrustKeeper {
     const couldBeOthers = group.configuration.members.length > 1
     if (!this.isAlone && couldBeOthers) {
       this.isAlone = true
-      await new Promise<void>((resolve) => scheduler.after(lookAgainMs, resolve))
+      await pause(scheduler, lookAgainMs)
       return
     }
     logger.warn(

@@ -13,6 +13,7 @@ import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import { answerBytes } from '../../../execution/index.ts'
 import type { Answer, Machine, Trust } from '../../../execution/index.ts'
+import { nextTurn } from '../../waiting/index.ts'
 import { loadLedgers } from './ledgers.ts'
 import type { CommittedRun } from './ordering.ts'
 import type { Proposals, ProposedBatch } from './proposals.ts'
@@ -82,7 +83,7 @@ export class Applier {
   async boundary(): Promise<void> {
     while (!this.atBoundary) {
       if (this.stopped) throw new NitroError('Closed', 'the node stopped in the middle of an entry')
-      await new Promise<void>((resolve) => this.scheduler.endOfTurn(resolve))
+      await nextTurn(this.scheduler)
     }
   }
 

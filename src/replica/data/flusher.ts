@@ -9,6 +9,7 @@ import type { Clock, Kv, KvSnapshot, Metrics, Scheduler, Timer } from '../../../
 import type { Snapshot } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
+import { nextTurn } from '../../waiting/index.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { decodeConfiguration } from '../members/configuration.ts'
 import type { ReplicaSizes } from '../ports/ports.ts'
@@ -163,7 +164,7 @@ export class Flusher {
     while (this.whole && this.durable.index < wanted) {
       if (this.running !== undefined) await this.running
       else if (this.events.atBoundary()) this.start()
-      else await new Promise<void>((resolve) => this.scheduler.endOfTurn(resolve))
+      else await nextTurn(this.scheduler)
     }
     return this.whole
   }

@@ -4,6 +4,7 @@
  */
 import { isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
+import { pause } from '../../waiting/index.ts'
 import type { Folding } from '../ports/folding.ts'
 import type { FoldAnswer, FoldAsk } from './fold-frames.ts'
 import { readWhole } from './reading.ts'
@@ -62,7 +63,7 @@ export class Comparer {
     const untilMs = clock.monotonicMs() + behindMs
     while ((documents()?.revision ?? 0) < revision) {
       if (clock.monotonicMs() >= untilMs) return false
-      await new Promise<void>((resolve) => scheduler.after(lookAgainMs, resolve))
+      await pause(scheduler, lookAgainMs)
     }
     return true
   }

@@ -2,6 +2,7 @@
 import type { Scheduler } from '../../../base/index.ts'
 import { documentKinds } from '../../../execution/index.ts'
 import type { ReadBase, ReadUpdates, UnfoldedDocument } from '../../../execution/index.ts'
+import { nextTurn } from '../../waiting/index.ts'
 import type { FoldSource } from '../ports/folding.ts'
 
 /** The documents of one machine. */
@@ -45,7 +46,7 @@ export async function readWhole(
   const { created, upTo: after, document: base } = first
   const updates: Uint8Array[] = []
   for (let last = after; ;) {
-    await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
+    await nextTurn(scheduler)
     const next = documents()?.updates(name, last, turnBytes)
     if (next?.created !== created || next.upTo !== after) return undefined
     for (const { revision, update } of next.updates) {

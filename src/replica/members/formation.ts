@@ -5,6 +5,7 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
+import { pause } from '../../waiting/index.ts'
 import type { CallValue } from '../../wire/index.ts'
 import { bootstrapStep, peersText } from './bootstrap.ts'
 import type { BootstrapFacts } from './bootstrap.ts'
@@ -196,7 +197,7 @@ export async function askToJoin(
     const reason = reasons.join('; ')
     if (reason !== told) ports.logger.warn({ reason }, 'not admitted yet')
     told = reason
-    await new Promise<void>((resolve) => ports.scheduler.after(roundPauseMs, resolve))
+    await pause(ports.scheduler, roundPauseMs)
   }
 }
 

@@ -3,6 +3,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { KvView } from '../../../base/index.ts'
 import { metadataKey } from '../../../execution/index.ts'
 import { StateDigest } from '../../../execution/machine/digest.ts'
+import { pause } from '../../waiting/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 export type DigestPorts = Pick<ReplicaPorts, 'clock' | 'crypto' | 'scheduler'>
@@ -32,7 +33,7 @@ export async function digestOf(
       const step = steps.next()
       if (step.done === true) return step.value
       if (clock.monotonicMs() < untilMs) continue
-      await new Promise<void>((resolve) => void scheduler.after(pauseMs, resolve))
+      await pause(scheduler, pauseMs)
       if (isOver()) throw new NitroError('Closed', 'the node is stopping')
       untilMs = clock.monotonicMs() + workMs
     }

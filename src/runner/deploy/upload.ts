@@ -8,6 +8,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Condition, Store } from '../../api/index.ts'
 import { del, key, keys } from '../../store/index.ts'
+import { pause } from '../../waiting/index.ts'
 import { allReleasesPrefix, claimsPrefix, pieceKey, sourcePrefix, sourcesPrefix } from '../state/keys.ts'
 import { readRelease } from '../state/values.ts'
 import type { DeployPorts, UploadPorts } from './ports.ts'
@@ -82,7 +83,7 @@ async function leaderOnTime({ client, clock, scheduler, signal }: DeployPorts): 
       const message = `${name} has been late for a minute, last by ${Math.round(lateMs)} ms, so the upload could cost an election`
       throw new NitroError('Overloaded', message)
     }
-    await new Promise<void>((resolve) => void scheduler.after(pacing.askEveryMs, resolve))
+    await pause(scheduler, pacing.askEveryMs)
   }
 }
 

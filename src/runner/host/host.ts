@@ -5,7 +5,7 @@
  * directory: those were started in the instant before a crash, or are what a dead service has left.
  */
 import { isNitroError, messageOf } from '../../../base/index.ts'
-import { pause } from '../../sync/index.ts'
+import { pause } from '../../waiting/index.ts'
 import type { InstanceStats } from '../state/asking.ts'
 import { hostsPrefix, placedKey, reportKey } from '../state/keys.ts'
 import type { Host, InstancePlace, Placed, Report, ServicePlace } from '../state/model.ts'
@@ -18,7 +18,7 @@ import { Placements, onlyKey } from './placements.ts'
 import type { HostPorts, InstanceRecord, Usage } from './ports.ts'
 import { Presence } from './presence.ts'
 import { Registry } from './registry.ts'
-import { followKeys, retryMs } from './waiting.ts'
+import { followKeys, retryMs } from './follow-keys.ts'
 
 /** Between two looks at the memory of services, and between two searches for strays. */
 const weighMs = 2_000

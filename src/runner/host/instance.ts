@@ -8,7 +8,7 @@
  * It has one process group at most: the next one starts when nothing of the last is left.
  */
 import { hex, isNitroError, messageOf } from '../../../base/index.ts'
-import { pause } from '../../sync/index.ts'
+import { Bell, pause } from '../../waiting/index.ts'
 import type { End, InstancePlace, Placed, Release, Report } from '../state/model.ts'
 import { tagOf, tagVariable } from './environment.ts'
 import type { AppHosts } from './environment.ts'
@@ -18,7 +18,6 @@ import type { HostPorts, InstanceLog, InstanceRecord } from './ports.ts'
 import type { Prepared } from './preparing.ts'
 import { Readiness } from './readiness.ts'
 import type { Registry } from './registry.ts'
-import { Alarm } from './waiting.ts'
 
 const pauseMsMin = 500
 const pauseMsMax = 60_000
@@ -70,7 +69,7 @@ export class Instance {
   startId: string | undefined
   private readonly around: Surroundings
   private readonly log: InstanceLog
-  private readonly alarm: Alarm
+  private readonly bell: Bell
   private readonly stop = new AbortController()
   private record: InstanceRecord | undefined
   private placedAt: number
@@ -95,7 +94,7 @@ export class Instance {
     this.restarts = record?.restarts ?? 0
     this.last = record?.last
     this.log = ports.machine.openLog(place)
-    this.alarm = new Alarm(ports.scheduler)
+    this.bell = new Bell(ports.scheduler)
     if (record === undefined) return
     if (lives(ports.machine.processes, record.mark)) {
       this.group = new Group(ports, record)
@@ -119,18 +118,18 @@ export class Instance {
   end(ending: Ending): void {
     if (this.ending === undefined || ending.graceMs < this.ending.graceMs) this.ending = ending
     this.stop.abort()
-    this.alarm.ring()
+    this.bell.ring()
   }
 
   /** Ends `run`, and leaves the process to the next runner. */
   leave(): void {
     this.isLeft = true
     this.stop.abort()
-    this.alarm.ring()
+    this.bell.ring()
   }
 
   wake(): void {
-    this.alarm.ring()
+    this.bell.ring()
   }
 
   /** It runs the code of a later placement, too, so its reports answer that one. */
@@ -147,7 +146,7 @@ export class Instance {
       `the process takes ${Math.ceil(memoryMb)} MiB and may take ${this.placed.memoryMb}, so it is restarted`,
     )
     this.around.ports.metrics.add('nitrostate_runner_memory_restarts_total')
-    this.alarm.ring()
+    this.bell.ring()
   }
 
   /** Never rejects. */
@@ -158,10 +157,10 @@ export class Instance {
       try {
         if (this.group !== undefined && this.record !== undefined) await this.attend(this.group, this.record)
         else if (this.around.mayStart()) await this.start()
-        else await this.alarm.sleep()
+        else await this.bell.sleep()
       } catch (error) {
         logger.error({ ...this.place, reason: messageOf(error) }, 'cannot look after an instance, and tries again')
-        await new Promise<void>((resolve) => void scheduler.after(pauseMsMin, resolve))
+        await pause(scheduler, pauseMsMin)
       }
     }
     this.log.close(!this.isLeft)
@@ -183,7 +182,7 @@ export class Instance {
       this.log.say(`starting release ${placed.release}`)
       const { ended, mark } = await launch(ports, { place, placed, release, prepared, apps, port, startId })
       const record = { place, placed, release, mark, startId, port, restarts: this.restarts, last: this.last }
-      this.group = new Group(ports, record, ended, this.alarm.ring)
+      this.group = new Group(ports, record, ended, this.bell.ring)
       this.note(record)
       ports.metrics.add('nitrostate_runner_starts_total')
     } catch (error) {
@@ -234,7 +233,7 @@ export class Instance {
       this.lines = undefined
       this.tell('ready', ready.address, ready.at)
     }
-    while (isOn()) await this.alarm.sleep(group.isAdopted ? rareLookMs : undefined)
+    while (isOn()) await this.bell.sleep(group.isAdopted ? rareLookMs : undefined)
     await this.finish(group, ready?.address ?? '')
     const end = group.end()
     if (this.isLeft || end === undefined) return
@@ -256,7 +255,7 @@ export class Instance {
     isOn: () => boolean,
   ): Promise<InstanceRecord['ready']> {
     const { ports, registry } = this.around
-    const readiness = new Readiness(ports, registry, record, group, this.alarm.ring)
+    const readiness = new Readiness(ports, registry, record, group, this.bell.ring)
     let slowAtMs = ports.clock.monotonicMs() + slowMs
     try {
       while (isOn()) {
@@ -270,7 +269,7 @@ export class Instance {
         if (isSlow) this.log.say(readiness.awaited())
         if (isSlow) [this.lines, slowAtMs] = [this.log.lastLines(), Infinity]
         if (isSlow || this.report?.state !== stand.state) this.tell(stand.state)
-        await this.alarm.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)
+        await this.bell.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)
       }
       return undefined
     } finally {
@@ -284,7 +283,7 @@ export class Instance {
     const how = (): Ending => (this.isOutgrown ? outgrown : (this.ending ?? inOrder))
     const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
       const sinceMs = clock.monotonicMs()
-      while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.alarm.sleep(lookMs)
+      while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(lookMs)
     }
     const hasEnded = (): boolean => group.end() !== undefined
     if (!this.isLeft && !hasEnded()) {
@@ -299,7 +298,7 @@ export class Instance {
     while (!this.isLeft) {
       group.kill()
       if (group.isGone()) return
-      await this.alarm.sleep(lookMs)
+      await this.bell.sleep(lookMs)
     }
   }
 

@@ -4,7 +4,7 @@ import { mayRunIn, placedAt, placedPrefix, runsInKey } from '../state/keys.ts'
 import type { InstancePlace, Placed } from '../state/model.ts'
 import { readPlaced } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
-import { followKeys } from './waiting.ts'
+import { followKeys } from './follow-keys.ts'
 
 /** Names become paths and parts of variables, and whoever may deploy can write any. */
 export const isName = (name: string): boolean => /^[a-z][a-z\d-]{0,62}$/.test(name)

@@ -6,13 +6,13 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Session } from '../../api/index.ts'
-import { pause } from '../../sync/index.ts'
+import { Bell, pause } from '../../waiting/index.ts'
 import { valueOf } from '../deploy/reading.ts'
 import { hostsPrefix } from '../state/keys.ts'
 import type { Host, Report } from '../state/model.ts'
 import { bytesOf, readHost } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
-import { Alarm, retryMs } from './waiting.ts'
+import { retryMs } from './follow-keys.ts'
 
 /** A host is lost this long after its last sign. */
 export const hostTtlMs = 15_000
@@ -36,7 +36,7 @@ export class Presence {
   /** Keys whose value in the cluster may be another than that in `reports`. */
   private readonly unwritten = new Set<string>()
   private readonly stop = new AbortController()
-  private readonly alarm: Alarm
+  private readonly bell: Bell
   private session: Session | undefined
   private hasEntered = false
   private isInDoubt = false
@@ -47,7 +47,7 @@ export class Presence {
   constructor(ports: HostPorts, options: PresenceOptions) {
     this.ports = ports
     this.options = options
-    this.alarm = new Alarm(ports.scheduler)
+    this.bell = new Bell(ports.scheduler)
   }
 
   /** Undefined deletes the report. */
@@ -55,7 +55,7 @@ export class Presence {
     if (report === undefined) this.reports.delete(key)
     else this.reports.set(key, report)
     this.unwritten.add(key)
-    this.alarm.ring()
+    this.bell.ring()
   }
 
   /** Keeps the keys until `close`. Rejects if the name can't be had at first: `DuplicateName`, or the cluster's refusal. */
@@ -91,7 +91,7 @@ export class Presence {
     const { session } = this
     if (session === undefined || session.leftMs === 0) return this.enter()
     if (this.isInDoubt) return this.checkKey(session)
-    if (this.unwritten.size === 0) return this.alarm.sleep()
+    if (this.unwritten.size === 0) return this.bell.sleep()
     const keys = [...this.unwritten].slice(0, writesAtOnceMax)
     const results = await Promise.allSettled(keys.map((key) => this.write(key, session.lease)))
     for (const result of results) if (result.status === 'rejected') throw result.reason
@@ -132,7 +132,7 @@ export class Presence {
       await session[Symbol.asyncDispose]()
       throw error
     }
-    session.signal.addEventListener('abort', this.alarm.ring)
+    session.signal.addEventListener('abort', this.bell.ring)
     this.session = session
     this.hasEntered = true
     this.takenSinceMs = undefined
@@ -153,7 +153,7 @@ export class Presence {
   /** Is called when the host's key has changed: somebody may have deleted it, or taken it over. */
   doubt(): void {
     this.isInDoubt = true
-    this.alarm.ring()
+    this.bell.ring()
   }
 
   private async checkKey({ lease }: Session): Promise<void> {
@@ -176,7 +176,7 @@ export class Presence {
   /** `isForGood` takes the keys away at once. Otherwise they go some time after the client was closed. */
   async close(isForGood: boolean): Promise<void> {
     this.stop.abort()
-    this.alarm.ring()
+    this.bell.ring()
     if (isForGood) await this.dropSession()
   }
 }

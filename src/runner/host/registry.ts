@@ -1,7 +1,7 @@
 /** Finds the entries of starting apps. The id of an entry begins with the name of the start, which the app has from its environment. */
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import type { HostPorts } from './ports.ts'
-import { followKeys } from './waiting.ts'
+import { followKeys } from './follow-keys.ts'
 
 type Found = (address: string) => void
 

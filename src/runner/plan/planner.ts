@@ -8,6 +8,7 @@ import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../base/index.ts'
 import type { Leader } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
+import { Bell, pause } from '../../waiting/index.ts'
 import { plannerElection } from '../state/keys.ts'
 import { Following } from './following.ts'
 import { Picture } from './picture.ts'
@@ -57,7 +58,7 @@ export async function runPlanner(options: PlannerOptions): Promise<void> {
       metrics.set('nitrostate_runner_services_failed', 0)
       await leader?.[Symbol.asyncDispose]()
     }
-    await new Bell(scheduler).wait(retryMs, signal)
+    await pause(scheduler, retryMs, signal)
   }
 }
 
@@ -81,8 +82,8 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
   try {
     let [clusterId, askedAt] = ['', -1]
     for (let againAtMs = Infinity, restMs = gatherMs; ;) {
-      await changes.wait(againAtMs - clock.monotonicMs(), signal)
-      await new Bell(scheduler).wait(restMs, signal)
+      await changes.sleep(againAtMs - clock.monotonicMs(), signal)
+      await pause(scheduler, restMs, signal)
       // A backup has the planner's lease, so a term can go on in the restored cluster, which has another id.
       while (askedAt !== picture.runsInNews) {
         askedAt = picture.runsInNews
@@ -120,40 +121,4 @@ function tell({ namespace, name, add, remove, progress }: Step, logger: Logger, 
   if (progress?.failure) logger.warn({ service, reason: progress.failure.message }, 'a service is not as it is wanted')
   if (remove.length > 0) logger.info({ service, count: remove.length, hosts: hostsOf(remove) }, 'instances are to end')
   if (add.length > 0) logger.info({ service, count: add.length, hosts: hostsOf(add) }, 'instances are placed')
-}
-
-/** Wakes one waiter. A ring that nobody waits for is kept for the next. */
-class Bell {
-  private readonly scheduler: Scheduler
-  private hasRung = false
-  private wake: (() => void) | undefined
-
-  constructor(scheduler: Scheduler) {
-    this.scheduler = scheduler
-  }
-
-  ring(): void {
-    this.hasRung = true
-    this.wake?.()
-  }
-
-  forget(): void {
-    this.hasRung = false
-  }
-
-  /** Resolves at a ring, after the time, or when the signal aborts. */
-  wait(ms: number, signal: AbortSignal): Promise<void> {
-    if (this.hasRung || signal.aborted) return Promise.resolve()
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        timer?.cancel()
-        signal.removeEventListener('abort', wake)
-        this.wake = undefined
-        resolve()
-      }
-      const timer = ms === Infinity ? undefined : this.scheduler.after(Math.max(0, ms), wake)
-      signal.addEventListener('abort', wake)
-      this.wake = wake
-    })
-  }
 }

@@ -4,7 +4,7 @@
  */
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import type { Scheduler } from '../../../base/index.ts'
-import { pause } from '../../sync/index.ts'
+import { pause } from '../../waiting/index.ts'
 import type { LogLine, LogsQuestion } from '../state/asking.ts'
 import { ifThere } from './layout.ts'
 import type { Layout, Local } from './layout.ts'

@@ -1,6 +1,6 @@
 /** Values from a file that people edit while the app runs. */
 import { NitroError, equalBytes, messageOf } from '../../../base/index.ts'
-import { pause } from '../../sync/index.ts'
+import { pause } from '../../waiting/index.ts'
 import { parseJson } from '../codecs/json.ts'
 import { isBranch, over } from './merge.ts'
 import type { Branch } from './merge.ts'

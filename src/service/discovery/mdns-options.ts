@@ -1,6 +1,6 @@
 /** The options of `mdns`: with a wrong one, apps would look for each other where nobody is, in silence. */
 import { isIPv4 } from 'node:net'
-import { NitroError, checkObject } from '../../../base/index.ts'
+import { checkObject, checkOptionNames } from '../../../base/index.ts'
 import { wrongOption } from '../wrong-option.ts'
 import { isInterface } from './multicast.ts'
 import type { OpenMulticast, SubnetOptions } from './multicast.ts'
@@ -16,11 +16,7 @@ const names: Readonly<Record<keyof MdnsOptions, true>> = { interface: true, broa
 /** Throws `InvalidArgument`, which names the option. */
 export function checkMdnsOptions(options: MdnsOptions): void {
   checkObject(options, 'what mdns is given', "{ broadcast: '192.168.1.255' }")
-  for (const name of Object.keys(options)) {
-    if (Object.hasOwn(names, name)) continue
-    const known = Object.keys(names).join(', ')
-    throw new NitroError('InvalidArgument', `${name}: mdns has no such option; known are ${known}`)
-  }
+  checkOptionNames(Object.keys(options), 'mdns', Object.keys(names))
   const { interface: ownAddress, broadcast, port } = options
   if (ownAddress !== undefined && !isAddress(ownAddress)) {
     throw wrongOption('interface', ownAddress, 'an IPv4 address of this machine')

@@ -1,6 +1,7 @@
 /** The entries of an app. They live on one session: if that is lost, they are written anew on another one. */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { OpenSession, Session, Store } from '../../api/index.ts'
+import { atMost } from '../../waiting/index.ts'
 import type { Instance, Registration, SourcePorts } from './discovery.ts'
 import { encodeEntry, servicePrefix } from './entry.ts'
 import { Pauses } from './pauses.ts'
@@ -106,13 +107,7 @@ export class Registered implements Registration {
     this.stop.abort(new NitroError('Closed', 'the app leaves the registry'))
     await Promise.all([this.leave(), this.endLost()])
     // Entries that are being written at this moment are taken away when they are there.
-    await new Promise<void>((resolve) => {
-      const timer = this.ports.scheduler.after(closeMs, resolve)
-      void this.running.then(() => {
-        timer.cancel()
-        resolve()
-      })
-    })
+    await atMost(this.ports.scheduler, closeMs, this.running)
   }
 }
 

@@ -2,6 +2,7 @@
 import { NitroError, asNitroError, emptyBytes, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { ConditionalResult, Entry, Leases, OpenSession, Store } from '../../api/index.ts'
+import { unlessAborted } from '../../waiting/index.ts'
 import type { KeyedCall, KeyedTxn, Once } from '../serve/once.ts'
 import { Claim } from './claim.ts'
 import { AnswerLeases, ClaimSessions, isWithoutLease } from './leases.ts'
@@ -63,8 +64,8 @@ class ClaimedCalls implements ClosableOnce {
     for (let other = this.underWay.get(name); other !== undefined; other = this.underWay.get(name)) {
       checkInput(call.key, other.input, input)
       const answer = await unlessAborted(
-        call.signal(),
         other.answer.catch(() => undefined),
+        call.signal(),
       )
       if (answer !== undefined) return answer.slice()
     }
@@ -159,14 +160,4 @@ async function changeOf(store: Store, key: Uint8Array, revision: number, signal:
   } finally {
     watch.close()
   }
-}
-
-/** What a promise resolves with, unless the signal aborts first: then its reason is thrown. */
-function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    if (signal.aborted) return abort()
-    signal.addEventListener('abort', abort, { once: true })
-    void promise.then(resolve).finally(() => signal.removeEventListener('abort', abort))
-  })
 }

@@ -7,7 +7,7 @@
 import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { OwnedItem, StreamStatus } from '../../api/index.ts'
-import { onAbort, pause } from '../../sync/index.ts'
+import { atMost, onAbort, pause, whenAborted } from '../../waiting/index.ts'
 import { ambient } from '../ambient.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
@@ -17,7 +17,7 @@ import type { Work } from './partition.ts'
 import { Places } from './places.ts'
 import { firstFrom, waitMs } from './reading.ts'
 import type { Described } from './reading.ts'
-import { Persistence, atMost, checkPartitions, fullName, isOutage, setStream } from './site.ts'
+import { Persistence, checkPartitions, fullName, isOutage, setStream } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
 
 /** Events that a consumer has read ahead, in all partitions of a stream together, in bytes. */
@@ -62,7 +62,7 @@ export class GroupConsumer implements Consumer {
       void living.then(resolve)
       onAbort(
         this.closing.signal,
-        () => void atMost(facts.scheduler, facts.drainMs + 2 * partingMs, living).then(resolve),
+        () => void atMost(facts.scheduler, facts.drainMs + 2 * partingMs, living).then(() => resolve()),
       )
     })
   }
@@ -185,7 +185,7 @@ export class GroupConsumer implements Consumer {
     )
     const stop = [onAbort(this.closing.signal, () => leaving.abort()), this.followEnd(work, leaving.signal)]
     if (this.closing.signal.aborted) leaving.abort()
-    if (!leaving.signal.aborted) await new Promise((resolve) => onAbort(leaving.signal, () => resolve(undefined)))
+    await whenAborted(leaving.signal)
     for (const one of stop) one()
     await assignment.leave()
     left.abort()

@@ -7,7 +7,7 @@
 import { NitroError, messageOf, stackOf } from '../../../base/index.ts'
 import type { SharedTurns, Timer } from '../../../base/index.ts'
 import type { Barrier, OwnedItem, StreamEvent, StreamPlace } from '../../api/index.ts'
-import { onAbort, pause } from '../../sync/index.ts'
+import { atMost, onAbort, pause, whenAborted } from '../../waiting/index.ts'
 import { within } from '../ambient.ts'
 import type { Around, Context } from '../api.ts'
 import { passAround } from '../serve/around.ts'
@@ -18,7 +18,6 @@ import { Unreadable, decodeEvent } from './events.ts'
 import type { Place, Places } from './places.ts'
 import { waitMs } from './reading.ts'
 import type { Described } from './reading.ts'
-import { atMost } from './site.ts'
 import type { Persistence, Site, StreamPorts } from './site.ts'
 
 /** After a death, so many events are written down before they are begun. */
@@ -103,7 +102,7 @@ export class Partition {
     const working = this.handleAll().catch((error: unknown) => {
       if (!owned.signal.aborted) this.giveUp(error)
     })
-    await Promise.race([working, new Promise((resolve) => onAbort(over.signal, () => resolve(undefined)))])
+    await Promise.race([working, whenAborted(over.signal)])
     leave()
     timer?.cancel()
     const isCutShort = over.signal.aborted

@@ -5,6 +5,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
 import type { Condition } from '../../api/index.ts'
+import { nextTurn } from '../../waiting/index.ts'
 import type { Persistence, Site } from './site.ts'
 
 /** What was handled waits no longer than this until it is sent. */
@@ -95,7 +96,7 @@ export class Places {
   private async work(): Promise<void> {
     const { scheduler } = this.ports
     while (this.round.isWanted) {
-      await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
+      await nextTurn(scheduler)
       const { places, timer, whenSent, whenWritten } = this.round
       this.round = new Round()
       timer?.cancel()

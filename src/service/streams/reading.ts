@@ -1,7 +1,7 @@
 /** Reading a stream without a group, and finding out how far its groups are. */
 import { NitroError } from '../../../base/index.ts'
 import type { EventStreams, RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../api/index.ts'
-import { onAbort, pause } from '../../sync/index.ts'
+import { onAbort, pause } from '../../waiting/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
 import { decodeEvent } from './events.ts'

@@ -1,8 +1,8 @@
 /** Where the streams of an app lie, and what their parts share. */
-import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../base/index.ts'
+import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../base/index.ts'
 import type { EventStreams, Store, StreamSettings, Sync } from '../../api/index.ts'
-import { onAbort, pause } from '../../sync/index.ts'
+import { pause } from '../../waiting/index.ts'
 
 /** The cluster of an app. */
 export interface Site {
@@ -48,21 +48,6 @@ export async function setStream(site: Site, name: string, wanted: Partial<Stream
 /** Whether an error says that the cluster can't answer at the moment. */
 export function isOutage(error: unknown): boolean {
   return isNitroError(error) && (error.retryable || error.code === 'SessionEvicted' || error.code === 'UnknownProgram')
-}
-
-/** Resolves when `work` has ended, after `ms` milliseconds, or when the signal aborts. */
-export async function atMost(
-  scheduler: Scheduler,
-  ms: number,
-  work: Promise<unknown>,
-  signal?: AbortSignal,
-): Promise<void> {
-  const either = new AbortController()
-  const end = (): void => either.abort()
-  const detach = onAbort(signal, end)
-  work.then(end, end)
-  await pause(scheduler, Math.min(ms, timerMsMax), either.signal)
-  detach()
 }
 
 const retryMs = 250

@@ -1,6 +1,7 @@
 /** The streams of one app: what those of one name share, and their end. */
 import { NitroError, SharedTurns, checkObject, messageOf } from '../../../base/index.ts'
 import type { Op, RequestOptions } from '../../api/index.ts'
+import { atMost } from '../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
 import { checkKnown } from '../known-options.ts'
 import type { AppendOptions, ConsumeOptions, Consumer, Event, ReadEventsOptions, Stream, StreamOptions } from './api.ts'
@@ -19,7 +20,7 @@ import {
 import { partingMs } from './partition.ts'
 import { readEvents, summaryOf } from './reading.ts'
 import type { Described } from './reading.ts'
-import { atMost, fullName, setStream } from './site.ts'
+import { fullName, setStream } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
 
 /** A suspect that hangs keeps the next one waiting for so long. */

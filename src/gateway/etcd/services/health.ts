@@ -1,4 +1,5 @@
 /** The health service of gRPC, for load balancers. A node counts as serving while it is ready and knows a leader. */
+import { pause } from '../../../waiting/index.ts'
 import { RpcError } from '../../grpc/index.ts'
 import type { Backend } from '../node/backend.ts'
 import type { StreamCall } from '../rpc/call.ts'
@@ -34,18 +35,10 @@ async function follow(
 ): Promise<void> {
   const { signal } = call
   let told: number | undefined
-  let wake = (): void => {}
-  signal.addEventListener('abort', () => wake(), { once: true })
   while (!signal.aborted) {
     const { status } = answer()
     if (status !== told) call.send({ status })
     told = status
-    await new Promise<void>((resolve) => {
-      const timer = backend.scheduler.after(lookEveryMs, resolve)
-      wake = () => {
-        timer.cancel()
-        resolve()
-      }
-    })
+    await pause(backend.scheduler, lookEveryMs, signal)
   }
 }

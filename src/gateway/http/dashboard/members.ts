@@ -1,6 +1,6 @@
 /** Where links may go: the member table, as the gateway's node has it without a majority. While no node answers, the last copy counts. */
 import type { MemberInfo } from '../../../api/index.ts'
-import { within } from '../known/ports.ts'
+import { atMost } from '../../../waiting/index.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 
 /** The table is asked for at most so often, whatever pages do. */
@@ -23,7 +23,7 @@ export class Members {
   /** The address of a member, or without a name those of all, best first. None for no such member; undefined if that is not known. */
   async addressesOf(name: string | undefined): Promise<readonly string[] | undefined> {
     const { client, scheduler } = this.ports
-    await within(scheduler, this.table === undefined ? timeoutMs : patienceMs, this.refresh())
+    await atMost(scheduler, this.table === undefined ? timeoutMs : patienceMs, this.refresh())
     const { table } = this
     if (name !== undefined) return table?.filter((one) => one.name === name).map(({ address }) => address)
     // A gateway without an identity may not read the table while permissions are in force. Its own node is a member, too.

@@ -6,10 +6,10 @@ import { NitroError } from '../../../../base/index.ts'
 import { defaultNamespace, namespacesPrefix, ownNamespace, runsInKey } from '../../../runner/codec.ts'
 import { serviceName, servicesPrefix, whenThere } from '../../../service/gateway.ts'
 import type { Soon } from '../../../service/gateway.ts'
+import { atMost, nextTurn } from '../../../waiting/index.ts'
 import { Domains } from './domains.ts'
 import { Mirror } from './mirror.ts'
 import { Namespace, isName } from './namespace.ts'
-import { within } from './ports.ts'
 import type { GatewayPorts } from './ports.ts'
 import { Pulse } from './pulse.ts'
 import { isServed } from './service.ts'
@@ -134,7 +134,7 @@ export class Namespaces {
   }
 
   private async untilKnown(namespace: Namespace): Promise<Namespace> {
-    if (await within(this.ports.scheduler, firstMs, namespace.first)) return namespace
+    if (await atMost(this.ports.scheduler, firstMs, namespace.first)) return namespace
     throw silent(namespace.name)
   }
 
@@ -142,9 +142,9 @@ export class Namespaces {
   private catchUp(): Soon<void> {
     const { client, clock, scheduler } = this.ports
     if (clock.monotonicMs() < this.noNewsUntilMs) return undefined
-    return (this.news ??= within(scheduler, newsMs, client.store.get(runsInKey, { timeoutMs: newsMs })).then(
+    return (this.news ??= atMost(scheduler, newsMs, client.store.get(runsInKey, { timeoutMs: newsMs })).then(
       async (isAnswered) => {
-        await new Promise<void>((resolve) => scheduler.endOfTurn(resolve))
+        await nextTurn(scheduler)
         this.noNewsUntilMs = clock.monotonicMs() + (isAnswered ? freshMs : silentMs)
         this.news = undefined
       },

@@ -3,8 +3,7 @@
  * slow to reach it again loses its entries, although it runs.
  */
 import { runsInKey } from '../../../runner/codec.ts'
-import { pause } from '../../../service/gateway.ts'
-import { within } from './ports.ts'
+import { atMost, pause } from '../../../waiting/index.ts'
 import type { GatewayPorts } from './ports.ts'
 
 /** Well below the ten seconds that an entry lasts. */
@@ -30,7 +29,7 @@ export class Pulse {
     for (;;) {
       await pause(scheduler, beatMs, signal)
       if (signal.aborted) return
-      if (!(await within(scheduler, beatMs, client.store.get(runsInKey, { timeoutMs: beatMs, signal })))) {
+      if (!(await atMost(scheduler, beatMs, client.store.get(runsInKey, { timeoutMs: beatMs, signal })))) {
         silentAtMs = clock.monotonicMs()
         this.isShaken = true
       } else if (this.isShaken && clock.monotonicMs() - silentAtMs >= recoveryMs) {

@@ -12,9 +12,9 @@ import {
 import type { InstancePlace } from '../../../runner/codec.ts'
 import { createApp } from '../../../service/gateway.ts'
 import type { App, Instance } from '../../../service/gateway.ts'
+import { atMost } from '../../../waiting/index.ts'
 import { Listing } from '../known/listing.ts'
 import { Mirror } from '../known/mirror.ts'
-import { within } from '../known/ports.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 
 export class Relays {
@@ -48,7 +48,7 @@ export class Relays {
 
   /** Resolves with an app that calls runners, once it knows them. Throws `Unavailable`. */
   async runners(timeoutMs: number): Promise<App> {
-    if (await within(this.ports.scheduler, timeoutMs, this.first)) return this.app
+    if (await atMost(this.ports.scheduler, timeoutMs, this.first)) return this.app
     throw new NitroError('Unavailable', 'the cluster does not tell the gateway which runners there are')
   }
 

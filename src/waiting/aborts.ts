@@ -37,3 +37,19 @@ function listen(signal: AbortSignal): Listeners {
   listening.set(signal, listeners)
   return listeners
 }
+
+/** Resolves when the signal aborts, or at once if it has. */
+export function whenAborted(signal: AbortSignal): Promise<void> {
+  return signal.aborted ? Promise.resolve() : new Promise((resolve) => void onAbort(signal, resolve))
+}
+
+/** Settles as `work` does, or rejects with the reason of the signal if that aborts first. The work itself goes on. */
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return work
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason)
+    if (signal.aborted) abort()
+    signal.addEventListener('abort', abort)
+    work.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject)
+  })
+}

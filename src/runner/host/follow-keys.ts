@@ -1,41 +1,11 @@
-/** Sleeping until something changes, and following keys through all failures. */
+/** Following keys through all failures. */
 import { isNitroError, messageOf } from '../../../base/index.ts'
-import type { Scheduler } from '../../../base/index.ts'
 import type { KeyRange } from '../../api/index.ts'
-import { pause } from '../../sync/index.ts'
+import { pause } from '../../waiting/index.ts'
 import type { HostPorts } from './ports.ts'
 
 /** Between two attempts to reach the cluster. */
 export const retryMs = 500
-
-/** For one loop that looks at its world, sleeps, and is woken when that has changed. */
-export class Alarm {
-  private readonly scheduler: Scheduler
-  private wake: (() => void) | undefined
-  private hasRung = false
-
-  constructor(scheduler: Scheduler) {
-    this.scheduler = scheduler
-  }
-
-  /** Ends the present sleep, or else the next one. */
-  readonly ring = (): void => {
-    this.hasRung = true
-    this.wake?.()
-  }
-
-  /** Without a time it sleeps until it is woken. */
-  async sleep(ms?: number): Promise<void> {
-    if (!this.hasRung) {
-      const woken = new Promise<void>((resolve) => void (this.wake = resolve))
-      const timer = ms === undefined ? undefined : this.scheduler.after(ms, this.ring)
-      await woken
-      timer?.cancel()
-    }
-    this.wake = undefined
-    this.hasRung = false
-  }
-}
 
 /** Values by their keys; undefined for a key that was deleted. */
 export type Changes = readonly (readonly [key: string, value: Uint8Array | undefined])[]
