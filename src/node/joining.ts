@@ -14,8 +14,8 @@ import type { Configuration, Founder, Group, Member, Replica } from '../replica/
 import type { CallParams, CallValue } from '../wire/index.ts'
 import { count, newAddress, newName, optionalText, targetOf } from './params.ts'
 
-/** Uses an invite for a machine. `taker` tells one machine from another. Throws `InviteInvalid`. */
-export type UseInvite = (invite: Fields, taker: Uint8Array) => Promise<{ readonly learner: boolean }>
+/** Uses an invite for a machine, unless `check` throws. `taker` tells one machine from another. Throws `InviteInvalid`. */
+export type UseInvite = (invite: Fields, taker: Uint8Array, check: () => void) => Promise<{ readonly learner: boolean }>
 
 /** Admits a process, at its second call: the first one only shows it the place that it may claim. */
 export async function joinCluster(
@@ -38,8 +38,8 @@ export async function joinCluster(
   }
   const { signed } = group.ordering
   if (signed !== undefined) return admittedBySignature(group, request, signed.proof)
-  const invited =
-    params['invite'] === undefined ? undefined : await useInvite(new Fields(params['invite'], 'an invite'), incarnation)
+  const invite = params['invite'] === undefined ? undefined : new Fields(params['invite'], 'an invite')
+  const invited = invite && (await useInvite(invite, incarnation, () => mustBeFree(group.configuration, request)))
   if (invited === undefined) mustBeReserved(replica, group, request)
   else if (invited.learner) request.target = 'learner'
   const offer = params['offer'] instanceof Uint8Array ? decodeOffer(params['offer']) : emptyProgramSet
@@ -65,6 +65,15 @@ function keysOf(replica: Replica, group: Group, { keys }: CallParams): { readonl
     throw new NitroError('Unavailable', 'the keys of some members are not in the log yet; ask again')
   }
   return { keys: Uint8Array.from(keys) }
+}
+
+/** Invited machines take the names of their hosts, and those are often alike. Such a machine has lost no directory. */
+function mustBeFree(configuration: Configuration, request: Founder): void {
+  const { name } = request
+  const member = memberByName(configuration, name)
+  if (member === undefined || !isClaimed(member) || admitted(configuration, request) !== undefined) return
+  const message = `another member is called ${name} already; the invite was not used`
+  throw new NitroError('IdentityLost', message, { details: { name, isTaken: true } })
 }
 
 /** Throws unless a process may join without an invite. */

@@ -264,10 +264,11 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
     })
     this.trust = localTrust(this.trusted.service, asOwner, this.acts.ofProcess)
-    this.service.admitted = async (invite, taker) => {
+    this.service.admitted = async (invite, taker, check) => {
       const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
       const known = replica.group?.machine?.trust.invites.get(shown.number)
-      if (known === undefined || known.kind === 'member') return this.trusted.service.admitted(shown, taker)
+      if (known === undefined || known.kind === 'member')
+        return this.trusted.service.admitted({ ...shown, check }, taker)
       throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
     }
     this.clients = new Clients({

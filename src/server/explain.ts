@@ -10,7 +10,10 @@ export const serverExit = { ok: 0, error: 1, usage: 2, unavailable: 5, final: 6 
 type Advice = (options: ServerOptions, error: NitroError) => string
 
 const advice: Partial<Record<ErrorCode, Advice>> = {
-  IdentityLost: (options) => replaceCommands(options, 'Next, while the other members have a quorum:'),
+  IdentityLost: (options, { details }) =>
+    details['isTaken'] === true
+      ? takenAdvice(options)
+      : replaceCommands(options, 'Next, while the other members have a quorum:'),
   LogDamaged: (options) =>
     `A vote or an acknowledged write may be gone, so this node must not take part as it is. ${replaceAdvice(options)}`,
   Removed: removedAdvice,
@@ -48,7 +51,7 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
     `  nitrostate member add ${options.name} ${address(options)} --endpoints ${others(options)}`,
   InviteInvalid: (options) =>
     `Make an invite for this machine on a member, then start this node with it:\n` +
-    `  nitrostate invite --data-dir DIR\n  ${startCommand(options, '--invite INVITE')}`,
+    `  nitrostate invite --data-dir DIR\n  ${startCommand(options, true)}`,
   Unavailable: silentAdvice,
   Timeout: silentAdvice,
   DataCorrupt: replaceAdvice,
@@ -112,6 +115,16 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
   )
 }
 
+/** The directory has only the name that was refused. */
+function takenAdvice(options: ServerOptions): string {
+  const { name, dataDir } = options
+  return (
+    `Start this machine under a name of its own, with the same invite. Only if it is to take the place of a lost ${name}, ` +
+    `use the line that "nitrostate member replace ${name}" prints.\n` +
+    `  mv ${dataDir} ${dataDir}.unused\n  ${startCommand({ ...options, name: `${name}-2` })}`
+  )
+}
+
 function silentAdvice(options: ServerOptions): string {
   return `See whether the other members answer, then start this node again:\n  nitrostate status --endpoints ${others(options)}`
 }
@@ -140,7 +153,8 @@ function replaceCommands(options: ServerOptions, lead: string): string {
   )
 }
 
-function startCommand(options: ServerOptions, way = `--join ${others(options)}`): string {
+function startCommand(options: ServerOptions, isInvited = options.invite !== undefined): string {
+  const way = isInvited ? '--invite INVITE' : `--join ${others(options)}`
   return `nitrostate server --name ${options.name} --data-dir ${options.dataDir} --listen ${options.listen} ${way}`
 }
 

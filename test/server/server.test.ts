@@ -91,6 +91,17 @@ test('a fatal error is explained with its code and the exact next commands', asy
   )
 })
 
+test('an invited machine whose name is taken is told to take another, and keeps its invite out of the log', async () => {
+  const host = new FakeHost()
+  const error = new NitroError('IdentityLost', 'another member is called n1 already', { details: { isTaken: true } })
+  const options = { ...resolveServerOptions({ flags }), invite: 'nsi1.secret' }
+  await runServer(options, host, { open: () => Promise.reject(error) })
+  expect(host.written.split('\n').filter((line) => line.startsWith('  '))).toEqual([
+    '  mv data/n1 data/n1.unused',
+    '  nitrostate server --name n1-2 --data-dir data/n1 --listen 127.0.0.1:7401 --invite INVITE',
+  ])
+})
+
 test('errors while opening end with the code of their kind', async () => {
   const expected = {
     ...{ AddressInUse: 1, DataCorrupt: 1, InsecureAddress: 2, Unavailable: 5, NotBootstrapped: 5 },

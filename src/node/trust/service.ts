@@ -125,9 +125,9 @@ export class TrustService {
     return [...new Set([replica.options.address, ...members])]
   }
 
-  /** Uses an invite. Throws `InviteInvalid`. */
+  /** Uses an invite, unless `check` throws; it is asked only for who knows the secret. Throws `InviteInvalid`. */
   async admitted(
-    shown: { readonly number: number; readonly secret: Uint8Array },
+    shown: { readonly number: number; readonly secret: Uint8Array; readonly check?: () => void },
     taker: Uint8Array,
     more: { readonly endMs: number; readonly device: Uint8Array } = { endMs: 0, device: emptyBytes },
     options?: RequestOptions,
@@ -141,6 +141,7 @@ export class TrustService {
       const message = 'the invite is unknown; on a member, "nitrostate invite" makes another'
       throw new NitroError('InviteInvalid', message, { details: { reason: 'unknown' } })
     }
+    shown.check?.()
     try {
       return decodeAdmitted(await engine.command('trust', 'admit', encodeTrustArgs(args), options))
     } catch (error) {

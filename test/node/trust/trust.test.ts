@@ -59,6 +59,17 @@ describe('an encrypted cluster', () => {
     )
   })
 
+  test('refuses a machine with the name of a member before its invite is used', async () => {
+    const node = await world.node()
+    const own = { listen: '127.0.0.1:0', tls: 'on' } as const
+    const { invite } = await node.trust.invite({})
+    const twin = await openNode({ name: 'n1', ...own, invite })
+    expect(await twin.stopped).toMatchObject({ code: 'IdentityLost', details: { isTaken: true } })
+    expect(await node.trust.invites()).toMatchObject([{ used: 0, state: 'open' }])
+    await world.node({ name: 'n2', ...own, invite })
+    expect(await node.trust.invites()).toMatchObject([{ used: 1 }])
+  })
+
   test('ends what a revoked user has open, and refuses what was issued before', async () => {
     const node = await world.node()
     const identity = await world.identity(node, { user: 'ada', role: 'root' })
