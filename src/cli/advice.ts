@@ -53,7 +53,7 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
 
   UserEmpty:
     'get an identity with "nitrostate login INVITE", log in with --user and the password in NITROSTATE_PASSWORD, or as the owner with --data-dir',
-  UserNotFound: seeUsers,
+  UserNotFound: `${seeUsers}; "nitrostate user add NAME" adds a user`,
   UserExists: seeUsers,
   RoleEmpty: seeRoles,
   RoleNotFound: `${seeRoles}; "nitrostate role add ROLE" adds a role`,

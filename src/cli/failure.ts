@@ -52,13 +52,22 @@ export function errorText(error: unknown, invocation = 'nitrostate', { words = [
 
 /** Messages are for programs, too, so some end with their own advice. That part, from the last `;` or `:` before a command, is the hint. */
 function withoutRemedy(error: NitroError): readonly [message: string, remedy?: string] {
-  const message = escapeText(shortMessage(error))
+  const message = escapeText(withName(error) ?? shortMessage(error))
   const at = message.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
   // With many endpoints, each has a reason of its own.
   if (at < 0 || !namesCommand(message) || Array.isArray(error.details['endpoints'])) return [message]
   const semicolon = message.lastIndexOf('; ', at)
   const cut = semicolon < 0 ? message.lastIndexOf(': ', at) : semicolon
   return cut < 0 ? [message] : [message.slice(0, cut), message.slice(cut + 2)]
+}
+
+/** The machine's answers about users and roles have the name only among their details. */
+function withName({ code, details: { name } }: NitroError): string | undefined {
+  const [, what, state] = /^(User|Role)(NotFound|Exists)$/.exec(code) ?? []
+  if (what === undefined || typeof name !== 'string') return undefined
+  return state === 'Exists'
+    ? `there is a ${what.toLowerCase()} ${name} already`
+    : `there is no ${what.toLowerCase()} ${name}`
 }
 
 function adviceOf({ code }: NitroError, words: readonly string[]): string {

@@ -41,7 +41,7 @@ test('users get passwords from standard input, roles, and are shown', async () =
   expect((await run('user revoke-role ada app')).err).toContain('RoleNotGranted')
   expect((await run('user passwd ada', { input: 'king' })).code).toBe(0)
   expect((await run('user delete robot')).code).toBe(0)
-  expect((await run('user get robot')).err).toContain('UserNotFound')
+  expect((await run('user get robot')).err).toContain('UserNotFound: there is no user robot\n')
 })
 
 test('lists of nothing say so to people only', async () => {

@@ -1,7 +1,9 @@
 /** `nitrostate locks [PREFIX]` */
 import { Command, Option } from 'commander'
+import { latin1 } from '../../../base/index.ts'
 import type { SyncKind } from '../../api/index.ts'
 import { oneOf } from '../arguments.ts'
+import { displayBytes } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRows } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
@@ -24,11 +26,16 @@ export function locksCommand(context: CliContext): Command {
         withClient(context, command, async ({ sync }, { output = 'table', timeoutMs }) => {
           const listed = await sync.list({ kind, namespace, prefix, timeoutMs })
           const rows = listed.map(({ holder, kind, namespace, name, item, holding, waiting }) => ({
-            ...{ kind, namespace, name, item, holding, waiting },
+            ...{ kind, namespace, name: output === 'table' ? shown(name) : name, item, holding, waiting },
             ...{ token: holder?.token, lease: holder?.lease, label: holder?.label },
           }))
           await printRows(context, output, rows, 'name')
           if (rows.length === 0 && output === 'table') await note(context, 'Nothing is held or waited for.')
         }),
     )
+}
+
+/** The product's own names lie behind the zero byte, which means nothing to a reader. */
+function shown(name: Uint8Array): Uint8Array | string {
+  return latin1(name).startsWith('\0n') ? `${displayBytes(name.subarray(2))} (built in)` : name
 }
