@@ -1,16 +1,22 @@
 /**
  * This build beside another one of this project, in turn and in pairs, so that a few percent can be told apart:
  *
- *   npm run bench:builds -- DIRECTORY [--rounds 10] [--seconds 1] [--only documents,servers] [--load put] [--workload B1]
+ *   npm run bench:builds -- DIRECTORY [--rounds 10] [--seconds 1] [--warmup 15] [--only documents,servers]
+ *     [--load put] [--workload B1]
  *
- * DIRECTORY is a checkout that has run `npm run build` and `npm run bench:build`. Of two clusters the one that was started last is
- * faster, so all is measured twice with the clusters started in either order. A ratio is formed within a pair: this build over the other.
+ * DIRECTORY is a checkout that has run `npm run build` and `npm run bench:build`. Of two clusters the one that was
+ * started last is faster, so all is measured twice with the clusters started in either order. A ratio is formed within
+ * a pair: this build over the other. `--release` takes the packed release in NITROSTATE_RELEASES in place of a
+ * directory, `--budgets` only the loads that have a limit. Both clusters are driven by this build's client.
  */
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { meanOf } from './budgets/judge.ts'
+import { againstRelease, valuesAgainstRelease } from './budgets/limits.ts'
+import { findRelease, unpack } from './budgets/release.ts'
 import { fillKeys } from './cluster/measure.ts'
 import { startNitrostate } from './cluster/nitrostate.ts'
 import type { NitrostateTarget } from './cluster/nitrostate.ts'
@@ -22,6 +28,7 @@ import type { RaceLoad } from './etcd/loads.ts'
 import { measureLoad } from './etcd/measure.ts'
 import type { Figures, Subject } from './etcd/measure.ts'
 import { openNative } from './etcd/native.ts'
+import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable } from './harness/markdown.ts'
 import { median, spread } from './harness/spread.ts'
@@ -34,18 +41,23 @@ const { values, positionals } = scriptArgs('bench/builds.ts', {
     only: { type: 'string', default: 'documents,servers' },
     load: { type: 'string', default: 'put,range' },
     workload: { type: 'string' },
+    warmup: { type: 'string', default: '15' },
+    release: { type: 'boolean', default: false },
+    budgets: { type: 'boolean', default: false },
   },
   allowPositionals: true,
 })
-const [other] = positionals
+const other = values.release ? findRelease() : positionals[0]
 const rounds = Number(values.rounds)
 const measureMs = Number(values.seconds) * 1000
 if (other === undefined || !(rounds >= 1) || !(measureMs > 0)) {
-  process.stderr.write('usage: bench:builds DIRECTORY [--rounds <n>] [--seconds <n>] [--only documents,servers]\n')
+  process.stderr.write(
+    'usage: bench:builds DIRECTORY|--release [--rounds <n>] [--seconds <n>] [--only documents,servers]\n',
+  )
   process.exit(2)
 }
 /** This build, then the other. */
-const roots = [resolve(dirname(fileURLToPath(import.meta.url)), '../..'), resolve(other)] as const
+const roots = [resolve(dirname(fileURLToPath(import.meta.url)), '../..'), resolve(other)]
 const testData = process.env['NITROSTATE_TEST_DATA']
 const run = promisify(execFile)
 const parts = values.only.split(',')
@@ -55,13 +67,17 @@ refuseUnknown('--load', values.load.split(','), known.loads)
 refuseUnknown('--workload', values.workload?.split(',') ?? [], known.workloads)
 
 process.stdout.write(`Node ${process.version}; this build over the other, median (lowest-highest) of ${rounds} pairs\n`)
-if (parts.includes('documents')) await withDirectory(compareDocuments)
-if (parts.includes('servers')) await withDirectory(compareServers)
+await withDirectory(async (directory) => {
+  if (values.release) roots[1] = unpack(other, join(directory, 'release'))
+  if (parts.includes('documents')) await compareDocuments(directory)
+  if (parts.includes('servers')) await compareServers(directory)
+})
 
 /** Milliseconds and bytes of the mergeable values: below 1 is better. */
 async function compareDocuments(scratch: string): Promise<void> {
   const wanted = values.workload?.split(',')
   const rows: string[][] = []
+  const times: { readonly figure: string; readonly ratios: number[]; readonly least: number }[] = []
   for (const { name } of workloads.filter((one) => wanted === undefined || wanted.includes(one.name))) {
     const runs: Figure[][][] = [[], []]
     for (let round = 0; round < rounds; round++) {
@@ -69,15 +85,19 @@ async function compareDocuments(scratch: string): Promise<void> {
       process.stderr.write(`${name}, round ${round + 1}\n`)
     }
     const [ours = [], theirs = []] = runs
-    for (const { name: figure } of theirs[0] ?? []) {
+    for (const { name: figure, unit } of theirs[0] ?? []) {
       const of = (all: readonly Figure[][]): number[] =>
         all.map((figures) => figures.find((one) => one.name === figure)?.value ?? Number.NaN)
       const [mine, others] = [of(ours), of(theirs)]
       const ratios = mine.map((value, round) => value / (others[round] ?? Number.NaN))
+      const { mean, noise } = meanOf(ratios, valuesAgainstRelease.standardErrors ?? 0)
+      if (unit === 'ms') times.push({ figure, ratios, least: mean / (1 + noise) })
       rows.push([figure, spread(ratios, 'x'), median(mine).toPrecision(3), median(others).toPrecision(3)])
     }
   }
   process.stdout.write(`\n${markdownTable(['workload', 'ratio', 'this', 'other'], rows)}\n`)
+  const [worst] = times.toSorted((a, b) => b.least - a.least)
+  if (worst !== undefined) record(valuesAgainstRelease, worst.ratios, worst.figure)
 }
 
 async function documentFigures(at: number, workload: string, scratch: string): Promise<Figure[]> {
@@ -100,7 +120,9 @@ interface Ratios {
 /** Operations a second: above 1 is better. Processor time of the servers: below 1 is. */
 async function compareServers(directory: string): Promise<void> {
   const sections = values.load.split(',')
-  const chosen = loads.filter(({ section, members }) => sections.includes(section) && members === 'leader')
+  const chosen = loads
+    .filter(({ section, members }) => sections.includes(section) && members === 'leader')
+    .filter(({ title }) => !values.budgets || againstRelease.has(title))
   const pairs = new Map<string, Ratios>()
   for (const order of [
     [0, 1],
@@ -116,15 +138,23 @@ async function compareServers(directory: string): Promise<void> {
         })
       }
       for (const cluster of clusters) await fillKeys(cluster)
-      const protocols = [clusters.map(nativeSubject), clusters.map((target) => grpcSubject('gRPC', clusterOf(target)))]
-      for (const { load, part } of warmupLoads)
-        for (const subjects of protocols)
-          for (const subject of subjects) await measureLoad(subject, load, { warmupMs: 1, measureMs: 15_000 * part })
+      const protocols = [clusters.map(nativeSubject)]
+      if (!values.budgets) protocols.push(clusters.map((target) => grpcSubject('gRPC', clusterOf(target))))
+      for (const { load, part } of warmupLoads) {
+        const times = { warmupMs: 1, measureMs: Number(values.warmup) * 1000 * part }
+        for (const subject of protocols.flat()) await measureLoad(subject, load, times)
+      }
       for (const load of chosen)
         for (const [mine, others] of protocols as [Subject, Subject][]) await comparePairs(load, mine, others, pairs)
     } finally {
       await Promise.all(clusters.map((cluster) => cluster.stop()))
     }
+  }
+  for (const [title, budgets] of againstRelease) {
+    const ratios = pairs.get(`${title}, native`)
+    if (ratios === undefined) continue
+    record(budgets.speed, ratios.speed, `${ratios.speed.length} pairs; ${Math.round(median(ratios.perSecond))}/s`)
+    record(budgets.cpu, ratios.cpu)
   }
   const rows = [...pairs].map(([title, { speed, cpu, perSecond }]) => [
     ...[title, spread(speed, 'x'), spread(cpu, 'x')],

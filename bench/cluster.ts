@@ -14,6 +14,7 @@
  * committed reads. Watches are number/prefixes/connections. etcd's streams, watches and keep-alives, are not measured.
  * With `--tls` a plain and an encrypted cluster are compared instead, in `--rounds` pairs, and then `--idle` connections to each.
  * With `--consensus bft` it is Raft and BFT, in speed and memory, and then BFT with and without one member dead.
+ * In both, `--operations` names some of put and get, and each cluster first takes puts for `--preheat` seconds.
  */
 import { join } from 'node:path'
 import { encryptionGoal, measureIdle, pairsTable, runPairs } from './cluster/encrypted.ts'
@@ -47,6 +48,8 @@ const { values } = scriptArgs('bench/cluster.ts', {
     tls: { type: 'boolean', default: false },
     consensus: { type: 'string', default: 'raft' },
     rounds: { type: 'string', default: '5' },
+    operations: { type: 'string', default: 'put,get' },
+    preheat: { type: 'string', default: '0' },
     idle: { type: 'string', default: '1000' },
     only: { type: 'string' },
     'no-etcd': { type: 'boolean', default: false },
@@ -63,6 +66,7 @@ const shapes = [
   ...values.loads.split(',').flatMap((load) => shapesOf(load, ['put', 'get'])),
   ...shapesOf(values['state-load'], ['txn', 'get committed', 'range', 'range committed']),
 ]
+const paired = shapes.filter(({ operation }) => values.operations.split(',').includes(operation))
 
 await withDirectory(async (directory) => {
   print(
@@ -77,8 +81,7 @@ await withDirectory(async (directory) => {
     })
   if (values.tls) return compareEncrypted(start)
   if (values.consensus === 'bft') {
-    const plain = shapes.filter(({ operation }) => operation === 'put' || operation === 'get')
-    return compareProtocols({ start, shapes: plain, times, rounds: Number(values.rounds), print })
+    return compareProtocols({ start, prepare, shapes: paired, times, rounds: Number(values.rounds), print })
   }
   if (sections.includes('loads')) {
     const ours = await measure(await start('loads'))
@@ -100,6 +103,13 @@ await withDirectory(async (directory) => {
   }
 })
 
+async function prepare(target: Target): Promise<void> {
+  await fillKeys(target)
+  const measureMs = Number(values.preheat) * 1000
+  if (measureMs > 0)
+    await runLoad(target, { operation: 'put', clients: 1000, connections: 100 }, { warmupMs: 1, measureMs })
+}
+
 /** The same loads on a plain and an encrypted cluster that run side by side. Both check permissions. */
 async function compareEncrypted(
   start: (name: string, more: Partial<NitrostateOptions>) => Promise<NitrostateTarget>,
@@ -111,11 +121,9 @@ async function compareEncrypted(
       clusters.push(await start(`tls-${isEncrypted}`, { isEncrypted, hasPermissions: true }))
     }
     const both = clusters as [NitrostateTarget, NitrostateTarget]
-    for (const target of both) await fillKeys(target)
+    for (const target of both) await prepare(target)
     const pairs: Pairs[] = []
-    for (const shape of shapes.filter(({ operation }) => /^(?:put|get)$/.test(operation))) {
-      pairs.push(await runPairs(both, shape, times, rounds))
-    }
+    for (const shape of paired) pairs.push(await runPairs(both, shape, times, rounds))
     print(
       `\n### Encrypted over plain, median (lowest-highest) of ${rounds} pairs\n\n${pairsTable(pairs, encryptionGoal)}`,
     )

@@ -1,7 +1,8 @@
 /**
  * Documents beside puts, y-websocket and automerge-repo:
  *
- *   npm run bench:documents [-- --rounds <n>] [--seconds <n>] [--only <a,b>] [--peers <a,b>] [--documents <n>]
+ *   npm run bench:documents [-- --rounds <n>] [--seconds <n>] [--warmup <n>] [--only <a,b>] [--peers <a,b>]
+ *     [--documents <n>]
  *
  * `--only` names some of rate, delay, opening and memory; `--peers` some of yjs and automerge. All servers and clients are processes on
  * 127.0.0.1 that run all the time and are loaded in turn; the order is reversed every other round. Figures are medians of the rounds with
@@ -15,6 +16,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { serverEnvironment, serverFlags } from '../src/cli/index.ts'
+import * as limits from './budgets/limits.ts'
 import { startNitrostate } from './cluster/nitrostate.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import type { ServerProcess } from './cluster/process.ts'
@@ -23,6 +25,7 @@ import type { PeerName } from './documents/names.ts'
 import { figureTable, goalTable } from './documents/report.ts'
 import type { Goal, Line, Rounds } from './documents/report.ts'
 import { Side, startServer } from './documents/side.ts'
+import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { significant } from './harness/markdown.ts'
 import { median } from './harness/spread.ts'
@@ -33,16 +36,14 @@ const parts = ['rate', 'delay', 'opening', 'memory'] as const
 const others = ['yjs', 'automerge'] as const
 const clients = 1_000
 const connections = 100
-const changesOpen = [1, 10, 30]
-const warmupMs = 5_000
 const missedEdits = 10_000
-const memoryGoalBytes = 60e6
 const mainPath = 'dist/src/cli/main.js'
 
 const { values } = scriptArgs('bench/documents.ts', {
   options: {
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '2' },
+    warmup: { type: 'string', default: '5' },
     only: { type: 'string', default: parts.join(',') },
     peers: { type: 'string', default: others.join(',') },
     documents: { type: 'string', default: '100000' },
@@ -108,18 +109,16 @@ async function measureRates(sides: readonly Side[]): Promise<void> {
   for (const side of sides) {
     process.stderr.write(`${side.name}: ${clients} clients\n`)
     await side.clients.ask({ kind: 'gather', clients, connections }, 'gathered')
-    await side.change(warmupMs, 1)
+    await side.change(Number(values.warmup) * 1000, 1)
   }
   const [lines, goals]: [Line[], Goal[]] = [[], []]
-  for (const open of changesOpen) {
+  for (const [open, budget] of limits.documentRates) {
     const title = `${clients} clients, ${open} open`
     const rates = await inRounds(title, sides, (side) => side.change(ms, open))
     const perSecond = figuresOf(rates, (rate) => rate.perSecond)
     lines.push({ title: `changes/s, ${title}`, rounds: perSecond })
     lines.push({ title: 'processor time of each, µs', rounds: figuresOf(rates, ({ cpuUs }) => cpuUs) })
-    // Who writes does not wait for the log at each letter.
-    if (open > 1)
-      goals.push({ what: `changes/s, ${title}`, rounds: perSecond, against: 'puts', limit: { atLeast: 0.6 } })
+    goals.push({ budget, rounds: perSecond, against: 'puts' })
   }
   printTables(sides, lines, goals)
 }
@@ -129,7 +128,7 @@ async function measureDelays(sides: readonly Side[]): Promise<void> {
     median((await helper.ask({ kind: 'tell', times: 300 }, 'heard')).delaysMs)
   const delays = await inRounds('delay', sides, delay)
   const what = 'until another client has a change, ms'
-  const goal: Goal = { what, rounds: delays, against: 'puts', limit: { atMost: 1.5 } }
+  const goal: Goal = { budget: limits.documents.delay, rounds: delays, against: 'puts' }
   printTables(sides, [{ title: what, rounds: delays }], [goal])
 }
 
@@ -146,7 +145,7 @@ async function measureOpenings(sides: readonly Side[]): Promise<void> {
   }
   const openings = await inRounds('opening', sides, open)
   const what = `opening after ${missedEdits} edits, ms`
-  const goal: Goal = { what, rounds: openings, against: 'yjs', limit: { atMost: 1 / 3 } }
+  const goal: Goal = { budget: limits.documents.opening, rounds: openings, against: 'yjs' }
   printTables(sides, [{ title: what, rounds: openings }], [goal])
 }
 
@@ -167,11 +166,10 @@ async function measureMemory(directory: string): Promise<void> {
   await run('fill', 'full')
   const full = JSON.parse(await run('start', 'full')) as Memory
   const grown = (of: keyof Memory): string => ((full[of] - empty[of]) / 1e6).toFixed(1)
-  const isMet = full.residentBytes - empty.residentBytes <= memoryGoalBytes
+  const verdict = documents === 100_000 ? `; ${record(limits.documents.memory, [Number(grown('residentBytes'))])}` : ''
   print(
     `\n${documents} documents at rest take ${grown('residentBytes')} MB: ${grown('heapBytes')} of the heap, ` +
-      `${grown('bufferBytes')} of buffers. The goal is 60 MB for 100,000` +
-      (documents === 100_000 ? `: ${isMet ? 'met' : 'not met'}.` : '.'),
+      `${grown('bufferBytes')} of buffers${verdict}.`,
   )
 }
 

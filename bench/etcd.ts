@@ -8,6 +8,7 @@
  * clients/connections, to the leaders unless the load says otherwise. Each is warmed up for half of `--seconds` first, and before all of
  * them each subject does puts and then reads for `--warmup` seconds, so that no server is measured while it still compiles what it runs.
  * `check-perf` runs etcd's own tool for a minute on each cluster: if named, or in a whole race with a generator-bound row of puts.
+ * `--budgets` measures only the rows that have a goal.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
@@ -18,17 +19,19 @@ import { startNitrostate } from './cluster/nitrostate.ts'
 import { loadPerCore, residentBytes } from './cluster/proc.ts'
 import { hasEtcdctl, runCheckPerf } from './etcd/check-perf.ts'
 import type { CheckPerf } from './etcd/check-perf.ts'
+import { goalsOf, memoryGoals } from './etcd/goals.ts'
 import type { Protocol } from './etcd/goals.ts'
 import { clusterOf, grpcSubject } from './etcd/clusters.ts'
 import type { Cluster } from './etcd/clusters.ts'
 import { compactHistory } from './etcd/grpc.ts'
 import { keySpace, loads, sections, valueBytes, warmupLoads, writes } from './etcd/loads.ts'
 import type { RaceLoad } from './etcd/loads.ts'
-import { measureLoad } from './etcd/measure.ts'
+import { measureLoad, memoryOf } from './etcd/measure.ts'
 import type { Figures, Subject } from './etcd/measure.ts'
 import { openNative } from './etcd/native.ts'
 import { checkPerfTable, costTable, isGeneratorBound, ratioTable, speedTable } from './etcd/report.ts'
 import type { LoadRounds } from './etcd/report.ts'
+import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { significant } from './harness/markdown.ts'
 import { scriptArgs } from './harness/usage.ts'
@@ -40,6 +43,7 @@ const { values } = scriptArgs('bench/etcd.ts', {
     warmup: { type: 'string', default: '30' },
     only: { type: 'string' },
     out: { type: 'string' },
+    budgets: { type: 'boolean', default: false },
   },
 })
 const rounds = positive('--rounds', values.rounds)
@@ -103,16 +107,36 @@ async function race(directory: string): Promise<void> {
     for (const subject of subjects) await warmUp(subject)
     for (const { leaderAddress } of clusters) await compactHistory(await leaderAddress())
     for (const load of loads.filter(({ section }) => only === undefined || only.includes(section))) {
-      const able = subjects.filter(({ name }) => load.members === 'leader' || name !== native)
+      const able = subjects.filter(({ name }) => isWanted(load, protocols.get(name)))
+      if (!able.some(({ name }) => protocols.has(name))) continue
       results.push({ load, rounds: await inRounds(able, load) })
       if (writes(load)) for (const { leaderAddress } of clusters) await compactHistory(await leaderAddress())
     }
     printTables(subjects)
+    if (only === undefined) await printMemory(clusters)
+    if (values.budgets) return
     if (only === undefined) await printMemoryAtRest(clusters)
     if (wantsCheckPerf()) await checkPerf(clusters)
   } finally {
     if (values.out !== undefined) writeFileSync(values.out, `${JSON.stringify(json(), undefined, 2)}\n`)
     await Promise.all(clusters.map(({ target }) => target.stop()))
+  }
+}
+
+/** Whether a subject meets a load; etcd has no protocol of ours. */
+function isWanted(load: RaceLoad, protocol: Protocol | undefined): boolean {
+  if (protocol === undefined) return true
+  return values.budgets ? goalsOf(load, protocol).length > 0 : load.members === 'leader' || protocol === 'gRPC'
+}
+
+async function printMemory(clusters: readonly Cluster[]): Promise<void> {
+  const [ours, theirs] = await Promise.all(clusters.map(({ target }) => memoryOf(target)))
+  print('\n### Memory after the loads\n')
+  for (const of of ['leaderBytes', 'followerBytes'] as const) {
+    const megabytes = (ours?.[of] ?? Number.NaN) / 1e6
+    const remark = theirs === undefined ? '' : `etcd has ${significant(theirs[of] / 1e6)} MB`
+    const verdict = record(memoryGoals[of], [megabytes], remark)
+    print(`- ${memoryGoals[of].name}: ${significant(megabytes)} MB; ${verdict}. ${remark}`)
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * What a call through the gateway costs, beside one at the app's own HTTP:
  *
- *   npm run bench -- gateway [--rounds <n>] [--seconds <n>]
+ *   npm run bench -- gateway [--rounds <n>] [--seconds <n>] [--no-pipe]
  *
  * A node, an app and a gateway are processes of their own on 127.0.0.1. A name of 100 letters goes out as JSON and comes back.
  * Both ways are loaded in turn, in reverse every other round. Figures are medians of the rounds, ratios those of each round's ratios.
@@ -11,9 +11,11 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { gatewayCosts, gatewayMemory } from './budgets/limits.ts'
 import { coreCount, cpuTime, loadPerCore } from './cluster/proc.ts'
 import { ServerProcess, eventually, freePorts } from './cluster/process.ts'
 import { load } from './gateway/load.ts'
+import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
 import { median, spread } from './harness/spread.ts'
@@ -26,7 +28,11 @@ const pipePath = fileURLToPath(new URL('gateway/pipe.js', import.meta.url))
 const warmupCalls = 50_000
 
 const { values } = scriptArgs('bench/gateway.ts', {
-  options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '2' } },
+  options: {
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '2' },
+    'no-pipe': { type: 'boolean', default: false },
+  },
 })
 const [rounds, ms] = [Number(values.rounds), Number(values.seconds) * 1000]
 if (!(rounds >= 1) || !(ms > 0)) {
@@ -71,15 +77,21 @@ await withDirectory(async (directory) => {
   )
   const pipe = start('pipe', pipePath, String(pipePort), String(appPort))
   await eventually(60_000, () => load(gatewayPort, 1, 0))
-  for (const port of [appPort, gatewayPort, pipePort]) {
+  for (const port of [appPort, gatewayPort, ...(values['no-pipe'] ? [] : [pipePort])]) {
     for (let calls = 0; calls < warmupCalls;) calls += await load(port, 100, 1_000)
   }
   const rows: string[][] = []
   const ways = [
-    ...[100, 10, 1].map((callers) => ({ title: String(callers), callers, between: gateway, port: gatewayPort })),
-    { title: '1, through a bare pipe', callers: 1, between: pipe, port: pipePort },
+    ...[...gatewayCosts].map(([callers, goal]) => ({
+      goal,
+      title: String(callers),
+      callers,
+      between: gateway,
+      port: gatewayPort,
+    })),
+    { goal: undefined, title: '1, through a bare pipe', callers: 1, between: pipe, port: pipePort },
   ]
-  for (const { title, callers, between, port } of ways) {
+  for (const { goal, title, callers, between, port } of values['no-pipe'] ? ways.slice(0, -1) : ways) {
     const measured: { own: number; ofGateway: number; ofApp: number }[] = []
     for (let round = 0; round < rounds; round++) {
       const first = round % 2 === 0 ? await costs([app], appPort, callers) : undefined
@@ -89,13 +101,17 @@ await withDirectory(async (directory) => {
     }
     const times = (['own', 'ofGateway', 'ofApp'] as const).map((part) => median(measured.map((one) => one[part])))
     const ratios = measured.map(({ own, ofGateway, ofApp }) => (ofGateway + ofApp) / own)
-    rows.push([title, ...times.map((us) => `${significant(us)} µs`), spread(ratios)])
+    const cells = times.map((us) => `${significant(us)} µs`)
+    const verdict = goal === undefined ? '' : record(goal, ratios, `${cells[1]} + ${cells[2]} to ${cells[0]}`)
+    rows.push([title, ...cells, spread(ratios), verdict])
   }
   const mostKb = Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${gateway.pid}/status`, 'latin1'))?.[1])
-  const head = ['callers', "at the app's own HTTP", 'the gateway', 'the app behind it', 'ratio']
+  const head = ['callers', "at the app's own HTTP", 'the gateway', 'the app behind it', 'ratio', 'goal']
+  const mostMb = (mostKb * 1024) / 1e6
   process.stdout.write(
     `Node ${process.version}, ${coreCount()} cores; ${crowd} runnable processes per core before; medians of ${rounds} rounds\n\n` +
-      `${markdownTable(head, rows)}\n\nThe gateway took ${significant((mostKb * 1024) / 1e6)} MB at most.\n`,
+      `${markdownTable(head, rows)}\n\n` +
+      `The gateway took ${significant(mostMb)} MB at most; ${record(gatewayMemory, [mostMb])}.\n`,
   )
   await Promise.all(processes.map((one) => one.stop()))
 })

@@ -23,6 +23,10 @@ const benchmarks = new Map<string, readonly string[]>([
   ['documents', []],
   ['streams', []],
   ['gateway', []],
+  ['embedded', []],
+  ['start', []],
+  ['sizes', []],
+  ['budgets', []],
   ['trace', ['--expose-gc']],
 ])
 

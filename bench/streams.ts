@@ -9,24 +9,19 @@
  */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { streams as goals } from './budgets/limits.ts'
 import { coreCount, cpuTime, loadPerCore } from './cluster/proc.ts'
+import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
 import { Helper } from './harness/helper.ts'
-import { markdownTable, significant } from './harness/markdown.ts'
+import { formatCount, markdownTable, significant } from './harness/markdown.ts'
 import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { findNats, startJetStream } from './streams/jetstream.ts'
 import { startOurs } from './streams/ours.ts'
 import type { Order, Servers, Told } from './streams/system.ts'
 
-/** The least ratio of our rate to JetStream's. One append after the other has no goal: we sync before each answer, and it does not. */
-const goals: Readonly<Record<string, number | undefined>> = {
-  '1/1': undefined,
-  '100/1': 1,
-  '100/10': 1,
-  '1000/1': 3,
-  consume: 1,
-}
+const allLoads = ['1/1', ...goals.keys()].join(',')
 
 const { values } = scriptArgs('bench/streams.ts', {
   options: {
@@ -34,7 +29,7 @@ const { values } = scriptArgs('bench/streams.ts', {
     seconds: { type: 'string', default: '1' },
     warmup: { type: 'string', default: '8' },
     events: { type: 'string', default: '50000' },
-    only: { type: 'string', default: Object.keys(goals).join(',') },
+    only: { type: 'string', default: allLoads },
     server: { type: 'string', default: 'dist/src/cli/main.js' },
   },
 })
@@ -57,7 +52,7 @@ if (
   !loads.every((one) => /^(?:consume|[1-9]\d*\/[1-9]\d*)$/.test(one))
 ) {
   process.stderr.write(
-    `usage: bench:streams [--rounds <n>] [--seconds <n>] [--warmup <n>] [--events <n>] [--only ${Object.keys(goals).join(',')}]\n`,
+    `usage: bench:streams [--rounds <n>] [--seconds <n>] [--warmup <n>] [--events <n>] [--only ${allLoads}]\n`,
   )
   process.exit(2)
 }
@@ -143,8 +138,9 @@ function rowOf(load: string, systems: readonly (readonly Figures[])[]): string[]
   const [ours = [], theirs] = systems
   if (theirs === undefined) return [load, ...cells]
   const ratios = ours.map(({ perSecond }, at) => perSecond / (theirs[at] as Figures).perSecond)
-  const goal = goals[load]
-  const verdict = goal === undefined ? '' : `${goal}x: ${median(ratios) >= goal ? 'reached' : 'MISSED'}`
+  const goal = goals.get(load)
+  const rates = systems.map((figures) => formatCount(median(figures.map(({ perSecond }) => perSecond))))
+  const verdict = goal === undefined ? '' : record(goal, ratios, `${rates.join(' to ')}/s`)
   return [load, ...cells, spread(ratios, 'x'), verdict]
 }
 

@@ -4,10 +4,11 @@
  */
 import { existsSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
-import type { Metafile, OutputFile } from 'esbuild'
+import type { Metafile } from 'esbuild'
 import { describe, expect, test } from 'vitest'
+import { sizes } from '../bench/budgets/limits.ts'
+import { buildPage } from '../bench/budgets/web-page.ts'
 import type { Source } from './sources.ts'
 import { at, lineAt, readSource, root, typescript } from './sources.ts'
 
@@ -209,14 +210,6 @@ function heldIn(output: Outputs[string] | undefined): string[] {
   return Object.entries(output?.inputs ?? {}).flatMap(([path, { bytesInOutput }]) => (bytesInOutput > 0 ? [path] : []))
 }
 
-/** An output, and all that is loaded before it runs. */
-function loadedWith(path: string, outputs: Outputs, seen: Set<string> = new Set()): string[] {
-  if (seen.has(path)) return []
-  seen.add(path)
-  const now = (outputs[path]?.imports ?? []).filter(({ kind }) => kind === 'import-statement')
-  return [path, ...now.flatMap((one) => loadedWith(one.path, outputs, seen))]
-}
-
 describe('what is loaded at a start', () => {
   test('`dev` loads neither the engine nor the client before it starts its nodes', async () => {
     const entryPoints = ['alone', 'system-context', 'commands/dev'].map((name) => `src/cli/${name}.ts`)
@@ -251,8 +244,7 @@ describe('the client', () => {
     String.raw`^(?:consensus/(?!.*codec\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
   )
   const serverPackages = new Set(['classic-level', 'pino', 'prom-client', 'commander'])
-  // Compressed: a client, then what comes with its first document.
-  const pageBytesMax = 60_000
+  // Compressed. What comes with the first document is over its budget; this keeps it from growing.
   const documentsBytesMax = 65_000
 
   test.skipIf(!existsSync(join(root, entry)))('bundled, it holds no consensus, storage, replica or node', async () => {
@@ -278,46 +270,19 @@ describe('the client', () => {
     expect(output?.imports.map(({ path }) => path).filter((path) => serverPackages.has(path))).toEqual([])
   })
 
-  /** A web page, as bundlers build it. Whatever is of Node alone ends this, as it would end the builds of users. */
-  const buildPage = async (): Promise<{ readonly outputs: Outputs; readonly sizeOf: (paths: string[]) => number }> => {
-    const { metafile, outputFiles } = await build({
-      stdin: { contents: "export { connect, key, put } from 'nitrostate'", resolveDir: root },
-      absWorkingDir: root,
-      bundle: true,
-      write: false,
-      metafile: true,
-      minify: true,
-      splitting: true,
-      format: 'esm',
-      platform: 'browser',
-      conditions: ['source'],
-      outdir: 'dist',
-      logLevel: 'silent',
-    })
-    const sizeOf = (paths: readonly string[]): number => {
-      const files = paths.map((path) => outputFiles.find((file) => file.path.endsWith(path)))
-      return files.reduce((sum, file) => sum + gzipSync((file as OutputFile).contents).length, 0)
-    }
-    return { outputs: metafile.outputs, sizeOf }
-  }
   let page: ReturnType<typeof buildPage> | undefined
 
   test('in a web page it loads at most 60 KB, needs no polyfills, and reads cron expressions with the first one', async () => {
-    const { outputs, sizeOf } = await (page ??= buildPage())
-    const first = loadedWith('dist/stdin.js', outputs)
+    const { outputs, first, sizeOf } = await (page ??= buildPage(root))
     const held = first.flatMap((path) => heldIn(outputs[path]))
     expect(held).toContain('src/client/web-client.ts')
     expect(held.filter((path) => serverOnly.test(path) || /\b(?:croner|ws|msgpackr)\b/.test(path))).toEqual([])
     expect(Object.values(outputs).flatMap(heldIn).join(' ')).toContain('croner')
-    expect(sizeOf(first)).toBeLessThan(pageBytesMax)
+    expect(sizeOf(first)).toBeLessThan(sizes.client.limit * 1000)
   })
 
   test('in a web page the first document loads at most 65 KB, without what only devices, refused changes and servers need', async () => {
-    const { outputs, sizeOf } = await (page ??= buildPage())
-    const entryOf = (source: string): string =>
-      Object.keys(outputs).find((path) => outputs[path]?.entryPoint === source) ?? ''
-    const first = new Set(loadedWith('dist/stdin.js', outputs))
-    const more = loadedWith(entryOf('src/documents/index.ts'), outputs).filter((path) => !first.has(path))
+    const { outputs, withDocument: more, entryOf, sizeOf } = await (page ??= buildPage(root))
     const held = more.flatMap((path) => heldIn(outputs[path]))
     expect(held).toContain('crdt/doc/plain-doc.ts')
     const later = [

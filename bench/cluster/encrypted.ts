@@ -1,4 +1,6 @@
 /** What encryption costs: a plain and an encrypted cluster under the same loads in turn, and the memory of idle connections. */
+import { encryption } from '../budgets/limits.ts'
+import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { median, spread } from '../harness/spread.ts'
 import { runLoad } from './measure.ts'
@@ -45,21 +47,21 @@ function cpuOf({ members }: LoadOutcome): number {
   return members.reduce((sum, { cpuUs }) => sum + cpuUs, 0)
 }
 
-/** One row for each load; `goalOf` says what the ratio is to be, if anything. */
-export function pairsTable(all: readonly Pairs[], goalOf: (shape: Pairs['shape']) => string): string {
-  const rows = all.map(({ shape, perSecond, p50, cpu }) => [
-    `${shape.operation}, ${shape.clients}/${shape.connections}`,
-    ...[perSecond, p50, cpu].map((ratios) => spread(ratios, 'x')),
-    goalOf(shape),
-  ])
+/** One row for each load; `goalOf` says what the ratio is to be and whether it is, if anything. */
+export function pairsTable(all: readonly Pairs[], goalOf: (pairs: Pairs) => string): string {
+  const rows = all.map((pairs) => {
+    const { shape, perSecond, p50, cpu } = pairs
+    const ratios = [perSecond, p50, cpu].map((values) => spread(values, 'x'))
+    return [`${shape.operation}, ${shape.clients}/${shape.connections}`, ...ratios, goalOf(pairs)]
+  })
   return markdownTable(['load', 'requests/s', 'p50', "servers' CPU per request", 'goal'], rows)
 }
 
 /** What an encrypted cluster is to reach, beside a plain one. */
-export function encryptionGoal({ operation, clients }: Pairs['shape']): string {
+export function encryptionGoal({ shape: { operation, clients }, perSecond, p50 }: Pairs): string {
   if (operation !== 'put') return ''
-  if (clients >= 1000) return 'requests/s at least 0.9x'
-  return clients === 1 ? 'p50 at most 1.2x' : ''
+  if (clients >= 1000) return `requests/s ${record(encryption.rate, perSecond)}`
+  return clients === 1 ? `p50 ${record(encryption.median, p50)}` : ''
 }
 
 /** What an idle connection holds in the node that has it, in KiB, for each cluster. */
@@ -69,7 +71,17 @@ export async function measureIdle(clusters: Clusters, connections: number, round
     for (const at of [0, 1] as const) kib[at].push(await idleKib(clusters[at], connections))
   }
   const more = median(kib[1]) - median(kib[0])
-  const rows = [[...kib.map((values) => spread(values)), significant(more), 'at most 100']]
+  const rows = [
+    [
+      ...kib.map((values) => spread(values)),
+      significant(more),
+      record(
+        encryption.connection,
+        [more],
+        `${kib.map((values) => significant(median(values))).join(' plain, ')} encrypted`,
+      ),
+    ],
+  ]
   return markdownTable(['plain KiB', 'encrypted KiB', 'more', 'goal'], rows)
 }
 

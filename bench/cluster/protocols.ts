@@ -1,14 +1,17 @@
 /** What BFT costs: its loads and its memory beside Raft's, and its rate with one member dead. */
+import { bft } from '../budgets/limits.ts'
+import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { spread } from '../harness/spread.ts'
 import { pairsTable, runPairs } from './encrypted.ts'
 import type { Clusters, Pairs } from './encrypted.ts'
-import { fillKeys } from './measure.ts'
 import type { LoadShape, LoadTimes } from './measure.ts'
 import type { NitrostateOptions, NitrostateTarget } from './nitrostate.ts'
 import { residentBytes } from './proc.ts'
 
 export interface ProtocolsOptions {
+  /** Gives a cluster its keys, and its first load. */
+  readonly prepare: (target: NitrostateTarget) => Promise<void>
   readonly start: (name: string, more: Partial<NitrostateOptions>) => Promise<NitrostateTarget>
   readonly shapes: readonly LoadShape[]
   readonly times: LoadTimes
@@ -17,18 +20,25 @@ export interface ProtocolsOptions {
 }
 
 /** The same loads on three members that run Raft and four that run BFT. Then the greatest load of puts with and without a dead one. */
-export async function compareProtocols({ start, shapes, times, rounds, print }: ProtocolsOptions): Promise<void> {
+export async function compareProtocols({
+  start,
+  prepare,
+  shapes,
+  times,
+  rounds,
+  print,
+}: ProtocolsOptions): Promise<void> {
   const started: NitrostateTarget[] = []
   const filled = async (name: string, consensus: 'raft' | 'bft'): Promise<NitrostateTarget> => {
     const target = await start(name, { consensus })
     started.push(target)
-    await fillKeys(target)
+    await prepare(target)
     return target
   }
   const ofPairs = `median (lowest-highest) of ${rounds} pairs`
   try {
     const both = [await filled('raft', 'raft'), await filled('bft', 'bft')] as const
-    const memory = [memoryRow('with 10,000 keys', both)]
+    const memory = [memoryRow('before the loads', both)]
     const pairs: Pairs[] = []
     for (const shape of shapes) pairs.push(await runPairs(both, shape, times, rounds))
     memory.push(memoryRow('after the loads', both))
@@ -42,7 +52,10 @@ export async function compareProtocols({ start, shapes, times, rounds, print }: 
     await both[0].stop()
     await both[1].stop()
     const clusters = [await filled('whole', 'bft'), await withOneDead(await filled('less', 'bft'))] as const
-    const table = pairsTable([await runPairs(clusters, greatest, times, rounds)], () => 'requests/s at least 0.5x')
+    const table = pairsTable(
+      [await runPairs(clusters, greatest, times, rounds)],
+      ({ perSecond }) => `requests/s ${record(bft.oneDead, perSecond)}`,
+    )
     print(`\n### BFT with one member dead over all four, ${ofPairs}\n\n${table}`)
   } finally {
     await Promise.all(started.map((target) => target.stop()))
@@ -54,19 +67,21 @@ async function withOneDead(target: NitrostateTarget): Promise<NitrostateTarget> 
   return { ...target, members: target.members.slice(0, -1) }
 }
 
-function goalOf({ operation, clients }: LoadShape): string {
-  return operation === 'put' && clients === 1 ? 'p50 at most 4x' : ''
+function goalOf({ shape: { operation, clients }, p50 }: Pairs): string {
+  return operation === 'put' && clients === 1 ? `p50 ${record(bft.median, p50)}` : ''
 }
 
 function ownRow({ shape: { operation, clients, connections }, outcomes }: Pairs): string[] {
-  const goal = operation === 'put' && clients >= 1000 ? 'at least 20,000 requests/s' : ''
-  const figures = [outcomes.map(({ perSecond }) => perSecond), outcomes.map(({ p50Ms }) => p50Ms)]
+  const rates = outcomes.map(({ perSecond }) => perSecond)
+  const goal = operation === 'put' && clients >= 1000 ? record(bft.rate, rates) : ''
+  const figures = [rates, outcomes.map(({ p50Ms }) => p50Ms)]
   return [`${operation}, ${clients}/${connections}`, ...figures.map((values) => spread(values)), goal]
 }
 
 function memoryRow(when: string, clusters: Clusters): string[] {
-  const [raft = 0, bft = 0] = clusters.map(
+  const [ofRaft = 0, ofBft = 0] = clusters.map(
     ({ members }) => Math.max(...members.map(({ pid }) => residentBytes(pid))) / 1e6,
   )
-  return [when, ...[raft, bft, bft - raft].map((mb) => significant(mb)), 'at most 100']
+  const verdict = record(bft.memory, [ofBft - ofRaft], `${significant(ofBft)} to ${significant(ofRaft)} MB`)
+  return [when, ...[ofRaft, ofBft, ofBft - ofRaft].map((mb) => significant(mb)), verdict]
 }

@@ -1,4 +1,5 @@
 /** What the library wants to be, as ratios of one run: a goal is met or missed, whatever the machine. */
+import * as limit from '../harness/budget.ts'
 import type { LibraryName } from './library.ts'
 
 /** A figure of ours against one of another library. */
@@ -7,6 +8,10 @@ export interface Goal {
   readonly against: LibraryName
   /** Times smaller (faster, shorter) than the other. */
   readonly atLeast: number
+}
+
+export function budgetOf({ figure, against, atLeast }: Goal): limit.Budget {
+  return limit.atLeast(atLeast, 'x', `${figure}: speed`, against)
 }
 
 /** In the order of the table. */

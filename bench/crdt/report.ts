@@ -1,6 +1,7 @@
 /** The tables: every figure of every library, the goals, and growth. */
+import { record } from '../harness/budget.ts'
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
-import { goals } from './goals.ts'
+import { budgetOf, goals } from './goals.ts'
 import { libraryNames } from './library.ts'
 import type { LibraryName } from './library.ts'
 import type { Figure } from './workload.ts'
@@ -32,16 +33,16 @@ export function comparisonTable(results: Results): string {
 
 /** One row a goal. */
 export function goalTable(results: Results): string {
-  const rows = goals.flatMap(({ figure, against, atLeast }) => {
+  const rows = goals.flatMap((goal) => {
+    const { figure, against } = goal
     const ours = find(results, 'nitrostate', figure)
     const theirs = find(results, against, figure)
     if (ours === undefined || theirs === undefined) return []
     const reached = ours.value === 0 ? Infinity : theirs.value / ours.value
-    return [
-      [figure, against, `${significant(reached)}x`, `${atLeast}x`, reached >= atLeast ? 'met' : 'MISSED'] as const,
-    ]
+    const verdict = record(budgetOf(goal), [reached], `${formatFigure(ours)} to ${formatFigure(theirs)}`)
+    return [[figure, against, `${significant(reached)}x`, verdict]]
   })
-  return markdownTable(['goal', 'against', 'reached', 'wanted', ''], rows)
+  return markdownTable(['figure', 'against', 'reached', 'goal'], rows)
 }
 
 /** The time of each size, and the exponent of growth between the smallest and the largest: 1 is linear. */

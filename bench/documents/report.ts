@@ -1,4 +1,6 @@
 /** Tables of the benchmark: figures of all rounds, and whether ours are what they should be. */
+import { record } from '../harness/budget.ts'
+import type { Budget } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { median, spread } from '../harness/spread.ts'
 import type { PeerName } from './names.ts'
@@ -14,10 +16,9 @@ export interface Line {
 
 /** What documents are to reach against something else that was measured in the same rounds. */
 export interface Goal {
-  readonly what: string
+  readonly budget: Budget
   readonly rounds: Rounds
   readonly against: PeerName
-  readonly limit: { readonly atLeast: number } | { readonly atMost: number }
 }
 
 /** One row a figure, one column a peer: `median (lowest-highest)`. */
@@ -32,16 +33,14 @@ function cell(values: readonly number[] | undefined): string {
 
 /** Ratios are formed within each round. */
 export function goalTable(goals: readonly Goal[]): string {
-  const rows = goals.flatMap(({ what, rounds, against, limit }) => {
+  const rows = goals.flatMap(({ budget, rounds, against }) => {
     const theirs = rounds.get(against)
     if (theirs === undefined) return []
-    const ratios = (rounds.get('nitrostate') ?? []).map((value, round) => value / (theirs[round] ?? Number.NaN))
-    const ratio = median(ratios)
-    const [wanted, isMet] =
-      'atLeast' in limit
-        ? [`${limit.atLeast}x or more`, ratio >= limit.atLeast]
-        : [`${significant(limit.atMost)}x or less`, ratio <= limit.atMost]
-    return [[`${what}, to ${against}`, wanted, spread(ratios, 'x'), isMet ? 'yes' : 'no']]
+    const ours = rounds.get('nitrostate') ?? []
+    const ratios = ours.map((value, round) => value / (theirs[round] ?? Number.NaN))
+    const unit = budget.bound === 'at least' ? '/s' : ' ms'
+    const remark = `${significant(median(ours))} to ${significant(median(theirs))}${unit}`
+    return [[`${budget.name}, to ${against}`, spread(ratios, 'x'), record(budget, ratios, remark)]]
   })
-  return markdownTable(['nitrostate', 'goal', 'measured', 'met'], rows)
+  return markdownTable(['nitrostate', 'measured', 'goal'], rows)
 }

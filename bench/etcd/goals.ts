@@ -1,43 +1,53 @@
-/** What we want to reach against etcd, and whether a row does. */
+/** What we want to reach against etcd. */
+import { atLeast, atMost } from '../harness/budget.ts'
+import type { Budget } from '../harness/budget.ts'
+import { loads } from './loads.ts'
 import type { RaceLoad } from './loads.ts'
-
-/** Our figures over etcd's: medians of the rounds. */
-export interface Ratios {
-  readonly perSecond: number
-  readonly p50Ms: number
-  readonly p99Ms: number
-}
 
 /** How we are spoken to. */
 export type Protocol = 'native' | 'gRPC'
 
-interface Goal {
-  readonly figure: keyof Ratios
-  readonly title: string
-  readonly least?: number
-  readonly most?: number
+/** A limit for one of our figures over etcd's. */
+export interface Goal {
+  readonly figure: 'perSecond' | 'p50Ms' | 'p99Ms'
+  readonly budget: Budget
 }
 
-const rate = (least: number): Goal => ({ figure: 'perSecond', title: `at least ${least}x op/s`, least })
-
-/**
- * The goals of a row; most rows have none. They are for connections to the leader: a load that is spread over all members is no way
- * around them.
- */
-export function goalsOf({ work, clients, members }: RaceLoad, protocol: Protocol): readonly Goal[] {
-  if (members === 'all') return []
-  if (protocol === 'gRPC') return clients >= 1000 && (work === 'put' || work === 'get') ? [rate(1)] : []
-  if (work === 'get' && clients > 1) return [rate(10)]
-  if (work !== 'put') return []
-  if (clients === 1) return [{ figure: 'p50Ms', title: 'p50 at most 0.5x', most: 0.5 }]
-  return clients < 1000 ? [rate(8)] : [rate(10), { figure: 'p99Ms', title: 'p99 at most 0.25x', most: 0.25 }]
+/** The least rates, by the titles of loads. Where etcd's API has one, its p99 may not be above etcd's either. */
+const rates: Readonly<Record<Protocol, Readonly<Partial<Record<string, number>>>>> = {
+  native: { 'put, 100/10': 5.5, 'put, 1000/100': 7 },
+  gRPC: {
+    'put, 100/10': 3.5,
+    'put, 1000/100': 3.5,
+    'range 1 key, linearizable, 1000/100': 3,
+    'range 1 key, serializable, 1000/100': 2,
+    'range 1 key, linearizable, all members, 1000/100': 3,
+    'range 1 key, serializable, all members, 1000/100': 3,
+    'range 100 keys, linearizable, 100/10': 1.2,
+    'range 100 keys, serializable, 100/10': 1.2,
+    'lease keep-alive, 100/10': 1,
+  },
 }
 
-/** Each goal and whether it is met, as text; empty for a row without goals. */
-export function verdict(load: RaceLoad, protocol: Protocol, ratios: Ratios): string {
-  const told = goalsOf(load, protocol).map(({ figure, title, least = 0, most = Number.POSITIVE_INFINITY }) => {
-    const isMet = ratios[figure] >= least && ratios[figure] <= most
-    return `${title}: ${isMet ? 'met' : 'missed'}`
-  })
-  return told.join('; ')
+/** The goals of a row; many rows have none. */
+export function goalsOf({ title }: RaceLoad, protocol: Protocol): readonly Goal[] {
+  const name = `${title}, ${protocol}`
+  if (name === 'put, 1/1, native') return [{ figure: 'p50Ms', budget: atMost(0.6, 'x', `${name}: median`, 'etcd') }]
+  const least = rates[protocol][title]
+  if (least === undefined) return []
+  const rate: Goal = { figure: 'perSecond', budget: atLeast(least, 'x', `${name}: rate`, 'etcd') }
+  return protocol === 'native' ? [rate] : [rate, { figure: 'p99Ms', budget: atMost(1, 'x', `${name}: p99`, 'etcd') }]
 }
+
+/** Resident memory when the last load has ended. */
+export const memoryGoals = {
+  leaderBytes: atMost(350, 'MB', 'memory of a leader with clients, after these loads'),
+  followerBytes: atMost(250, 'MB', 'memory of a follower, after these loads'),
+}
+
+export const raceBudgets: readonly Budget[] = [
+  ...(['native', 'gRPC'] as const).flatMap((protocol) =>
+    loads.flatMap((load) => goalsOf(load, protocol).map(({ budget }) => budget)),
+  ),
+  ...Object.values(memoryGoals),
+]

@@ -60,7 +60,6 @@ export async function measureLoad(subject: Subject, load: RaceLoad, times: Times
     const leaderSeconds = spent[members.findIndex(leads)] ?? Number.NaN
     const serversSeconds = spent.reduce((sum, seconds) => sum + seconds, 0)
     const perThousand = (seconds: number): number => (seconds * 1000) / latency.count
-    const bytes = (some: readonly Member[]): number => Math.max(...some.map(({ pid }) => residentBytes(pid)))
     return {
       perSecond: (latency.count * 1000) / elapsedMs,
       p50Ms: latency.percentile(50) / 1000,
@@ -73,12 +72,22 @@ export async function measureLoad(subject: Subject, load: RaceLoad, times: Times
       generatorShare: generatorSeconds / (generatorSeconds + serversSeconds),
       generatorCore: (generatorSeconds * 1000) / elapsedMs,
       machineShare: ((generatorSeconds + serversSeconds) * 1000) / elapsedMs / coreCount(),
-      leaderBytes: bytes(members.filter(leads)),
-      followerBytes: bytes(members.filter((member) => !leads(member))),
+      ...(await memoryOf(subject.target, leader)),
     }
   } finally {
     await driver.close()
   }
+}
+
+/** Resident memory of the leader, and of the larger follower. */
+export async function memoryOf(
+  target: Target,
+  known?: string,
+): Promise<Pick<Figures, 'leaderBytes' | 'followerBytes'>> {
+  const leader = known ?? (await target.leader())
+  const most = (leads: boolean): number =>
+    Math.max(...target.members.filter(({ name }) => (name === leader) === leads).map(({ pid }) => residentBytes(pid)))
+  return { leaderBytes: most(true), followerBytes: most(false) }
 }
 
 /** How long. */

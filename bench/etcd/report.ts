@@ -1,9 +1,10 @@
 /** The race as tables. */
+import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { median, spread } from '../harness/spread.ts'
 import type { CheckPerf } from './check-perf.ts'
-import { verdict } from './goals.ts'
-import type { Protocol, Ratios } from './goals.ts'
+import { goalsOf } from './goals.ts'
+import type { Protocol } from './goals.ts'
 import type { RaceLoad } from './loads.ts'
 import type { Figures } from './measure.ts'
 
@@ -73,7 +74,7 @@ export function ratioTable(all: readonly LoadRounds[], etcd: string, protocols: 
           load.title,
           subject,
           ...compared.map((column) => spread(ratios[column], 'x')),
-          verdict(load, protocol, middle(ratios)),
+          verdict(load, protocol, ours, theirs),
           bound.length > 0 ? `generator-bound: ${bound.join(', ')}` : '',
         ],
       ]
@@ -92,8 +93,19 @@ export function ratiosOf(ours: readonly Figures[], theirs: readonly Figures[]): 
   return { perSecond: of('perSecond'), p50Ms: of('p50Ms'), p99Ms: of('p99Ms'), serversCpu: of('serversCpu') }
 }
 
-function middle(ratios: Compared): Ratios {
-  return { perSecond: median(ratios.perSecond), p50Ms: median(ratios.p50Ms), p99Ms: median(ratios.p99Ms) }
+/** Each goal of a row and whether it is met, as text; empty for a row without goals. */
+export function verdict(
+  load: RaceLoad,
+  protocol: Protocol,
+  ours: readonly Figures[],
+  theirs: readonly Figures[],
+): string {
+  const told = goalsOf(load, protocol).map(({ figure, budget }) => {
+    const [mine, others] = [ours, theirs].map((rounds) => significant(median(rounds.map((one) => one[figure]))))
+    const [title, unit] = figure === 'perSecond' ? ['op/s', '/s'] : [figure.slice(0, 3), ' ms']
+    return `${title} ${record(budget, ratiosOf(ours, theirs)[figure], `${mine} to ${others}${unit}`)}`
+  })
+  return told.join('; ')
 }
 
 /** What etcd's own tool measured. */

@@ -2,11 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import { GrpcStream } from '../../bench/cluster/grpc-stream.ts'
 import { ExpectedEvents } from '../../bench/etcd/events.ts'
-import { verdict } from '../../bench/etcd/goals.ts'
 import { loads } from '../../bench/etcd/loads.ts'
 import type { RaceLoad } from '../../bench/etcd/loads.ts'
 import type { Figures } from '../../bench/etcd/measure.ts'
-import { isGeneratorBound, ratioTable, ratiosOf } from '../../bench/etcd/report.ts'
+import { isGeneratorBound, ratioTable, ratiosOf, verdict } from '../../bench/etcd/report.ts'
 import { median, spread } from '../../bench/harness/spread.ts'
 
 const figures: Figures = {
@@ -59,18 +58,13 @@ describe('a row', () => {
   })
 
   test('meets its goal at the limit and misses it below', () => {
-    const load = loadOf('put, 1000/100')
-    const at = (perSecond: number, p99Ms: number): string => verdict(load, 'native', { perSecond, p50Ms: 1, p99Ms })
-    expect(at(10, 0.25)).toBe('at least 10x op/s: met; p99 at most 0.25x: met')
-    expect(at(9.99, 0.26)).toBe('at least 10x op/s: missed; p99 at most 0.25x: missed')
-    expect(verdict(load, 'gRPC', { perSecond: 1, p50Ms: 1, p99Ms: 1 })).toBe('at least 1x op/s: met')
-    expect(verdict(loadOf('txn of 8 puts, 100/10'), 'native', { perSecond: 1, p50Ms: 1, p99Ms: 1 })).toBe('')
-  })
-
-  test('over all members meets no goal that was set for the leader', () => {
-    const ratios = { perSecond: 2, p50Ms: 1, p99Ms: 1 }
-    expect(verdict(loadOf('range 1 key, linearizable, 1000/100'), 'gRPC', ratios)).toBe('at least 1x op/s: met')
-    expect(verdict(loadOf('range 1 key, linearizable, all members, 1000/100'), 'gRPC', ratios)).toBe('')
+    const at = (title: string, protocol: 'native' | 'gRPC', perSecond: number, p99Ms = figures.p99Ms): string =>
+      verdict(loadOf(title), protocol, [{ ...figures, perSecond, p99Ms }], [figures])
+    expect(at('put, 1000/100', 'gRPC', 3500)).toBe('op/s at least 3.5x: met; p99 at most 1x: met')
+    expect(at('put, 1000/100', 'gRPC', 3499, 8.1)).toBe('op/s at least 3.5x: MISSED; p99 at most 1x: MISSED')
+    expect(at('put, 1000/100', 'native', 3500)).toBe('op/s at least 7x: MISSED')
+    expect(at('put, 1/1', 'native', 3500)).toBe('p50 at most 0.6x: MISSED')
+    expect(at('txn of 8 puts, 100/10', 'native', 1000)).toBe('')
   })
 
   test('says on which side the generator was in the way', () => {

@@ -1,7 +1,8 @@
 /** The released package and the one that this checkout makes, each installed by npm in a project of its own. */
 import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { findRelease } from '../../bench/budgets/release.ts'
 import { expect, root } from '../e2e/harness/index.ts'
 
 /** A package that is installed. */
@@ -25,14 +26,9 @@ const compiler = ['typescript@6.0.3', '@types/node@24.10.1']
 
 /** The packed release: in NITROSTATE_RELEASES, or in `../shared/releases` beside the checkout. */
 export function packedRelease(): string {
-  const folder = resolve(process.env['NITROSTATE_RELEASES'] ?? join(root, '../shared/releases'))
-  const [oldest] = existsSync(folder)
-    ? readdirSync(folder)
-        .filter((name) => name.endsWith('.tgz'))
-        .toSorted()
-    : []
-  expect(oldest !== undefined, `no packed release in ${folder}; name its folder in NITROSTATE_RELEASES`)
-  return join(folder, oldest)
+  const path = findRelease(root)
+  expect(path !== undefined, 'there is no packed release; name its folder in NITROSTATE_RELEASES')
+  return path
 }
 
 /** Packs this checkout and installs both. */

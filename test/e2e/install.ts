@@ -7,13 +7,14 @@
 import { execFileSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { sizes } from '../../bench/budgets/limits.ts'
 import { expect, main, root } from './harness/index.ts'
 import { runExamples } from './install/examples.ts'
 import { brokenLinks, danglingMaps } from './install/content.ts'
 import { Project } from './install/project.ts'
 import { checkTypes } from './install/types.ts'
 
-const packedBytesMax = 2_500_000
+const packedBytesMax = sizes.package.limit * 1e6
 
 /** All files of an installed package, in order. */
 function filesOf({ installed }: Project): string[] {

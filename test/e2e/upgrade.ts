@@ -11,6 +11,7 @@ import { mkdirSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reactions } from '../../bench/budgets/limits.ts'
 import { install } from '../compat/builds.ts'
 import { atExit, Cluster, expect, main, nitrostate, sleep, until } from './harness/index.ts'
 import { Crowd } from './upgrade/crowd.ts'
@@ -24,7 +25,7 @@ import { Wrongs } from './upgrade/wrongs.ts'
 
 const names = ['n1', 'n2', 'n3']
 const newcomer = 'n4'
-const replacedMsMax = 10_000
+const replacedMsMax = reactions.replacement.limit
 /** What the end takes, when the old release is refused. */
 const endSeconds = 20
 /** A client of gRPC waits before it tries again, and npm etcd3 leaves a member alone for 5 s after three failures. */

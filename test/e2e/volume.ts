@@ -5,6 +5,7 @@
  * `--total` puts; by default 1,000,000.
  */
 import { parseArgs } from 'node:util'
+import { reactions } from '../../bench/budgets/limits.ts'
 import { Cluster, expect, main, sleep, until } from './harness/index.ts'
 import type { Scene } from './harness/index.ts'
 import { VolumeLoad, keyName } from './volume/load.ts'
@@ -21,7 +22,7 @@ const sampleKeys = 2_000
 const peakRssMax = 400
 /** 16 MiB are retained; segments are dropped whole, and the next one is prepared ahead. */
 const logMax = 128
-const serveMsMax = 5_000
+const serveMsMax = reactions.restart.limit
 
 await main('volume', async ({ report, directory, only }) => {
   const { values } = parseArgs({ args: [...only], options: { total: { type: 'string', default: '1000000' } } })

@@ -8,6 +8,8 @@ import { systemClock, systemRandom } from '../../../base/index.ts'
 import { laws } from './all.ts'
 import { tryLaw } from './law.ts'
 import { openAgainAndAgain } from './openings.ts'
+import { documents } from '../../../bench/budgets/limits.ts'
+import { record } from '../../../bench/harness/budget.ts'
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 
 const { values } = scriptArgs('test/crdt/laws/main.ts', {
@@ -35,6 +37,9 @@ if (values.openings !== undefined) {
     `${values.openings} openings in ${took} s, seed ${seed}: ${most} bytes at most, the floor rose ${raised} times, ` +
       `${settled} bytes are left when all is forgotten\n`,
   )
+  record(documents.base, [most / 1024])
+  record(documents.forgotten, [settled / 1024])
+  record(documents.openings, [Number(took)])
   for (const failure of failures) process.stdout.write(`FAIL ${failure}\n`)
   process.exit(failures.length > 0 ? 1 : 0)
 }

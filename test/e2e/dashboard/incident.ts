@@ -1,13 +1,14 @@
 /** What goes wrong is told in sentences, and the pages open while there is no majority. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { logIn } from './logins.ts'
 import { mailer, markup } from './programs.ts'
 import type { Stage } from './stage.ts'
 
-const withinMs = 5_000
+const withinMs = reactions.shownProblem.limit
 
 export async function incident(report: Report, stage: Stage): Promise<void> {
   report.section('an incident')

@@ -1,5 +1,6 @@
 /** Keys on the page Data. */
 import { readFileSync } from 'node:fs'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, button, expectText, fillIn, hostile, link, paste, tabTo } from './acting.ts'
@@ -7,7 +8,7 @@ import type { Site } from './sites.ts'
 import type { Stage } from './stage.ts'
 import type { Tab } from './tab.ts'
 
-const shownMsMax = 1000
+const shownMsMax = reactions.shownKey.limit
 
 export async function keys(report: Report, stage: Stage): Promise<void> {
   report.section('keys')

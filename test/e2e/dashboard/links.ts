@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { messageOf, systemScheduler } from '../../../base/index.ts'
+import { gatewayMemory } from '../../../bench/budgets/limits.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import type { Session } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
@@ -149,7 +150,7 @@ async function underStrain(report: Report, stage: Stage): Promise<void> {
     await openLinks(port, linksMax - 1)
     for (const session of [await linkTo(port), ...sessions]) session.close()
     await openLinks(port, 0)
-    expect(port.daemon.memoryMb().most < 100, memory)
+    expect(port.daemon.memoryMb().most < gatewayMemory.limit, memory)
     return memory()
   })
 

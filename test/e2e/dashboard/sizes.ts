@@ -4,13 +4,14 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
+import { sizes as limits } from '../../../bench/budgets/limits.ts'
 import { root } from '../../sources.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Stage } from './stage.ts'
 
-const scriptBytesMax = 150_000
-const packageBytesMax = 2_500_000
+const scriptBytesMax = limits.dashboard.limit * 1e3
+const packageBytesMax = limits.package.limit * 1e6
 
 export async function sizes(report: Report, stage: Stage): Promise<void> {
   report.section('sizes')

@@ -3,6 +3,8 @@ import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { runnerMemory } from '../../../bench/budgets/limits.ts'
+import { record } from '../../../bench/harness/budget.ts'
 import { createApp } from '../../../src/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -12,7 +14,7 @@ import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
 const callsPerSecond = 500
-const memoryMbMax = 80
+const memoryMbMax = runnerMemory.limit
 
 /** Runs the part. */
 export function adoption(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
@@ -99,6 +101,7 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   })
   await report.check(`a runner takes less than ${memoryMbMax} MB`, () => {
     const most = Math.max(...[...memories, runner.memoryMb()].map((one) => one.most))
+    record(runnerMemory, [most], 'with four instances, and after their adoption')
     expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
     return `${most.toFixed(0)} MB at most`
   })

@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { transformSync } from 'esbuild'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
 import { expect, freePorts, root, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -9,7 +10,7 @@ import { curl } from '../service/curl.ts'
 import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
-const secondsMax = 30
+const secondsMax = reactions.firstAnswer.limit / 1000
 const project = 'empty/helloworld'
 const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
 

@@ -1,11 +1,12 @@
 /** Gateways on a stage, and callers of them. */
 import { Agent, request } from 'node:http'
+import { gatewayMemory } from '../../../bench/budgets/limits.ts'
 import { expect, sleep } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
 import type { Daemon } from './daemon.ts'
 import type { RunStage } from './stage.ts'
 
-const memoryMbMax = 100
+const memoryMbMax = gatewayMemory.limit
 
 export interface StagedGateway {
   readonly daemon: Daemon

@@ -3,12 +3,13 @@ import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, until, type Cluster, type Report } from '../harness/index.ts'
 import { answers, startDev, startedIn, takenPort, whoAmI } from './beside.ts'
 import { completed, shells } from './shells.ts'
 import { RunStage, onStage, signal } from './stage.ts'
 
-const answeredMsMax = 30_000
+const answeredMsMax = reactions.firstAnswer.limit
 
 export async function hello(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('hello world')

@@ -1,6 +1,7 @@
 /** Of three hosts one is stopped, and a single service loses its runner and the process of its lock. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { plannerElection } from '../../../src/runner/codec.ts'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -9,7 +10,7 @@ import { expectOnlyReported, runProgram } from './programs.ts'
 import { onStage, signal } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
-const movedMs = 40_000
+const movedMs = reactions.lostHost.limit
 
 /** Each copy listens on the same port, so the system itself tells if there are two, however briefly. */
 const ledgerCode = (port: number, file: string): string => `import { appendFileSync } from 'node:fs'

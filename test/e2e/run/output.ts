@@ -1,6 +1,7 @@
 /** Much output, and output that is no tidy text, while the runner that copies it is killed. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { runnerMemory } from '../../../bench/budgets/limits.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { runProgram } from './programs.ts'
@@ -8,7 +9,7 @@ import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
 const lines = 200_000
-const memoryMbMax = 80
+const memoryMbMax = runnerMemory.limit
 
 const numbering = `import { writeSync } from 'node:fs'
 let count = 0

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { runnerMemory } from '../../../bench/budgets/limits.ts'
 import { runLimits, sourcesPrefix } from '../../../src/runner/codec.ts'
 import { expect, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -9,7 +10,7 @@ import { refused } from './releases.ts'
 import { onStage } from './stage.ts'
 
 const writers = 100
-const runnerMbMax = 80
+const runnerMbMax = runnerMemory.limit
 /** For the other files, and what gzip adds to bytes that it can't compress. */
 const roomBytes = 16 << 10
 

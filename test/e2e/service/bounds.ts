@@ -2,6 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { request } from 'node:http'
 import type { IncomingMessage } from 'node:http'
+import { apps as limits } from '../../../bench/budgets/limits.ts'
+import { record } from '../../../bench/harness/budget.ts'
+import type { Budget } from '../../../bench/harness/budget.ts'
 import { median } from '../../../bench/harness/spread.ts'
 import { expect, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -9,13 +12,13 @@ import type { AppProcess } from './app-process.ts'
 import { onStage } from './stage.ts'
 import type { Stage } from './stage.ts'
 
-const firstCallMs = 50
-const stoppedReaderBytes = 20e6
-const aloneBytes = 45e6
-const inClusterBytes = 35e6
+const firstCallMs = limits.firstCall.limit
 const attempts = 5
 /** How long memory is watched. */
 const settleMs = 2_000
+
+/** The most that a sender has grown. */
+let mostGrown = 0
 
 /** Runs the part. */
 export async function bounds(report: Report, cluster: Cluster, directory: string): Promise<void> {
@@ -30,6 +33,7 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
         await caller.ends()
       }
       await thousand.stop()
+      record(limits.firstCall, times)
       expect(median(times) < firstCallMs, `they took ${times.map((ms) => ms.toFixed(0)).join(', ')} ms`)
       return `${median(times).toFixed(0)} ms`
     })
@@ -56,11 +60,11 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
     })
 
     const bare = await resting(stage, 'bare')
-    await report.check(`an idle app with a node in memory needs less than ${aloneBytes / 1e6} MB`, async () =>
-      above(bare, await resting(stage, 'idle', { NITROSTATE_APP_ENDPOINTS: '' }), aloneBytes),
+    await report.check(`an idle app with a node in memory needs less than ${limits.withNode.limit} MB`, async () =>
+      above(bare, await resting(stage, 'idle', { NITROSTATE_APP_ENDPOINTS: '' }), limits.withNode),
     )
-    await report.check(`an idle app of a cluster needs less than ${inClusterBytes / 1e6} MB`, async () =>
-      above(bare, await resting(stage, 'idle'), inClusterBytes),
+    await report.check(`an idle app of a cluster needs less than ${limits.inCluster.limit} MB`, async () =>
+      above(bare, await resting(stage, 'idle'), limits.inCluster),
     )
   })
 }
@@ -81,7 +85,9 @@ function ownBytes(pid: number): number {
 async function grewLittle(sender: AppProcess, before: number): Promise<string> {
   await sleep(settleMs)
   const grown = ownBytes(sender.pid) - before
-  expect(grown < stoppedReaderBytes, `it has ${megabytes(grown)} more`)
+  mostGrown = Math.max(mostGrown, grown)
+  record(limits.stoppedReader, [mostGrown / 1e6], 'the most of three ways to call')
+  expect(grown < limits.stoppedReader.limit * 1e6, `it has ${megabytes(grown)} more`)
   return `${megabytes(grown)} more`
 }
 
@@ -98,9 +104,10 @@ async function resting(
   return median(resident)
 }
 
-function above(bare: number, resident: number, max: number): string {
+function above(bare: number, resident: number, budget: Budget): string {
   const more = `${megabytes(resident - bare)} above Node's ${megabytes(bare)}`
-  expect(resident - bare < max, `it needs ${more}`)
+  record(budget, [(resident - bare) / 1e6], `above ${megabytes(bare)}`)
+  expect(resident - bare < budget.limit * 1e6, `it needs ${more}`)
   return more
 }
 

@@ -1,4 +1,5 @@
 /** Instances of a service restart, and one dies, while others call them. */
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
@@ -9,7 +10,7 @@ const instances = 3
 const rounds = 10
 const perSecond = 2_000
 /** After this nobody may turn to an instance that was killed. */
-const noticedMs = 100
+const noticedMs = reactions.deadInstance.limit
 
 /** Runs the part. */
 export async function restarts(report: Report, cluster: Cluster, directory: string): Promise<void> {

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
 import type { Settings } from '../../../src/service/index.ts'
 import { Ctl } from '../etcd/ctl.ts'
@@ -13,7 +14,7 @@ import { onStage } from '../service/stage.ts'
 import type { Stage } from '../service/stage.ts'
 import { Closed, names } from '../trust/closed.ts'
 
-const withinMs = 1_000
+const withinMs = reactions.settings.limit
 const secret = 'correct-horse-battery-staple'
 const open = 'everybody-may-read-this-motto'
 

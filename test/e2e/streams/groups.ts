@@ -1,6 +1,7 @@
 /** Four consumers, of which one is killed again and again: what goes through `txn()` is done once, and little else is done twice. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
 import type { App, Stream } from '../../../src/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
@@ -22,7 +23,7 @@ interface Plan {
 const long: Plan = { events: 100_000, appendMs: 100_000, killsMax: 60, everyMs: 15_000, ttlMs: 10_000 }
 const short: Plan = { events: 3_000, appendMs: 9_000, killsMax: 3, everyMs: 3_000, ttlMs: 2_500 }
 const keys = 200
-const repeatedMsMax = 50
+const repeatedMsMax = reactions.repeatedEvents.limit
 
 /** One life of a consumer. */
 interface Life {

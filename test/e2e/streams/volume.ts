@@ -1,11 +1,13 @@
 /** What many events cost those who have nothing to do with them: the memory of a node, and the history of watches. */
+import { streamsMemory } from '../../../bench/budgets/limits.ts'
+import { record } from '../../../bench/harness/budget.ts'
 import { createApp } from '../../../src/service/index.ts'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { onStage } from '../service/stage.ts'
 import type { Stage } from '../service/stage.ts'
 
-const addedBytesMax = 20e6
+const addedBytesMax = streamsMemory.limit * 1e6
 const underWay = 2_000
 
 /** Runs the part. */
@@ -27,6 +29,7 @@ async function memory(stage: Stage, each: number): Promise<string> {
   const { kept, held, resident } = JSON.parse(keeper.out) as Record<'kept' | 'held' | 'resident', number>
   const found = `heap and buffers ${(held / 1e6).toFixed(1)} MB; resident after the load ${(resident / 1e6).toFixed(0)} MB`
   expect(kept === 100 * each, `the streams have ${kept} events`)
+  record(streamsMemory, [held / 1e6], found)
   expect(held < addedBytesMax, found)
   return found
 }

@@ -1,13 +1,14 @@
 /** The leader dies with a thousand encrypted clients, who all come to the survivors at once. */
 import { availableParallelism, loadavg } from 'node:os'
 import { join } from 'node:path'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Closed, names } from './closed.ts'
 import { Crowd } from './crowd.ts'
 import { EtcdFiles } from './etcd-files.ts'
 
-const servedMsMax = 8_000
+const servedMsMax = reactions.encryptedFailover.limit
 /** How many clients one process has. */
 const processClients = 450
 

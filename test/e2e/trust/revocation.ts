@@ -1,5 +1,6 @@
 /** A revocation ends what is open, on every member and for every kind of client. */
 import type { ClientHttp2Stream } from 'node:http2'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { expect, until } from '../harness/index.ts'
@@ -8,7 +9,7 @@ import { identityBy } from './identity.ts'
 import { GrpcClient, field } from './grpc-client.ts'
 import type { Scenery } from './lines.ts'
 
-const endedMsMax = 1_000
+const endedMsMax = reactions.revocation.limit
 
 /** Runs the part. */
 export async function revocation(report: Report, { closed }: Scenery): Promise<void> {

@@ -1,0 +1,136 @@
+/**
+ * Every figure that has a limit, beside that limit:
+ *
+ *   npm run bench:budgets [-- --only GROUP,... --long --ci FILE --list]
+ *
+ * It builds, and then runs the benchmarks in short forms and `npm test`, one after the other, on a machine that should
+ * do nothing else. `--list` shows the groups, limits and commands without running any. `--long` adds what takes minutes
+ * by itself. `--ci` names a file with the output of `.ci/run`. The exit code is 1 if a figure is over its limit or a
+ * command has failed.
+ */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { messageOf } from '../base/index.ts'
+import { runCommand } from './budgets/command.ts'
+import { groups, lackOf } from './budgets/groups.ts'
+import type { Step } from './budgets/groups.ts'
+import { emptyRow, outcomeOfChecks, rowsOf, summaryOf } from './budgets/judge.ts'
+import type { Outcome, Row } from './budgets/judge.ts'
+import { coreCount, loadPerCore } from './cluster/proc.ts'
+import { limitText } from './harness/budget.ts'
+import type { Budget } from './harness/budget.ts'
+import { markdownTable, significant } from './harness/markdown.ts'
+import { scriptArgs } from './harness/usage.ts'
+
+/** A command that takes longer hangs. */
+const patienceMs = { short: 480_000, long: 1_800_000 }
+const logs = 'build/budgets'
+const rules = `A figure is the median of its rounds, with the lowest and the highest. Loads are clients/connections.
+Against the release it is the geometric mean of pairs ± its noise (two standard errors), and over if it is beyond
+the limit by more than that noise.`
+
+const { values } = scriptArgs('bench/budgets.ts', {
+  options: {
+    only: { type: 'string', default: Object.keys(groups).join(',') },
+    long: { type: 'boolean', default: false },
+    ci: { type: 'string' },
+    list: { type: 'boolean', default: false },
+  },
+})
+const only = values.only.split(',')
+const unknown = only.find((name) => !Object.hasOwn(groups, name))
+if (unknown !== undefined) {
+  process.stderr.write(`--only: ${unknown} is none of ${Object.keys(groups).join(', ')}\n`)
+  process.exit(2)
+}
+const chosen = Object.entries(groups).filter(([name]) => only.includes(name))
+const interrupt = new AbortController()
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => interrupt.abort())
+
+if (values.list) list()
+else await measureAll()
+
+function list(): void {
+  for (const [group, steps] of chosen) {
+    print(group)
+    for (const step of steps) {
+      const skipped = whyNot(step)
+      print(`  ${skipped === undefined ? step.command : `not measured: ${skipped}`}`)
+      for (const budget of step.budgets) {
+        print(`    ${budget.name}: ${limitText(budget)}${budget.peer === undefined ? '' : `, beside ${budget.peer}`}`)
+      }
+    }
+  }
+}
+
+async function measureAll(): Promise<void> {
+  print(
+    `Node ${process.version}, ${coreCount()} cores; ${significant(loadPerCore())} runnable processes per core before`,
+  )
+  print(rules)
+  rmSync(logs, { recursive: true, force: true })
+  mkdirSync(logs, { recursive: true })
+  const built: Outcome =
+    process.env['SKIP_BUILD'] === undefined ? await run('npm run build', 'build') : { readings: [] }
+  const all = rowsOf([], built)
+  if (all.length > 0) print(`The build ${built.failure}`)
+  for (const [group, steps] of all.length > 0 ? [] : chosen) {
+    const startMs = performance.now()
+    const rows: Row[] = []
+    for (const [at, step] of steps.entries()) rows.push(...(await measure(step, `${group}-${at + 1}`)))
+    const cells = rows.map((row) => [row.name, row.figure, row.limit, row.peer, row.verdict, row.remark])
+    const table = markdownTable(['', 'figure', 'limit', 'peer', 'verdict', 'remark'], cells)
+    print(`\n### ${group} (${Math.round((performance.now() - startMs) / 1000)} s)\n\n${table}`)
+    all.push(...rows)
+  }
+  const { text, exitCode } = summaryOf(all)
+  print(`\nThe output of each command is in ${logs}.\n${text} (${Math.round(process.uptime())} s)`)
+  process.exitCode = interrupt.signal.aborted ? 1 : exitCode
+}
+
+/** Why a step is left out in this run. */
+function whyNot({ command, how }: Step): string | undefined {
+  if (command === undefined) return 'no benchmark measures it'
+  if (how === 'apart') return `checked by ${command}`
+  if (how === 'long' && !values.long) return `needs --long, or ${command}`
+  if (how === 'read' && values.ci === undefined) return `needs --ci FILE, with the output of ${command}`
+  return interrupt.signal.aborted ? 'interrupted' : undefined
+}
+
+async function measure(step: Step, name: string): Promise<Row[]> {
+  const left: Row[] = []
+  const wanted: Budget[] = []
+  for (const budget of step.budgets) {
+    const why = whyNot(step) ?? lackOf(budget.peer)
+    if (why === undefined) wanted.push(budget)
+    else left.push(emptyRow(budget, 'not measured', why))
+  }
+  if (wanted.length === 0) return left
+  const outcome = await outcomeOf(step, name).catch((error: unknown) => ({ readings: [], failure: messageOf(error) }))
+  return [...rowsOf(wanted, outcome), ...left]
+}
+
+async function outcomeOf({ command = '', budgets, how }: Step, name: string): Promise<Outcome> {
+  const [first] = budgets as [Budget]
+  if (how === 'read')
+    return outcomeOfChecks(first, readFileSync(resolve(process.env['INIT_CWD'] ?? '', values.ci ?? ''), 'utf8'))
+  const outcome = await run(command, name, how === 'long' ? patienceMs.long : patienceMs.short)
+  if (how !== 'timed') return outcome
+  return { ...outcome, readings: [{ name: first.name, values: [outcome.seconds], remark: '' }] }
+}
+
+async function run(command: string, name: string, ms = patienceMs.short): ReturnType<typeof runCommand> {
+  process.stderr.write(`${command}\n`)
+  // The benchmarks are compiled already.
+  const [, benchmark] = command.split('npm run bench -- ')
+  const words =
+    benchmark === undefined ? command.split(' ') : [process.execPath, 'build/bench/main.js', ...benchmark.split(' ')]
+  const late = new AbortController()
+  const timer = setTimeout(() => late.abort(), ms)
+  const signal = AbortSignal.any([interrupt.signal, late.signal])
+  return runCommand(words, { path: resolve(join(logs, name)), signal }).finally(() => clearTimeout(timer))
+}
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`)
+}

@@ -1,0 +1,90 @@
+/** From what a group's commands left behind to rows with verdicts. */
+import { isKept, limitText, withUnit } from '../harness/budget.ts'
+import type { Budget, Reading } from '../harness/budget.ts'
+import { formatCount } from '../harness/markdown.ts'
+import { median } from '../harness/spread.ts'
+
+const verdicts = ['within', 'over', 'failed', 'not measured'] as const
+
+export interface Row {
+  readonly name: string
+  readonly figure: string
+  readonly limit: string
+  readonly peer: string
+  readonly verdict: (typeof verdicts)[number]
+  readonly remark: string
+}
+
+/** Pairs with more noise than this part of their mean can't show that something is as fast as before. */
+const noiseMax = 0.1
+
+/** The geometric mean of ratios, and the part of it that so many standard errors are. */
+export function meanOf(ratios: readonly number[], standardErrors: number): { mean: number; noise: number } {
+  const logs = ratios.map(Math.log)
+  const middle = logs.reduce((sum, one) => sum + one, 0) / logs.length
+  const variance = logs.reduce((sum, one) => sum + (one - middle) ** 2, 0) / (logs.length - 1)
+  return { mean: Math.exp(middle), noise: Math.expm1(standardErrors * Math.sqrt(variance / logs.length)) }
+}
+
+/** A row without a figure. */
+export function emptyRow(budget: Budget, verdict: Row['verdict'], remark: string): Row {
+  return { name: budget.name, figure: '', limit: limitText(budget), peer: budget.peer ?? '', verdict, remark }
+}
+
+export function judge(budget: Budget, { values, remark }: Reading): Row {
+  if (values.length === 0 || !values.every(Number.isFinite))
+    return emptyRow(budget, 'failed', 'the figure is no number')
+  if (budget.standardErrors !== undefined) return judgePairs(budget, meanOf(values, budget.standardErrors), remark)
+  const [lowest, highest] = [Math.min(...values), Math.max(...values)]
+  const range = lowest === highest ? '' : ` (${digits(lowest)} to ${digits(highest)})`
+  const figure = withUnit(digits(median(values)), budget.unit) + range
+  return { ...emptyRow(budget, isKept(budget, values) ? 'within' : 'over', remark), figure }
+}
+
+function judgePairs(budget: Budget, { mean, noise }: ReturnType<typeof meanOf>, remark: string): Row {
+  if (!Number.isFinite(noise)) return emptyRow(budget, 'failed', 'too few pairs to tell their noise')
+  const figure = `${withUnit(digits(mean), budget.unit)} ±${(100 * noise).toFixed(1)} %`
+  const best = budget.bound === 'at least' ? mean * (1 + noise) : mean / (1 + noise)
+  if (!isKept(budget, [best])) return { ...emptyRow(budget, 'over', remark), figure }
+  const worst = budget.bound === 'at least' ? mean / (1 + noise) : mean * (1 + noise)
+  if (noise > noiseMax && !isKept(budget, [worst]))
+    return { ...emptyRow(budget, 'not measured', 'too noisy to tell'), figure }
+  return { ...emptyRow(budget, 'within', remark), figure }
+}
+
+/** Four digits, so that a figure close to its limit shows on which side it is; ratios have two decimals at least. */
+function digits(value: number): string {
+  return Math.abs(value) >= 1000 ? formatCount(value) : String(Number(value.toPrecision(value < 10 ? 3 : 4)))
+}
+
+/** What a command left behind. */
+export interface Outcome {
+  readonly readings: readonly Reading[]
+  /** Why it did not end well. */
+  readonly failure?: string
+}
+
+/** A budget without a reading has failed. So has a command that ended badly, unless a row already says so. */
+export function rowsOf(budgets: readonly Budget[], { readings, failure }: Outcome): Row[] {
+  const rows = budgets.map((budget) => {
+    const reading = readings.findLast(({ name }) => name === budget.name)
+    return reading === undefined ? emptyRow(budget, 'failed', failure ?? 'no figure came') : judge(budget, reading)
+  })
+  if (failure === undefined || rows.some(({ verdict }) => verdict === 'failed')) return rows
+  return [...rows, { name: 'the run itself', figure: '', limit: '', peer: '', verdict: 'failed', remark: failure }]
+}
+
+/** The minutes of a run of `.ci/run`, whose third-to-last line is `took N s`. */
+export function outcomeOfChecks(budget: Budget, output: string): Outcome {
+  const lines = output.trimEnd().split(/\r?\n/)
+  const seconds = /^took (\d+) s$/.exec(lines.at(-3) ?? '')?.[1]
+  if (seconds === undefined) return { readings: [], failure: 'the third-to-last line is not "took N s"' }
+  return { readings: [{ name: budget.name, values: [Number(seconds) / 60], remark: lines.at(-1) ?? '' }] }
+}
+
+/** The last line of a run, and its exit code. */
+export function summaryOf(rows: readonly Row[]): { readonly text: string; readonly exitCode: number } {
+  const count = (verdict: Row['verdict']): number => rows.filter((row) => row.verdict === verdict).length
+  const text = verdicts.map((verdict) => `${count(verdict)} ${verdict}`).join(', ')
+  return { text, exitCode: count('over') + count('failed') > 0 ? 1 : 0 }
+}

@@ -1,0 +1,120 @@
+/**
+ * The limits, each given once: benchmarks and the tests of real processes take theirs from here. Those against etcd,
+ * other libraries for calls, and Yjs stand in `etcd/goals.ts`, `service/goals.ts` and `crdt/goals.ts`.
+ */
+import { atLeast, atMost, below } from '../harness/budget.ts'
+import type { Budget } from '../harness/budget.ts'
+
+export const release = 'the release'
+const bareNode = 'Node.js alone'
+
+/** By the titles of loads. */
+export const againstRelease = new Map(
+  ['put, 1000/100', 'put, 1/1', 'range 1 key, linearizable, 1000/100'].map((title) => [
+    title,
+    {
+      speed: { ...atLeast(1, 'x', `${title}: rate`, release), standardErrors: 2 },
+      cpu: { ...atMost(1, 'x', `${title}: processor time of the servers`, release), standardErrors: 2 },
+    },
+  ]),
+)
+
+/** The worst of some sixty rows is far out by chance alone, so more counts as noise. */
+export const valuesAgainstRelease: Budget = {
+  ...atMost(1, 'x', 'the time of mergeable values that has grown most', release),
+  standardErrors: 4,
+}
+
+export const embedded = {
+  opening: atMost(40, 'ms', 'the first node in memory of a process opens and takes a put'),
+  memory: atMost(28, 'MB', 'memory of a node alone', bareNode),
+  guests: atMost(0, 'files', 'loaded of guests, server and command line'),
+  certificates: atMost(0, 'files', 'loaded for encryption and certificates'),
+  bft: atMost(0, 'files', 'loaded of BFT'),
+}
+
+export const start = atMost(3, 's', '`npm start` until three nodes are healthy')
+
+export const sizes = {
+  package: below(2.5, 'MB', 'the package, packed'),
+  client: below(60, 'kB', 'the client in a web page, gzipped'),
+  documents: atMost(50, 'kB', 'what its first document adds'),
+  dashboard: below(150, 'kB', "the dashboard's scripts, gzipped"),
+}
+
+export const encryption = {
+  rate: atLeast(0.9, 'x', 'put, 1000/100: rate', 'plain'),
+  median: atMost(1.2, 'x', 'put, 1/1: median', 'plain'),
+  connection: atMost(100, 'KiB', 'memory of an idle connection, more', 'plain'),
+}
+
+export const bft = {
+  rate: atLeast(20_000, '/s', 'put, 1000/100: rate'),
+  median: atMost(4, 'x', 'put, 1/1: median', 'Raft'),
+  oneDead: atLeast(0.5, 'x', 'rate of puts with one member dead', 'all four'),
+  memory: atMost(100, 'MB', 'memory of a member after the loads, more', 'Raft'),
+}
+
+export const apps = {
+  firstCall: below(50, 'ms', 'a first call among 1,000 services'),
+  stoppedReader: below(20, 'MB', 'what a reader that has stopped adds to the sender'),
+  withNode: below(45, 'MB', 'memory of an idle app with a node in memory', bareNode),
+  inCluster: below(35, 'MB', 'memory of an idle app of a cluster', bareNode),
+}
+
+/** By the number of callers. */
+export const gatewayCosts = new Map(
+  [100, 10, 1].map((callers) => [
+    callers,
+    atMost(2, 'x', `processor time of a call, ${callers} calling`, "the app's own HTTP"),
+  ]),
+)
+export const gatewayMemory = below(100, 'MB', 'most memory of a gateway')
+export const runnerMemory = below(80, 'MB', 'most memory of a runner')
+
+/**
+ * By appends under way/processes. One append after the other has no limit: we sync before each answer, and JetStream
+ * does not.
+ */
+export const streams = new Map([
+  ['100/1', atLeast(1, 'x', 'appends, 100 in flight: rate', 'JetStream')],
+  ['100/10', atLeast(1, 'x', 'the same from ten processes', 'JetStream')],
+  ['1000/1', atLeast(3, 'x', 'appends, 1,000 in flight: rate', 'JetStream')],
+  ['consume', atLeast(1, 'x', 'consuming: rate', 'JetStream')],
+])
+export const streamsMemory = below(20, 'MB', 'heap and buffers for 100 streams of 100,000 events')
+
+/** By the changes that each client has open. */
+export const documentRates = new Map(
+  [1, 10, 30].map((open) => [open, atLeast(0.6, 'x', `changes of 1,000 clients, ${open} open each: rate`, 'puts')]),
+)
+export const documents = {
+  delay: atMost(1.5, 'x', 'until another client has a change', 'puts'),
+  opening: atMost(1 / 3, 'x', 'opening after 10,000 edits', 'y-websocket'),
+  memory: atMost(60, 'MB', 'memory of 100,000 documents at rest'),
+  base: atMost(320, 'KiB', 'a text of 4,000 characters during 20,000 openings'),
+  forgotten: atMost(20, 'KiB', 'the same when all history is forgotten'),
+  openings: atMost(60, 's', 'time of these openings'),
+  thread: atMost(10, 'ms', "the longest that a document holds a member's thread"),
+}
+
+export const slowBody = below(50, 'ms', 'delay of /health by a body in chunks of one byte')
+export const http2Cases = atLeast(142, 'cases', 'passed of the 146 of h2spec')
+
+/** How soon things are in order again, or known. */
+export const reactions = {
+  restart: atMost(5_000, 'ms', 'three killed servers serve again, after a million puts'),
+  replacement: atMost(10_000, 'ms', 'a member is replaced under load'),
+  encryptedFailover: atMost(8_000, 'ms', "1,000 encrypted clients are served after the leader's death"),
+  revocation: atMost(1_000, 'ms', 'a revocation ends open watches'),
+  deadInstance: atMost(100, 'ms', 'no more calls go to a killed instance'),
+  repeatedEvents: atMost(50, 'ms', 'events that a group sees again after a kill'),
+  settings: atMost(1_000, 'ms', 'all apps have a changed setting'),
+  firstAnswer: atMost(30_000, 'ms', 'from `new` to an answered call'),
+  lostHost: atMost(40_000, 'ms', 'instances of a lost host run elsewhere'),
+  shownKey: atMost(1_000, 'ms', 'the dashboard shows a new key'),
+  shownProblem: atMost(5_000, 'ms', 'the dashboard names a killed node or a crashing service'),
+}
+
+export const unitTests = atMost(120, 's', '`npm test`')
+export const allChecks = atMost(40, 'min', '`.ci/run`')
