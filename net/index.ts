@@ -8,10 +8,10 @@ export type {
   ListenerCredentials,
   PlainPort,
   PlainText,
-} from './encryption.ts'
-export { securityOf } from './encryption.ts'
-export { type Endpoint, isUrl, linkPath, normalEndpoint, readEndpoint } from './endpoint.ts'
-export { type Address, formatAddress, isLoopback, parseAddress } from './address.ts'
+} from './link/encryption.ts'
+export { securityOf } from './link/encryption.ts'
+export { type Endpoint, isUrl, linkPath, normalEndpoint, readEndpoint } from './link/endpoint.ts'
+export { type Address, formatAddress, isLoopback, parseAddress } from './link/address.ts'
 export {
   hostNameOf,
   isPreflight,
@@ -22,9 +22,15 @@ export {
   type PageRules,
   type PageVerdict,
   preflightHeaders,
-} from './foreign-pages.ts'
-export { Dialer, type DialerOptions, isPermanentRefusal } from './dialer.ts'
-export { acceptSession, type AcceptOptions, connectSession, type ConnectOptions, verifyPeer } from './handshake.ts'
+} from './link/foreign-pages.ts'
+export { Dialer, type DialerOptions, isPermanentRefusal } from './session/dialer.ts'
+export {
+  acceptSession,
+  type AcceptOptions,
+  connectSession,
+  type ConnectOptions,
+  verifyPeer,
+} from './session/handshake.ts'
 export {
   type Channel,
   clientHello,
@@ -39,15 +45,15 @@ export {
   type Hello,
   maxHelloBytes,
   protocolVersions,
-} from './hello.ts'
-export type { Role } from './hello-fields.ts'
-export { MemoryNetwork, type MemoryNetworkOptions, type PartitionMode } from './memory.ts'
-export { linkPair, type PairOptions } from './pair.ts'
-export type { Passed } from './passed.ts'
-export { linkMessage, refusalMessage, type OtherEnd } from './proof.ts'
-export { webTransport, type WebTransportOptions } from './web.ts'
-export type { WebSocketPort } from './web-link.ts'
-export { Session, type SessionHandlers } from './session.ts'
+} from './session/hello.ts'
+export type { Role } from './session/hello-fields.ts'
+export { MemoryNetwork, type MemoryNetworkOptions, type PartitionMode } from './memory/memory.ts'
+export { linkPair, type PairOptions } from './memory/pair.ts'
+export type { Passed } from './link/passed.ts'
+export { linkMessage, refusalMessage, type OtherEnd } from './session/proof.ts'
+export { webTransport, type WebTransportOptions } from './web/web.ts'
+export type { WebSocketPort } from './web/web-link.ts'
+export { Session, type SessionHandlers } from './session/session.ts'
 export {
   defaultLinkLimits,
   type DialOptions,
@@ -56,4 +62,4 @@ export {
   type LinkLimits,
   type Listener,
   type Transport,
-} from './transport.ts'
+} from './link/transport.ts'

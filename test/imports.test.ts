@@ -51,8 +51,8 @@ const allowed: Readonly<Record<string, string>> = {
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/replica src/node src/server src/service src/runner',
   'src/cli':
-    'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage src/replica src/node ' +
-    'src/entry src/server src/service src/runner src/gateway/http src/testing ' +
+    'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
+    'src/replica src/node src/entry src/server src/service src/runner src/gateway/http src/testing ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',
@@ -76,18 +76,19 @@ const besides = new Set([
   ],
   ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['src/client/bare.ts', 'src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
-  ...['net/node-http.ts', 'net/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
+  ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
   ...[
     'crdt/document.ts',
     'crdt/again.ts',
-    'src/documents/memory.ts',
+    'src/documents/device/memory.ts',
     'src/documents/observe.ts',
-    'src/documents/upkeep.ts',
+    'src/documents/device/upkeep.ts',
   ],
 ])
 
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */
 const wings: Readonly<Record<string, string>> = {
+  net: 'link session memory web sockets',
   execution: 'format keys leases sessions sync documents streams auth trust user-programs programs machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents group',
   'src/runner': 'state plan deploy sources host relay prepare system',
@@ -107,7 +108,7 @@ interface Import {
 function folderOf(path: string): string {
   const [first = '', second = '', third = ''] = path.split('/')
   if (first === 'src' && second === 'gateway') return `src/gateway/${third}`
-  if (first === 'net' && third !== '') return `net/${second}`
+  if (first === 'net' && second === 'http2') return `net/${second}`
   return first === 'src' && !second.endsWith('.ts') ? `src/${second}` : first
 }
 
@@ -187,9 +188,10 @@ describe('imports', () => {
   test('wrong imports are refused', () => {
     const refused = (from: string, target: string, typesOnly = false): boolean =>
       objection({ place: '', from, target, typesOnly }) !== undefined
-    expect(refused('net/ws.ts', '../consensus/index.ts')).toBe(true)
-    expect(refused('net/ws.ts', '../base/errors.ts')).toBe(true)
-    expect(refused('net/ws.ts', '../dist/base/index.js')).toBe(true)
+    expect(refused('net/link/inbox.ts', '../sockets/ws.ts')).toBe(true)
+    expect(refused('net/node.ts', '../consensus/index.ts')).toBe(true)
+    expect(refused('net/node.ts', '../base/errors.ts')).toBe(true)
+    expect(refused('net/node.ts', '../dist/base/index.js')).toBe(true)
     expect(refused('execution/machine/machine.ts', 'node:fs')).toBe(true)
     expect(refused('src/client/client.ts', 'nitrostate/consensus')).toBe(true)
     expect(refused('src/api/store.ts', '../../execution/index.ts')).toBe(true)
@@ -227,12 +229,12 @@ describe('what is loaded at a start', () => {
     )
   })
 
-  test('the product takes values of node:http from net/node-http.ts, which does not load `fetch`', () => {
+  test('the product takes values of node:http from net/sockets/node-http.ts, which does not load `fetch`', () => {
     const imports = typescript().flatMap(importsOf)
     const wrong = imports.filter(
       ({ from, target, typesOnly }) => /^(?:net|src)\//.test(from) && target === 'node:http' && !typesOnly,
     )
-    expect(wrong.map(({ from }) => from)).toEqual(['net/node-http.ts'])
+    expect(wrong.map(({ from }) => from)).toEqual(['net/sockets/node-http.ts'])
   })
 })
 
@@ -287,11 +289,11 @@ describe('the client', () => {
     expect(held).toContain('crdt/doc/plain-doc.ts')
     const later = [
       /^crdt\/doc\/(?:doc|redo.*|patches-between|ledger.*|difference)\.ts$/,
-      /^src\/documents\/(?:remake|shelf|kept|memory|observe|fold.*)\.ts$/,
+      /^src\/documents\/(?:remake|device\/(?:shelf|kept|memory)|observe|fold.*)\.ts$/,
     ]
     expect(held.filter((path) => later.some((one) => one.test(path)))).toEqual([])
     expect(sizeOf(more)).toBeLessThan(documentsBytesMax)
-    expect([entryOf('src/documents/remake.ts'), entryOf('src/documents/upkeep.ts')]).not.toContain('')
+    expect([entryOf('src/documents/remake.ts'), entryOf('src/documents/device/upkeep.ts')]).not.toContain('')
   })
 
   test('its tests follow the same sources as users get', () => {

@@ -15,7 +15,7 @@ export const unreached: Readonly<Record<string, readonly string[]>> = {
   'src/client/client.ts': ['stream'],
   // They have no identity files, and keep no documents on the device.
   'src/documents/database/index.ts': ['openDatabase'],
-  'src/client/service-tls.ts': ['clientIdentity'],
+  'src/client/login/service-tls.ts': ['clientIdentity'],
 }
 
 /** The module, in which the functions and methods of these names only throw. Throws if one is not there. */

@@ -9,10 +9,10 @@ import { clientHello, isPermanentRefusal, isUrl } from '../../net/index.ts'
 import type { Hello, Link, Session } from '../../net/index.ts'
 import type { LeaderHint } from '../wire/index.ts'
 import { Connection } from './connection.ts'
-import { isForgotten } from './device.ts'
+import { isForgotten } from './login/device.ts'
 import { dialAny, dialOne, shuffled } from './dialing.ts'
 import type { Dialed, DialPlan } from './dialing.ts'
-import { isRefusedLogin } from './login.ts'
+import { isRefusedLogin } from './login/login.ts'
 import type { ClientSettings } from './options.ts'
 
 /** The time limit for each address: once for the connection and once for the handshake. */

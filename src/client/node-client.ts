@@ -14,7 +14,7 @@ export const nodePlatform: Platform = {
   scheduleOf,
   streams: createStreams,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
-  agree: async (settings) => new (await import('./agree.ts')).Agreement(settings),
+  agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),
 }
 
 /**

@@ -17,8 +17,8 @@ import type { DocumentStorage } from '../documents/index.ts'
 import { holderMs } from '../store/index.ts'
 import type { HolderMs } from '../store/index.ts'
 import type { OwnerProof } from '../wire/index.ts'
-import type { Identity } from './identity.ts'
-import type { Credentials } from './login.ts'
+import type { Identity } from './login/identity.ts'
+import type { Credentials } from './login/login.ts'
 import type { BarePlatform, OpenStorage } from './platform.ts'
 
 /** The clock, scheduler, random source and transport that a client uses. */

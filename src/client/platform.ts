@@ -4,7 +4,7 @@ import type { Encryption, Transport } from '../../net/index.ts'
 import type { Engine, EventStreams } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
-import type { Agreement } from './agree.ts'
+import type { Agreement } from './agree/agree.ts'
 import type { ClientSettings } from './options.ts'
 
 export type OpenStorage = (name: string) => Promise<DocumentStorage>

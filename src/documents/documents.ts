@@ -19,7 +19,7 @@ import { Opening } from './live.ts'
 import { DocumentLog, beginningOf } from './log.ts'
 import { within } from './patience.ts'
 import type { DocumentPorts } from './sender.ts'
-import type { Upkeep, UpkeepHost } from './upkeep.ts'
+import type { Upkeep, UpkeepHost } from './device/upkeep.ts'
 
 /** Documents in one answer of a list. */
 const pageDocuments = 1_000

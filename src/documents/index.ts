@@ -2,4 +2,4 @@
 export { Documents } from './documents.ts'
 export type { DocumentsParts } from './documents.ts'
 export type { DocumentPorts, Network } from './sender.ts'
-export type { ChangeList, DocumentStorage } from './storage.ts'
+export type { ChangeList, DocumentStorage } from './device/storage.ts'

@@ -6,7 +6,7 @@
 import { updateOfLast } from '../../crdt/document.ts'
 import type { Doc } from '../../crdt/document.ts'
 import { documentLimits } from '../../execution/codec.ts'
-import type { Journal } from './journal.ts'
+import type { Journal } from './device/journal.ts'
 import type { ChangeReceipt } from './receipt.ts'
 
 /** Somebody whose events may be open. */

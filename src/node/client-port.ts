@@ -23,10 +23,10 @@ import {
   frameKinds,
 } from '../wire/index.ts'
 import type { Call, CallParams, CallValue, CommandOwner } from '../wire/index.ts'
-import { deedOf } from './acts.ts'
-import type { Acts } from './acts.ts'
+import { deedOf } from './admin/acts.ts'
+import type { Acts } from './admin/acts.ts'
 import type { Deed } from '../api/index.ts'
-import type { AdminService } from './admin-service.ts'
+import type { AdminService } from './admin/admin-service.ts'
 import { ConnectionLogin, isAuthCall } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import type { PassedPage } from './auth/passed-pages.ts'

@@ -13,7 +13,7 @@ import type {
   RequestOptions,
 } from '../api/index.ts'
 import type { DocumentStorage, Documents, Network } from '../documents/index.ts'
-import type { Upkeep } from '../documents/upkeep.ts'
+import type { Upkeep } from '../documents/device/upkeep.ts'
 import type { UpdatePorts } from './conditional.ts'
 
 export interface DocumentsPorts extends UpdatePorts {
@@ -66,7 +66,7 @@ export class LazyDocuments implements DocumentStore {
     const parts = { engine: this.engine, ports: { ...ports, random } }
     const code = provided ?? imported ?? import('../documents/index.ts').then((loaded) => (imported = loaded))
     if (storage === undefined) return new (await code).Documents(parts)
-    const more = provided ?? import('../documents/upkeep.ts')
+    const more = provided ?? import('../documents/device/upkeep.ts')
     const [{ Documents }, { Upkeep }, opened] = await Promise.all([code, more, storage()])
     return new Documents({ ...parts, upkeep: (host) => new Upkeep(host, opened, logger) })
   }

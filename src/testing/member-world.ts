@@ -2,7 +2,7 @@
 import { Ledger } from '../../crdt/index.ts'
 import { provideLedgers } from '../../execution/index.ts'
 import { Documents } from '../documents/index.ts'
-import { Upkeep, again, provideAgain } from '../documents/upkeep.ts'
+import { Upkeep, again, provideAgain } from '../documents/device/upkeep.ts'
 import { defaultTiming, provideSimplex } from '../replica/index.ts'
 import * as simplex from '../replica/simplex/index.ts'
 import { provideDocuments } from '../store/index.ts'

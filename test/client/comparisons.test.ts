@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ByteWriter, NitroError, utf8 } from '../../base/index.ts'
 import { errorResult, okResult } from '../../execution/codec.ts'
-import { areBothRight, comparisonFor } from '../../src/client/comparisons.ts'
+import { areBothRight, comparisonFor } from '../../src/client/agree/comparisons.ts'
 
 const written = (write: (out: ByteWriter) => void): Uint8Array => {
   const out = new ByteWriter(64)

@@ -13,7 +13,7 @@ import {
 import type { DecodedEvent, DecodedRevision, DocumentUpdate, MergeArgs } from '../../execution/codec.ts'
 import { baseKey, holdKey, updateKey } from '../../execution/format/document-key.ts'
 import type { Engine, WatchHandle, WatchListener, WatchRequest } from '../../src/api/index.ts'
-import { again, provideAgain } from '../../src/documents/upkeep.ts'
+import { again, provideAgain } from '../../src/documents/device/upkeep.ts'
 import type { VirtualTime } from '../net/schedulers.ts'
 
 // Virtual time can't wait until it is loaded.

@@ -9,9 +9,9 @@ import type {
 } from '../../src/api/index.ts'
 import { silentLogger } from '../../base/index.ts'
 import { Documents } from '../../src/documents/index.ts'
-import { MemoryDisk, MemoryStorage } from '../../src/documents/memory.ts'
-import { Upkeep } from '../../src/documents/upkeep.ts'
-import type { UpkeepHost } from '../../src/documents/upkeep.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
+import { Upkeep } from '../../src/documents/device/upkeep.ts'
+import type { UpkeepHost } from '../../src/documents/device/upkeep.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { mustBeSafe, placeOf } from '../../net/bind.ts'
+import { mustBeSafe, placeOf } from '../../net/sockets/bind.ts'
 import { dialing, listening } from './secured.ts'
 
 describe('the places where a server may listen', () => {

@@ -1,6 +1,6 @@
 /** Who shakes hands when, by a clock that moves only with the handshakes themselves. */
 import { expect, test } from 'vitest'
-import { HandshakeTurns } from '../../net/handshake-turns.ts'
+import { HandshakeTurns } from '../../net/sockets/handshake-turns.ts'
 import { VirtualTime } from './schedulers.ts'
 
 /** Time in which a handshake takes `costMs`: it passes after `begin` has returned, as in Node. */

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { concatBytes, isNitroError, NitroError } from '../../base/index.ts'
 import { decodeHandshake, encodeHello, encodeRefusal, type Hello } from '../../net/index.ts'
-import type { HelloFields } from '../../net/hello-fields.ts'
+import type { HelloFields } from '../../net/session/hello-fields.ts'
 import { peer } from './peers.ts'
 
 const bytes = (minLength: number, maxLength: number) => fc.uint8Array({ minLength, maxLength })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { concatBytes } from '../../base/index.ts'
-import { Arena, Outbox } from '../../net/outbox.ts'
+import { Arena, Outbox } from '../../net/sockets/outbox.ts'
 
 const headerBytes = 14
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { systemScheduler } from '../../base/index.ts'
 import { parseAddress, wsTransport } from '../../net/node.ts'
-import { Pace, PacedSocket, needsPace } from '../../net/paced-socket.ts'
+import { Pace, PacedSocket, needsPace } from '../../net/sockets/paced-socket.ts'
 
 describe('a paced connection', () => {
   let door: ReturnType<typeof createSocketServer>

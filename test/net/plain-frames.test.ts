@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import * as ws from 'ws'
-import { PlainFrames } from '../../net/plain-frames.ts'
+import { PlainFrames } from '../../net/sockets/plain-frames.ts'
 
 /** What `ws` reads with; its types do not name it. */
 const { Receiver } = ws as unknown as {

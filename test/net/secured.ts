@@ -3,7 +3,7 @@ import { systemScheduler } from '../../base/index.ts'
 import type { Certified } from '../../base/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import type { Credentials, Encryption, ListenerCredentials, PlainText, Transport } from '../../net/index.ts'
-import type { WsTransportOptions } from '../../net/ws.ts'
+import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { nodeCertificates } from '../../src/identity/index.ts'
 
 /** OpenSSL looks at the real date, so that is within. */

@@ -8,7 +8,8 @@ test('whoever embeds a plain node loads nothing that encrypts or issues certific
   const args = ['--import', 'tsx', '--conditions=source', program]
   const { stdout } = await promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 24 })
   const loaded = stdout.split('\n')
-  expect(loaded.filter((url) => /\/net\/ws\.ts|\/src\/node\/trust\/index\.ts/.test(url))).toHaveLength(2)
-  const wrong = /\/net\/(?:tls|handshake-turns)\.ts|\/src\/identity\/issuing\.ts|\/node_modules\/(?:@peculiar|jose)\//
+  expect(loaded.filter((url) => /\/net\/sockets\/ws\.ts|\/src\/node\/trust\/index\.ts/.test(url))).toHaveLength(2)
+  const wrong =
+    /\/net\/sockets\/(?:tls|handshake-turns)\.ts|\/src\/identity\/issuing\.ts|\/node_modules\/(?:@peculiar|jose)\//
   expect(loaded.filter((url) => wrong.test(url))).toEqual([])
 })

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { text } from '../../base/index.ts'
 import { documentBounds } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
-import { watchList } from '../../src/node/watch-list.ts'
+import { watchList } from '../../src/node/admin/watch-list.ts'
 import type { OpenWatch } from '../../src/replica/index.ts'
 
 function watchOf(behind: number, [start, end]: readonly [string, string?] = ['a']): OpenWatch {

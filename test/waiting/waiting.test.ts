@@ -9,7 +9,7 @@ import { VirtualTime } from '../net/schedulers.ts'
 class CountedTime extends VirtualTime {
   readonly pending = new Set<Timer>()
 
-  override after(delayMs: number, run: () => void): Timer {
+  override after(delayMs: number, run: () => void): { cancel: () => undefined } {
     const timer = super.after(delayMs, () => {
       this.pending.delete(timer)
       run()

@@ -1,6 +1,6 @@
 /** Asks a server of a development cluster whether it is ready. Not by `fetch`, which takes long to load, while the servers load theirs. */
 import type { IncomingMessage } from 'node:http'
-import { nodeHttp } from '../../../net/node-http.ts'
+import { nodeHttp } from '../../../net/sockets/node-http.ts'
 
 const probeMs = 1_000
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { NitroError, messageOf, metricTable } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
-import { nodeHttp } from '../../../net/node-http.ts'
+import { nodeHttp } from '../../../net/sockets/node-http.ts'
 import { prettyLine } from '../../server/process.ts'
 import type { ServerHost } from '../../server/index.ts'
 

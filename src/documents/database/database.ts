@@ -9,7 +9,7 @@
  * the browser may have stopped its tab, and others have taken the list over. Then it goes on in a list of its own.
  */
 import { NitroError } from '../../../base/index.ts'
-import type { ChangeList, DocumentStorage } from '../storage.ts'
+import type { ChangeList, DocumentStorage } from '../device/storage.ts'
 import { answerOf, databaseError, transact } from './indexed.ts'
 import type { Database, Durability, Mode, Store } from './indexed.ts'
 import type { Tabs } from './tabs.ts'

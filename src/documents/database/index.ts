@@ -1,7 +1,7 @@
 /** Documents of a device in a browser's database. Web pages load this with the first device. */
 import { NitroError, hex, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Random, Scheduler } from '../../../base/index.ts'
-import type { DocumentStorage } from '../storage.ts'
+import type { DocumentStorage } from '../device/storage.ts'
 import { DatabaseStorage, stores } from './database.ts'
 import { databaseError, open } from './indexed.ts'
 import type { IndexedDatabases } from './indexed.ts'

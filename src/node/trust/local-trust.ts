@@ -1,7 +1,7 @@
 /** The Trust interface of a node in this process. */
 import type { Engine, Trust } from '../../api/index.ts'
-import { deedOf } from '../acts.ts'
-import type { During } from '../acts.ts'
+import { deedOf } from '../admin/acts.ts'
+import type { During } from '../admin/acts.ts'
 import type { TrustService } from './service.ts'
 
 /** `by` sends commands for whoever uses the interface. */

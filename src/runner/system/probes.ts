@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto'
 import { connect, createServer } from 'node:net'
 import { NitroError } from '../../../base/index.ts'
 import { formatAddress } from '../../../net/index.ts'
-import { nodeHttp } from '../../../net/node-http.ts'
+import { nodeHttp } from '../../../net/sockets/node-http.ts'
 import type { Probes } from '../host/ports.ts'
 
 /** Below the ports that systems give to outgoing connections, one of which could take a port before its program listens. */

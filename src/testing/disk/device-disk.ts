@@ -3,7 +3,7 @@
  * a process that dies before loses it whole, and one that dies shortly after has written it without knowing.
  */
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
-import { MemoryDisk, MemoryStorage } from '../../documents/memory.ts'
+import { MemoryDisk, MemoryStorage } from '../../documents/device/memory.ts'
 import type { Life } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
 

@@ -1,7 +1,7 @@
 /** The parts of the door that need no connection, with random input. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { noteSecurity } from '../../../net/encryption.ts'
+import { noteSecurity } from '../../../net/link/encryption.ts'
 import { EnvelopeCutter, LineCutter, envelope } from '../../../src/service/door/envelopes.ts'
 import type { Cutter } from '../../../src/service/door/envelopes.ts'
 import { fieldsOf, valueOfFields } from '../../../src/service/door/fields.ts'

@@ -144,7 +144,7 @@ export const documents: readonly Mutant[] = [
     climate: 'documents',
     patches: [
       {
-        file: 'src/documents/shelf.ts',
+        file: 'src/documents/device/shelf.ts',
         find: '      if (isClean()) await this.journal.clear()\n',
         replace: '      if (isClean() || this.left.length === 0) await this.journal.clear()\n',
       },

@@ -9,7 +9,7 @@ export const members: readonly Mutant[] = [
     climate: 'crowd',
     patches: [
       {
-        file: 'src/node/admin-service.ts',
+        file: 'src/node/admin/admin-service.ts',
         find: "if (!takesOut(method) || params['name'] !== self) return undefined",
         replace: "if (method !== '' || params['name'] !== self) return undefined",
       },

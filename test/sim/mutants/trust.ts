@@ -58,7 +58,7 @@ export const trust: readonly Mutant[] = [
     climate: 'strangers',
     patches: [
       {
-        file: 'net/proof.ts',
+        file: 'net/session/proof.ts',
         find: '  writer.blob(security?.binding ?? emptyBytes)\n',
         replace: '  writer.blob(security === undefined ? emptyBytes : emptyBytes)\n',
       },

@@ -92,7 +92,7 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
   {
     seed: 1797908470117,
     found:
-      'a member that did not know of permissions yet took holders of certificates for nobody (src/client/login.ts)',
+      'a member that did not know of permissions yet took holders of certificates for nobody (src/client/login/login.ts)',
   },
   {
     seed: 1797920651376,

@@ -2,7 +2,7 @@
  * JSON calls over HTTP/1. The body is one request object, or a sequence of objects. The answer is one object, or for a stream one
  * line for each object. A WebSocket can take the place of both request and response.
  */
-import { nodeHttp } from '../../../../net/node-http.ts'
+import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
 import { httpStatusOf, messageBytesMax, rpcCodes, RpcError, unsentBytesMax, Waiting } from '../../grpc/index.ts'
 import type { CallWire, WireHandlers } from '../../grpc/index.ts'

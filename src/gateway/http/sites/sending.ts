@@ -2,7 +2,7 @@
 import type { Agent, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
-import { nodeHttp } from '../../../../net/node-http.ts'
+import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import { endToEnd, hasBody } from './headers.ts'
 import type { Visit } from './visit.ts'
 

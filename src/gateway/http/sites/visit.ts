@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { NitroError } from '../../../../base/index.ts'
-import { nodeHttp } from '../../../../net/node-http.ts'
+import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import { Http1Exchange, defaultLimits, sendError } from '../../../service/gateway.ts'
 
 export interface Visit {

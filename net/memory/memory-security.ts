@@ -1,0 +1,57 @@
+/**
+ * Encryption in the memory network. Nothing is enciphered: a link only tells what an encrypted one would tell, so that whoever uses it
+ * decides as with TLS. The binding comes from the network's random source.
+ */
+import type { NitroError, Random } from '../../base/index.ts'
+import type { Encryption, LinkSecurity } from '../link/encryption.ts'
+
+const bindingBytes = 32
+
+/** What the two ends of a new link know of each other. */
+export interface LinkEnds {
+  /** What the dialing end knows of the listener. */
+  readonly dialed: LinkSecurity
+  readonly accepted: LinkSecurity
+  /** Why the dialing end hangs up. */
+  readonly refusal: NitroError | undefined
+}
+
+/** Whether a link is encrypted: if both ends can. A listener that takes no plain text refuses a plain link by itself. */
+export function isEncrypted(
+  dialer: Encryption | undefined,
+  listener: Encryption | undefined,
+  address: string,
+): boolean {
+  return dialer !== undefined && dialer.dials(address) !== 'only' && (listener?.accepts() ?? 'only') !== 'only'
+}
+
+const prepared = new WeakMap<Encryption, Promise<void>>()
+
+/** Lets both ends make what they show. */
+export async function prepare(ends: readonly (Encryption | undefined)[]): Promise<void> {
+  for (const one of ends) {
+    if (one?.prepare === undefined) continue
+    const done = prepared.get(one) ?? one.prepare()
+    prepared.set(one, done)
+    await done
+  }
+}
+
+/** The handshake of two prepared ends. */
+export function shakeHands(dialer: Encryption, listener: Encryption, random: Random): LinkEnds {
+  const binding = random.bytes(bindingBytes)
+  const shown = listener.listener?.()
+  const certificates = read(dialer.own?.()?.certificates)
+  const authorities = read(shown?.authorities.join(''))
+  const issuer = certificates.at(-1)
+  // Dates are not looked at, as in a session of TLS that goes on.
+  const isIssued = issuer !== undefined && authorities.some((one) => Buffer.compare(one, issuer) === 0)
+  const dialed = { binding, certificates: read(shown?.certificates), isIssued: true }
+  return { dialed, accepted: { binding: binding.slice(), certificates, isIssued }, refusal: dialer.judge?.(dialed) }
+}
+
+/** The certificates of a PEM text, DER. */
+function read(pem = ''): readonly Uint8Array[] {
+  const parts = pem.match(/(?<=-----BEGIN CERTIFICATE-----)[^-]+/g) ?? []
+  return parts.map((one) => Uint8Array.from(Buffer.from(one, 'base64')))
+}

@@ -1,0 +1,168 @@
+/** Two ends of a link within one process, for whoever talks to itself in the same way as to others. Nothing is delayed or lost. */
+import { ByteWriter, NitroError, type Scheduler } from '../../base/index.ts'
+import { Inbox } from '../link/inbox.ts'
+import { defaultLinkLimits, type Link, type LinkHandlers, type LinkLimits } from '../link/transport.ts'
+
+/**
+ * So many deliveries may follow each other before timers and sockets get a turn. Without a bound, a loop of calls to oneself would stop
+ * everything else; with a turn for each delivery, a call would cost twice as much.
+ */
+const deliveriesMax = 64
+
+/** Options of {@link linkPair}. */
+export interface PairOptions {
+  readonly scheduler: Scheduler
+  /** Defaults: 8 MiB for a frame, 32 MiB for a link. */
+  readonly limits?: Partial<LinkLimits> | undefined
+}
+
+/** Makes a link, and returns its two ends. */
+export function linkPair({ scheduler, limits }: PairOptions): readonly [Link, Link] {
+  const turns = new Turns(scheduler)
+  const all = { ...defaultLinkLimits, ...limits }
+  const near = new PairedLink(scheduler, turns, all)
+  const far = new PairedLink(scheduler, turns, all)
+  near.peer = far
+  far.peer = near
+  return [near, far]
+}
+
+/** One frame of its parts. A writer makes small frames in memory that they share, which is much cheaper than memory of their own. */
+function joined(parts: readonly Uint8Array[], length: number): Uint8Array {
+  const writer = new ByteWriter(length)
+  for (const part of parts) writer.raw(part)
+  return writer.bytes
+}
+
+/** Chooses the moment of each delivery. */
+class Turns {
+  private readonly scheduler: Scheduler
+  private left = deliveriesMax
+
+  constructor(scheduler: Scheduler) {
+    this.scheduler = scheduler
+  }
+
+  next(run: () => void): void {
+    const { scheduler } = this
+    if (scheduler.endOfTask !== undefined && this.left-- > 0) return scheduler.endOfTask(run)
+    this.left = deliveriesMax
+    scheduler.endOfTurn(run)
+  }
+}
+
+class PairedLink implements Link {
+  readonly remote = 'this process'
+  bufferedBytes = 0
+  peer: PairedLink | undefined
+  private readonly turns: Turns
+  private readonly limits: LinkLimits
+  private readonly inbox: Inbox
+  /** Frames for the peer. */
+  private queue: Uint8Array[] = []
+  private isMoving = false
+  private isRefusing = false
+  private isClosed = false
+  /** How this end was closed; the peer hears it after the last frame. */
+  private farewell: { readonly error: NitroError | undefined } | undefined
+
+  constructor(scheduler: Scheduler, turns: Turns, limits: LinkLimits) {
+    this.turns = turns
+    this.limits = limits
+    this.inbox = new Inbox(scheduler)
+  }
+
+  start(handlers: LinkHandlers): void {
+    this.inbox.start(handlers)
+    this.peer?.wake()
+  }
+
+  pause(): void {
+    this.inbox.pause()
+  }
+
+  resume(): void {
+    this.inbox.resume()
+    this.peer?.wake()
+  }
+
+  send(frame: Uint8Array): boolean {
+    return this.sendParts([frame])
+  }
+
+  sendParts(parts: readonly Uint8Array[]): boolean {
+    if (this.isClosed) return false
+    let length = 0
+    for (const part of parts) length += part.length
+    const { maxFrameBytes, maxBufferedBytes } = this.limits
+    if (length > maxFrameBytes) {
+      this.close(new NitroError('FrameTooLarge', `a frame of ${length} bytes is above the limit of ${maxFrameBytes}`))
+      return false
+    }
+    if (this.bufferedBytes + length > maxBufferedBytes) {
+      this.isRefusing = true
+      return false
+    }
+    this.bufferedBytes += length
+    this.queue.push(joined(parts, length))
+    this.wake()
+    return true
+  }
+
+  sendCopy(parts: readonly Uint8Array[]): boolean {
+    return this.sendParts(parts)
+  }
+
+  /** Does nothing: frames leave as soon as whoever sends them has returned. */
+  flush(): void {}
+
+  hold(): void {}
+
+  close(error?: NitroError): void {
+    if (this.isClosed) return
+    this.farewell = { error }
+    this.end(error, true)
+    this.wake()
+  }
+
+  /** Delivers soon what waits for the peer. */
+  private wake(): void {
+    if (this.isMoving || this.isStuck) return
+    if (this.queue.length === 0 && this.farewell === undefined) return
+    this.isMoving = true
+    this.turns.next(this.move)
+  }
+
+  /** The peer hears of the end also when it takes no frames. */
+  private get isStuck(): boolean {
+    return this.peer?.inbox.closedToFrames === true && !this.peer.isClosed && this.queue.length > 0
+  }
+
+  private readonly move = (): void => {
+    const peer = this.peer as PairedLink
+    const frames = this.queue
+    let at = 0
+    while (at < frames.length && !this.isStuck) {
+      const frame = frames[at++] as Uint8Array
+      this.bufferedBytes -= frame.length
+      if (!peer.isClosed) peer.inbox.push(frame)
+    }
+    frames.splice(0, at)
+    this.isMoving = false
+    if (frames.length === 0 && this.farewell !== undefined) {
+      peer.end(this.farewell.error, false)
+      this.farewell = undefined
+    }
+    if (this.isRefusing && this.bufferedBytes <= this.limits.maxBufferedBytes / 2) {
+      this.isRefusing = false
+      this.inbox.drained()
+    }
+    this.wake()
+  }
+
+  private end(error: NitroError | undefined, drop: boolean): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.inbox.end(error, drop)
+  }
+}

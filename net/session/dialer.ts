@@ -1,0 +1,186 @@
+/** Keeps one session to one address alive: dials again after every loss, with growing, random pauses. */
+import {
+  assert,
+  fraction,
+  isNitroError,
+  messageOf,
+  type NitroError,
+  type Random,
+  type Scheduler,
+  type Timer,
+} from '../../base/index.ts'
+import { connectSession } from './handshake.ts'
+import type { Hello } from './hello.ts'
+import type { Session } from './session.ts'
+import type { Link, Transport } from '../link/transport.ts'
+
+/** Options of a {@link Dialer}. */
+export interface DialerOptions {
+  readonly transport: Transport
+  readonly scheduler: Scheduler
+  readonly random: Random
+  /** The first address, `host:port`. */
+  readonly address: string
+  /** Our hello for a new link. It is asked for at each attempt, because bootstrap facts change. */
+  hello(link: Link): Hello
+  /** Returns an error if the other side is not the expected one. */
+  verify(theirs: Hello, link: Link): NitroError | undefined
+  /** As in `ConnectOptions`. */
+  believes?(refusal: NitroError, link: Link): boolean
+  /** A session is up. It must be started inside this call, or its end is never noticed. */
+  up(session: Session): void
+  /** The session that was up has ended. */
+  down(error: NitroError | undefined): void
+  /**
+   * An attempt failed. `permanent` is true for refusals that do not go away by dialing again
+   * (see {@link isPermanentRefusal}); after them the pause is `slowRetryMs`.
+   */
+  refused(error: NitroError, permanent: boolean): void
+  /** Time limit for the connection, and the same again for the handshake. Default 2,000. */
+  readonly timeoutMs?: number
+  /** Upper bound of the first pause; the bound doubles with each failure. Default 50. */
+  readonly backoffMinMs?: number
+  /** The highest that this bound can get. Too low floods a node that is coming back; too high delays its return. Default 2,000. */
+  readonly backoffMaxMs?: number
+  /** Pause after a permanent refusal. Default 10,000. */
+  readonly slowRetryMs?: number
+}
+
+const permanentCodes: ReadonlySet<string> = new Set([
+  'WrongCluster',
+  'DuplicateName',
+  'IdentityLost',
+  'UnsupportedVersion',
+  'UnsupportedFormat',
+  'MemberUnknown',
+  'MemberExists',
+  'Removed',
+  'InvalidArgument',
+  'CertificateInvalid',
+  'CertificateRevoked',
+  'EncryptionRequired',
+  'InviteInvalid',
+])
+
+/** Whether an attempt failed for a reason that only an operator, or a change of configuration, can remove. */
+export function isPermanentRefusal(error: NitroError): boolean {
+  return permanentCodes.has(error.code)
+}
+
+/** Dials until stopped. Full jitter: each pause is uniform in [0, bound), so that nodes do not dial in step. */
+export class Dialer {
+  private readonly options: DialerOptions
+  private currentAddress: string
+  private currentSession: Session | undefined
+  private failures = 0
+  private timer: Timer | undefined
+  private attempt: AbortController | undefined
+  private stopped = true
+
+  constructor(options: DialerOptions) {
+    this.options = options
+    this.currentAddress = options.address
+  }
+
+  /** The address that it dials. */
+  get address(): string {
+    return this.currentAddress
+  }
+
+  /** The session that is up, if any. */
+  get session(): Session | undefined {
+    return this.currentSession
+  }
+
+  /** Begins. Callbacks come later, never from inside this call. */
+  start(): void {
+    assert(this.stopped, 'a dialer is started once')
+    this.stopped = false
+    this.dialAfter(0)
+  }
+
+  /** Dials another address from then on. A session to the old address is closed. */
+  setAddress(address: string): void {
+    if (address === this.currentAddress) return
+    this.currentAddress = address
+    this.failures = 0
+    if (this.stopped) return
+    const session = this.currentSession
+    if (session !== undefined) session.close()
+    else this.dialAfter(0)
+  }
+
+  /** Ends for good: gives up the attempt under way and closes the session (the session's `close` and `down` are still called). */
+  stop(): void {
+    this.stopped = true
+    this.timer?.cancel()
+    this.attempt?.abort()
+    this.currentSession?.close()
+  }
+
+  private dialAfter(delayMs: number): void {
+    this.timer?.cancel()
+    this.attempt?.abort()
+    this.timer = this.options.scheduler.after(delayMs, () => void this.dial())
+  }
+
+  private async dial(): Promise<void> {
+    const { transport, scheduler, timeoutMs = 2_000 } = this.options
+    const attempt = new AbortController()
+    this.attempt = attempt
+    let session: Session
+    try {
+      const link = await transport.dial(this.currentAddress, { timeoutMs, signal: attempt.signal })
+      if (attempt.signal.aborted) return link.close()
+      session = await connectSession(link, this.options.hello(link), {
+        scheduler,
+        timeoutMs,
+        verify: (theirs) => this.options.verify(theirs, link),
+        believes: (refusal) => this.options.believes?.(refusal, link) ?? true,
+      })
+    } catch (thrown) {
+      if (attempt.signal.aborted) return
+      // The attempt is over. If it stayed here, the next attempt would abort it, which costs more than the attempt itself.
+      this.attempt = undefined
+      this.failed(asNitroError(thrown))
+      return
+    }
+    if (attempt.signal.aborted) return session.close()
+    this.connected(session)
+  }
+
+  private connected(session: Session): void {
+    this.attempt = undefined
+    this.currentSession = session
+    // Only a session that lasts counts as a success, or a peer that crashes after each connection would be dialed in a tight loop.
+    const settled = this.options.scheduler.after(this.options.backoffMaxMs ?? 2_000, () => {
+      this.failures = 0
+    })
+    session.onClose((error) => {
+      settled.cancel()
+      this.currentSession = undefined
+      this.options.down(error)
+      if (!this.stopped) this.dialAfter(this.pause())
+    })
+    this.options.up(session)
+  }
+
+  private failed(error: NitroError): void {
+    const permanent = isPermanentRefusal(error)
+    this.dialAfter(permanent ? (this.options.slowRetryMs ?? 10_000) : this.pause())
+    this.options.refused(error, permanent)
+  }
+
+  private pause(): number {
+    const { random, backoffMinMs = 50, backoffMaxMs = 2_000 } = this.options
+    const bound = Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(this.failures, 30))
+    this.failures++
+    return fraction(random) * bound
+  }
+}
+
+/** Returns a NitroError, which leads to another attempt; throws anything else, because that is a bug and must surface. */
+function asNitroError(thrown: unknown): NitroError {
+  if (isNitroError(thrown)) return thrown
+  throw thrown instanceof Error ? thrown : new Error(messageOf(thrown))
+}

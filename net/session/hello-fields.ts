@@ -1,0 +1,86 @@
+/**
+ * The fields that follow a hello since protocol 2: each is a tag and a blob, in rising order of tags. Tags that a receiver does not know
+ * are skipped, so later releases can add fields without another protocol.
+ */
+import { NitroError, emptyBytes, helloFields, helloRoles } from '../../base/index.ts'
+import type { ByteReader, ByteWriter } from '../../base/index.ts'
+
+/** What a side may add about itself. */
+export interface HelloFields {
+  /** A hello without this field is one of a member or a client. */
+  readonly role?: Role
+  /** A member's public keys: 32 bytes that check its signatures, then 32 bytes with which others seal for it. Empty for everybody else. */
+  readonly keys?: Uint8Array
+  /** 64 bytes: the member's signature of {@link linkMessage}. Only on encrypted links: on others it would prove nothing. */
+  readonly signature?: Uint8Array
+  /** 32 bytes that follow from the founding secret and {@link linkMessage}, while a cluster forms. */
+  readonly foundingProof?: Uint8Array
+  /** Numbers of the abilities of this side, rising, each below 128. */
+  readonly capabilities?: readonly number[]
+}
+
+/** What the sender is: a member of a cluster (or a node that wants to be a member), a client of one, an app, or a device. */
+export type Role = keyof typeof helloRoles
+
+const lengths = { keys: 64, signature: 64, foundingProof: 32 } as const
+/** Bytes of all fields together, with their tags and lengths. */
+const allBytesMax = 1024
+const capabilitiesMax = 64
+
+/** Appends the fields that are given. */
+export function writeHelloFields(writer: ByteWriter, hello: HelloFields): void {
+  const { role, capabilities = [] } = hello
+  if (role === 'service' || role === 'device') {
+    writer.uint(helloFields.role)
+    writer.blob(Uint8Array.of(helloRoles[role]))
+  }
+  for (const name of Object.keys(lengths) as (keyof typeof lengths)[]) {
+    const bytes = hello[name] ?? emptyBytes
+    if (bytes.length === 0) continue
+    writer.uint(helloFields[name])
+    writer.blob(bytes)
+  }
+  if (capabilities.length > 0) {
+    writer.uint(helloFields.capabilities)
+    writer.blob(Uint8Array.from(capabilities))
+  }
+}
+
+/** Reads all fields up to the end. Throws `MalformedFrame` for a field that is too long, stands twice or is cut off. */
+export function readHelloFields(reader: ByteReader): HelloFields {
+  if (reader.remaining > allBytesMax) throw malformed(`fields of ${reader.remaining} bytes`)
+  const fields: { -readonly [Name in keyof HelloFields]: HelloFields[Name] } = {}
+  let last = 0
+  while (reader.remaining > 0) {
+    const tag = reader.uint()
+    if (tag <= last) throw malformed(`field ${tag} after field ${last}`)
+    last = tag
+    const bytes = reader.blob()
+    const name = (Object.keys(lengths) as (keyof typeof lengths)[]).find((one) => helloFields[one] === tag)
+    if (name !== undefined) fields[name] = readExactly(bytes, lengths[name], name)
+    else if (tag === helloFields.role) fields.role = readRole(bytes)
+    else if (tag === helloFields.capabilities) fields.capabilities = readCapabilities(bytes)
+  }
+  return fields
+}
+
+function readExactly(bytes: Uint8Array, length: number, name: string): Uint8Array {
+  if (bytes.length !== length) throw malformed(`${name} of ${bytes.length} bytes`)
+  return bytes.slice()
+}
+
+function readRole(bytes: Uint8Array): Role {
+  const role = (Object.keys(helloRoles) as Role[]).find((one) => helloRoles[one] === bytes[0])
+  if (role === undefined || bytes.length !== 1) throw malformed('role')
+  return role
+}
+
+function readCapabilities(bytes: Uint8Array): readonly number[] {
+  const rises = bytes.every((one, at) => one < 128 && (at === 0 || one > (bytes[at - 1] as number)))
+  if (!rises || bytes.length === 0 || bytes.length > capabilitiesMax) throw malformed('capabilities')
+  return [...bytes]
+}
+
+function malformed(what: string): NitroError {
+  return new NitroError('MalformedFrame', `malformed handshake: ${what}`)
+}

@@ -1,0 +1,126 @@
+/** Binds servers: to ports, and to Unix sockets, which only the user of this process may connect to. */
+import { chmodSync, linkSync, lstatSync, mkdirSync, renameSync, unlinkSync } from 'node:fs'
+import type { Stats } from 'node:fs'
+import { connect } from 'node:net'
+import type { AddressInfo, Server } from 'node:net'
+import { dirname, resolve as absolute } from 'node:path'
+import { hex, messageOf, NitroError, systemRandom, utf8 } from '../../base/index.ts'
+import { formatAddress, isLoopback, parseAddress } from '../link/address.ts'
+import type { Encryption } from '../link/encryption.ts'
+
+const unixPrefix = 'unix:'
+/** What macOS allows; Linux allows four bytes more. Some releases of Node would cut a longer path without a word. */
+const pathBytesMax = 103
+
+/** What a server is bound to, and a client connects to. */
+export type Place = { readonly host: string; readonly port: number } | { readonly path: string }
+
+/** Reads `host:port` or `unix:path`. Throws `InvalidArgument`. */
+export function placeOf(address: string): Place {
+  if (!address.startsWith(unixPrefix)) return parseAddress(address)
+  const path = address.slice(unixPrefix.length)
+  const bytes = utf8(path).length
+  if (path !== '' && bytes <= pathBytesMax && !path.includes('\0')) return { path }
+  const why =
+    path === ''
+      ? 'has no path'
+      : `has a path of ${bytes} bytes, and ${pathBytesMax} are allowed; a relative path may be shorter`
+  throw new NitroError('InvalidArgument', `"${address}" ${why}`, { details: { address } })
+}
+
+/** Throws `InsecureAddress` for a place that others can reach, unless connections may be encrypted there or plain text is allowed. */
+export function mustBeSafe(
+  place: Place,
+  address: string,
+  { insecure, encryption }: { readonly insecure?: boolean | undefined; readonly encryption?: Encryption | undefined },
+): void {
+  if (insecure === true || 'path' in place || isLoopback(place.host) || (encryption?.accepts() ?? 'only') !== 'only')
+    return
+  const message =
+    `will not listen on ${address}: links are not encrypted here, so anyone who reaches this address could read and change ` +
+    'everything; encrypt with --tls on, use a loopback address, or allow it with --insecure on a network you trust'
+  throw new NitroError('InsecureAddress', message, { details: { address } })
+}
+
+/** Binds a server, and returns its real address. Throws `AddressInUse` or `Unavailable`. */
+export async function bind(server: Server, place: Place, address: string): Promise<string> {
+  if ('host' in place) {
+    await listen(server, place, address)
+    return formatAddress(place.host, (server.address() as AddressInfo).port)
+  }
+  const { path } = place
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  } catch (error) {
+    throw cannot(address, error)
+  }
+  try {
+    await listen(server, place, address)
+  } catch (error) {
+    if (!(await removeDead(path))) throw error
+    await listen(server, place, address)
+  }
+  // Whoever has another working directory needs the whole path.
+  const whole = absolute(path)
+  return unixPrefix + (utf8(whole).length <= pathBytesMax ? whole : path)
+}
+
+function listen(server: Server, place: Place, address: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const failed = (error: NodeJS.ErrnoException): void => {
+      const isTaken = error.code === 'EADDRINUSE'
+      const details = { address }
+      reject(
+        isTaken
+          ? new NitroError('AddressInUse', `${address} is already in use`, { details, cause: error })
+          : cannot(address, error),
+      )
+    }
+    // This listener stays: after binding, a failed accept (no file descriptors left) must not become an uncaught error.
+    server.on('error', failed)
+    server.listen(place, resolve)
+    // The file is there already, and nobody has connected yet.
+    if ('path' in place && server.listening) chmodSync(place.path, 0o600)
+  })
+}
+
+function cannot(address: string, error: unknown): NitroError {
+  return new NitroError('Unavailable', `cannot listen on ${address}: ${messageOf(error)}`, {
+    details: { address },
+    cause: error,
+  })
+}
+
+/** Removes the socket of a process that is gone. Returns whether the path is free. */
+async function removeDead(path: string): Promise<boolean> {
+  const before = statOf(path)
+  if (before === undefined) return true
+  if (!before.isSocket() || !(await isDead(path))) return false
+  // Another process may have replaced it meanwhile. What is moved away can be looked at, and put back.
+  const aside = `${path}.${hex(systemRandom.bytes(4))}`
+  try {
+    renameSync(path, aside)
+  } catch {
+    return statOf(path) === undefined
+  }
+  const isSame = statOf(aside)?.ino === before.ino
+  if (!isSame) linkSync(aside, path)
+  unlinkSync(aside)
+  return isSame
+}
+
+function statOf(path: string): Stats | undefined {
+  return lstatSync(path, { throwIfNoEntry: false })
+}
+
+/** Whether nobody listens on a socket. */
+function isDead(path: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ path })
+    socket.once('connect', () => {
+      socket.destroy()
+      resolve(false)
+    })
+    socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'))
+  })
+}

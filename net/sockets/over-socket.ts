@@ -1,0 +1,25 @@
+/** Links over a socket that two processes share from the start, as parent and child do. No port is open, so nobody else can connect. */
+import type { Socket } from 'node:net'
+import { NitroError, type Scheduler } from '../../base/index.ts'
+import { nodeHttp } from './node-http.ts'
+import type { Link } from '../link/transport.ts'
+import { dial } from './ws-dial.ts'
+import { linkSettings, upgrades } from './ws.ts'
+
+/** A placeholder where an address is needed; it is never looked up or connected to. */
+const otherEnd = 'localhost:1'
+
+/** Makes a link at the end that waits for the other end's {@link dialOver}. Throws `ConnectionClosed` when the socket ends before. */
+export function acceptOver(socket: Socket, scheduler: Scheduler): Promise<Link> {
+  return new Promise((resolve, reject) => {
+    const server = nodeHttp.createServer()
+    socket.once('close', () => reject(new NitroError('ConnectionClosed', 'the other end left before there was a link')))
+    upgrades(server, linkSettings({ scheduler }), { link: resolve })
+    server.emit('connection', socket)
+  })
+}
+
+/** Makes a link at the end that asks for it. Throws `Unavailable` when there is no answer within `timeoutMs`. */
+export function dialOver(socket: Socket, scheduler: Scheduler, timeoutMs: number): Promise<Link> {
+  return dial(otherEnd, { timeoutMs }, linkSettings({ scheduler }), () => socket)
+}

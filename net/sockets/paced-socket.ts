@@ -1,0 +1,167 @@
+/**
+ * A connection whose requests reach Node's parser in limited pieces. The parser hands on every chunk of a body separately, which takes
+ * some 3 µs each, and does so in one turn for all bytes of one read. So chunks of one byte would delay all others for a tenth of a second.
+ */
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import type { Scheduler } from '../../base/index.ts'
+
+/** The most lines that all paced connections together may pass to the parser in a turn. A chunk has two lines. */
+const linesPerTurn = 800
+const lineFeed = 0x0a
+
+/** Shared by all paced connections: counts the lines that may still be passed on in this turn. */
+export class Pace {
+  private readonly scheduler: Scheduler
+  private readonly linesMax: number
+  private left: number
+  private waiting: (() => void)[] = []
+
+  constructor(scheduler: Scheduler, linesMax: number = linesPerTurn) {
+    this.scheduler = scheduler
+    this.linesMax = this.left = linesMax
+  }
+
+  /** Returns how many of these bytes may be passed on in this turn. */
+  take(bytes: Buffer): number {
+    let at = 0
+    while (this.left > 0) {
+      const end = bytes.indexOf(lineFeed, at)
+      if (end < 0) return bytes.length
+      at = end + 1
+      if (this.left-- === this.linesMax) this.scheduler.endOfTurn(() => this.next())
+    }
+    return at
+  }
+
+  /** Calls `run` in the next turn. For a connection that gets no room in this turn. */
+  later(run: () => void): void {
+    this.waiting.push(run)
+  }
+
+  private next(): void {
+    this.left = this.linesMax
+    const { waiting } = this
+    this.waiting = []
+    for (const run of waiting) run()
+  }
+}
+
+/** Whether a connection that begins with these bytes has to be paced: its first request comes in chunks, or its head in pieces. */
+export function needsPace(first: Buffer): boolean {
+  const end = first.indexOf('\r\n\r\n')
+  return end < 0 || /\r\ntransfer-encoding:/i.test(first.toString('latin1', 0, end))
+}
+
+/** Takes the place of a socket in a server for HTTP/1. */
+export class PacedSocket extends Duplex {
+  private readonly socket: Socket
+  private readonly pace: Pace
+  /** Bytes that were read from the socket and not passed on yet. */
+  private held: Buffer | undefined
+  private isWanted = false
+  private hasEnded = false
+  private readonly taps: readonly (readonly [string, (argument: unknown) => void])[] = [
+    ['data', (bytes) => this.hold(bytes as Buffer)],
+    ['end', () => this.ended()],
+    ['error', (error) => this.destroy(error as Error)],
+    ['close', () => this.destroy()],
+    ['timeout', () => this.emit('timeout')],
+  ]
+
+  constructor(socket: Socket, pace: Pace) {
+    super({ allowHalfOpen: true })
+    this.socket = socket
+    this.pace = pace
+    for (const [event, hear] of this.taps) socket.on(event, hear)
+  }
+
+  get remoteAddress(): string | undefined {
+    return this.socket.remoteAddress
+  }
+
+  get remotePort(): number | undefined {
+    return this.socket.remotePort
+  }
+
+  get localAddress(): string | undefined {
+    return this.socket.localAddress
+  }
+
+  get localPort(): number | undefined {
+    return this.socket.localPort
+  }
+
+  /** As `setTimeout` of the socket. */
+  setTimeout(ms: number, hear?: () => void): this {
+    this.socket.setTimeout(ms)
+    if (hear !== undefined) this.once('timeout', hear)
+    return this
+  }
+
+  /** Returns the socket itself, for another protocol on it. Bytes that were read and not passed on can be read from it again. */
+  release(): Socket {
+    const { socket } = this
+    socket.pause()
+    for (const [event, hear] of this.taps) socket.off(event, hear)
+    if (this.held !== undefined) socket.unshift(this.held)
+    this.held = undefined
+    const rest = this.read() as Buffer | null
+    if (rest !== null) socket.unshift(rest)
+    return socket
+  }
+
+  override _read(): void {
+    this.isWanted = true
+    this.give()
+  }
+
+  override _write(bytes: Buffer, encoding: BufferEncoding, done: (error?: Error | null) => void): void {
+    this.socket.write(bytes, encoding, done)
+  }
+
+  override _writev(chunks: { chunk: Buffer; encoding: BufferEncoding }[], done: (error?: Error | null) => void): void {
+    const { socket } = this
+    socket.cork()
+    chunks.forEach(({ chunk, encoding }, at) => {
+      socket.write(chunk, encoding, at === chunks.length - 1 ? done : undefined)
+    })
+    socket.uncork()
+  }
+
+  override _final(done: () => void): void {
+    this.socket.end(done)
+  }
+
+  override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
+    this.socket.destroy()
+    done(error)
+  }
+
+  private hold(bytes: Buffer): void {
+    this.held = bytes
+    this.socket.pause()
+    this.give()
+  }
+
+  private ended(): void {
+    this.hasEnded = true
+    this.give()
+  }
+
+  /** Passes on as many bytes as there is room for. */
+  private readonly give = (): void => {
+    const { held, socket } = this
+    if (!this.isWanted) return
+    if (held === undefined) {
+      if (this.hasEnded) this.push(null)
+      else socket.resume()
+      return
+    }
+    const end = this.pace.take(held)
+    if (end === 0) return this.pace.later(this.give)
+    this.held = end === held.length ? undefined : held.subarray(end)
+    this.isWanted = false
+    this.push(held.subarray(0, end))
+  }
+}

@@ -1,0 +1,15 @@
+/** All kinds of addresses at once: `host:port` and `unix:path` take links and requests, `tcp:host:port` takes links alone. */
+import type { Transport } from '../link/transport.ts'
+import { tcpPrefix, tcpTransport } from './tcp.ts'
+import { wsTransport, type WsTransportOptions } from './ws.ts'
+
+/** Makes the transport. It holds no resources until it listens or dials. */
+export function socketTransport(options: WsTransportOptions): Transport {
+  const [web, bare] = [wsTransport(options), tcpTransport(options)]
+  const of = (address: string): Transport => (address.startsWith(tcpPrefix) ? bare : web)
+  return {
+    listen: (address, accept) => of(address).listen(address, accept),
+    dial: (address, dialOptions) => of(address).dial(address, dialOptions),
+    encrypted: (encryption) => socketTransport({ ...options, encryption }),
+  }
+}

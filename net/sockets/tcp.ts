@@ -1,0 +1,194 @@
+/** Links over sockets alone: `tcp:host:port`. Whoever connects begins with a ping; the answer says that the port is one of these. */
+import { connect, createServer } from 'node:net'
+import type { Socket } from 'node:net'
+import { messageOf, NitroError, type Scheduler, systemClock, text } from '../../base/index.ts'
+import { formatAddress, parseAddress } from '../link/address.ts'
+import { bind, mustBeSafe } from './bind.ts'
+import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
+import { securityOf } from '../link/encryption.ts'
+import { tellApart } from './preface.ts'
+import { saidReason } from '../link/endings.ts'
+import { controlWord, reasonBytesMax, TcpLink, wordBytes, wordKinds } from './tcp-link.ts'
+import type { TlsListener } from './tls.ts'
+import type { DialOptions, Link, Listener, Transport } from '../link/transport.ts'
+import type { LinkSettings } from './wslink-options.ts'
+import { linkSettings, loadTls, type WsTransportOptions } from './ws.ts'
+
+export const tcpPrefix = 'tcp:'
+const closeTimeoutMs = 1_000
+
+/** Makes the transport. It takes no requests, so those of the options that are about them mean nothing here. */
+export function tcpTransport(options: WsTransportOptions): Transport {
+  const settings = linkSettings(options)
+  return {
+    listen: (address, accept) => listen(address, accept, options, settings),
+    async dial(address, dialOptions) {
+      const bare = bareOf(address)
+      const { encryption, scheduler } = options
+      const plain = encryption?.dials(bare) ?? 'only'
+      const connected = (): Socket => connect({ ...parseAddress(bare), noDelay: true })
+      if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings, connected)
+      const { TlsDialer } = await loadTls(encryption)
+      const secured = await TlsDialer.of(encryption).dial(bare, dialOptions, scheduler)
+      if (secured !== undefined) return dial(address, dialOptions, settings, () => secured.socket, secured.security)
+      if (plain === 'also') return dial(address, dialOptions, settings, connected)
+      throw unreachable(address, 'it does not speak TLS')
+    },
+  }
+}
+
+function bareOf(address: string): string {
+  const bare = address.startsWith(tcpPrefix) ? address.slice(tcpPrefix.length) : ''
+  parseAddress(bare)
+  return bare
+}
+
+async function listen(
+  address: string,
+  accept: (link: Link) => void,
+  options: WsTransportOptions,
+  settings: LinkSettings,
+): Promise<Listener> {
+  const place = parseAddress(bareOf(address))
+  const { scheduler, encryption } = options
+  mustBeSafe(place, address, options)
+  const timeoutMs = options.headersTimeoutMs ?? 10_000
+  const sockets = new Set<Socket>()
+  const plainSockets = new Set<Socket>()
+  const links = new Set<Link>()
+  let tls: Promise<TlsListener> | undefined
+  let handshakes: HandshakeCounts = { done: 0, waiting: 0 }
+  const secure = async (by: Encryption, socket: Socket, first: Buffer): Promise<void> => {
+    tls ??= loadTls(by).then(({ TlsListener }) => {
+      const clock = options.clock ?? systemClock
+      const made = new TlsListener({ encryption: by, clock, scheduler, timeoutMs, secured: greet })
+      handshakes = made
+      return made
+    })
+    ;(await tls).take(socket, first)
+  }
+  const greet = (socket: Socket): void =>
+    firstWord(socket, scheduler, timeoutMs, (word) => {
+      if (word !== wordKinds.ping)
+        return refuse(socket, new NitroError('MalformedFrame', 'this port takes links alone'))
+      socket.write(controlWord(wordKinds.pong))
+      const remote = formatAddress(socket.remoteAddress ?? '?', socket.remotePort ?? 0)
+      const link = new TcpLink(socket, { ...settings, remote, security: securityOf(socket) })
+      links.add(link)
+      socket.once('close', () => links.delete(link))
+      accept(link)
+    })
+  const server = createServer({ noDelay: true }, (socket) => {
+    sockets.add(socket)
+    socket.once('close', () => sockets.delete(socket))
+    const plain = (): void => {
+      if (encryption?.accepts() === 'never')
+        return refuse(socket, new NitroError('EncryptionRequired', 'this port takes no plain text'))
+      plainSockets.add(socket)
+      socket.once('close', () => plainSockets.delete(socket))
+      greet(socket)
+    }
+    const takesTls = encryption !== undefined && encryption.accepts() !== 'only'
+    const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
+    tellApart(socket, { scheduler, timeoutMs, http1: plain, http2: plain, tls: takesTls ? begin : undefined })
+  })
+  server.maxConnections = options.maxConnections ?? 16_384
+  const bound = await bind(server, place, address)
+  encryption?.listening?.({
+    plainConnections: () => plainSockets.size,
+    endPlain: () => plainSockets.forEach((socket) => socket.destroy()),
+    handshakes: () => handshakes,
+  })
+  return {
+    address: tcpPrefix + bound,
+    close: () =>
+      new Promise((resolve) => {
+        const force = scheduler.after(closeTimeoutMs, () => sockets.forEach((socket) => socket.destroy()))
+        server.close(() => {
+          force.cancel()
+          resolve()
+        })
+        for (const link of links) link.close(new NitroError('ConnectionClosed', 'the other side shut down'))
+      }),
+  }
+}
+
+/** Connects, and waits until the other end has said what it is. */
+function dial(
+  address: string,
+  { timeoutMs, signal }: DialOptions,
+  settings: LinkSettings,
+  connected: () => Socket,
+  security?: LinkSecurity,
+): Promise<Link> {
+  return new Promise((resolve, reject) => {
+    const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
+    const socket = connected()
+    const give = (error: NitroError): void => {
+      settle()
+      socket.on('error', () => undefined)
+      socket.destroy()
+      reject(error)
+    }
+    const fail = (error: Error): void => give(unreachable(address, messageOf(error), error))
+    const ended = (): void => give(unreachable(address, 'it hung up'))
+    const abort = (): void => give(cancelled())
+    const timer = settings.scheduler.after(timeoutMs, () =>
+      give(unreachable(address, `no answer within ${timeoutMs} ms`)),
+    )
+    const settle = (): void => {
+      timer.cancel()
+      signal?.removeEventListener('abort', abort)
+      socket.off('error', fail).off('close', ended)
+    }
+    socket.on('error', fail).on('close', ended)
+    if (signal?.aborted === true) return abort()
+    signal?.addEventListener('abort', abort, { once: true })
+    socket.write(controlWord(wordKinds.ping))
+    firstWord(socket, settings.scheduler, timeoutMs, (word) => {
+      if (word !== wordKinds.pong) return give(refusal(address, socket, word))
+      settle()
+      resolve(new TcpLink(socket, { ...settings, remote: address, security }))
+    })
+  })
+}
+
+/** Hands over the first word of a connection, and leaves all that follows in the socket. Ends a connection that is silent for too long. */
+function firstWord(socket: Socket, scheduler: Scheduler, timeoutMs: number, take: (word: number) => void): void {
+  const destroy = (): void => void socket.destroy()
+  const timer = scheduler.after(timeoutMs, destroy)
+  const closed = (): void => timer.cancel()
+  const look = (): void => {
+    const bytes = socket.read(wordBytes) as Buffer | null
+    if (bytes === null || bytes.length < wordBytes) return
+    timer.cancel()
+    socket.off('readable', look)
+    // One tick after this the stream sees who reads it, and would make it flow for them, paused or not. So they come later.
+    scheduler.endOfTurn(() => {
+      socket.off('error', destroy).off('close', closed)
+      if (!socket.destroyed) take(bytes.readUInt32LE())
+    })
+  }
+  socket.on('readable', look).on('error', destroy).on('close', closed)
+}
+
+/** Hangs up on a connection that is no link, and says why. */
+function refuse(socket: Socket, error: NitroError): void {
+  socket.on('error', () => undefined)
+  socket.end(controlWord(wordKinds.close, `${error.code}: ${error.message}`), () => socket.destroy())
+}
+
+/** Why the other end of a dialed connection makes no link. */
+function refusal(address: string, socket: Socket, word: number): NitroError {
+  const length = word >>> 2
+  const said =
+    (word & 3) === wordKinds.close && length <= reasonBytesMax ? (socket.read(length) as Buffer | null) : null
+  const reason = said === null ? undefined : saidReason(text(said))
+  if (reason?.code === 'EncryptionRequired')
+    return new NitroError(reason.code, `${address} takes no plain text`, { details: { address } })
+  return unreachable(address, reason?.message ?? 'it takes no links of this kind')
+}
+
+function unreachable(address: string, why: string, cause?: Error): NitroError {
+  return new NitroError('Unavailable', `cannot reach ${address}: ${why}`, { details: { address }, cause })
+}

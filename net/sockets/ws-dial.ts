@@ -1,0 +1,89 @@
+/** Asking for links over WebSocket. */
+import type { Socket } from 'node:net'
+import { WebSocket } from 'ws'
+import { messageOf, NitroError, present } from '../../base/index.ts'
+import { placeOf } from './bind.ts'
+import type { LinkSecurity } from '../link/encryption.ts'
+import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
+import type { DialOptions, Link } from '../link/transport.ts'
+import { closeTimeoutMs, plainRefused, type LinkSettings } from './wslink-options.ts'
+import { WsLink } from './wslink.ts'
+
+/** Asks for a link: at the node that listens at `address`, or, with `over`, at the other end of the socket that it gives. */
+export function dial(
+  address: string,
+  options: DialOptions,
+  settings: LinkSettings,
+  over?: () => Socket,
+  security?: LinkSecurity,
+): Promise<Link> {
+  return new Promise((resolve, reject) => {
+    const { signal } = options
+    const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
+    if (signal?.aborted === true) {
+      over?.().destroy()
+      return reject(cancelled())
+    }
+    const ws = new WebSocket(urlOf(address, over !== undefined), {
+      perMessageDeflate: false,
+      followRedirects: false,
+      maxPayload: settings.limits.maxFrameBytes,
+      generateMask: zeroMask,
+      ...(over === undefined ? {} : { createConnection: over }),
+      ...{ closeTimeout: closeTimeoutMs },
+    })
+    let socket: Socket | undefined
+    const give = (error: NitroError): void => {
+      settle()
+      reject(error)
+      ws.on('error', () => {})
+      ws.terminate()
+    }
+    const unavailable = (why: string, cause?: Error): NitroError =>
+      new NitroError('Unavailable', `cannot reach ${address}: ${why}`, {
+        details: { address },
+        cause,
+      })
+    const timer = settings.scheduler.after(options.timeoutMs, () => {
+      give(unavailable(`no answer within ${options.timeoutMs} ms`))
+    })
+    const abort = (): void => give(cancelled())
+    const fail = (error: Error): void => give(unavailable(messageOf(error), error))
+    const settle = (): void => {
+      timer.cancel()
+      signal?.removeEventListener('abort', abort)
+      ws.off('error', fail)
+    }
+    signal?.addEventListener('abort', abort, { once: true })
+    ws.once('upgrade', (response) => {
+      socket = response.socket
+    })
+    ws.once('unexpected-response', (_request, { statusCode }) => {
+      const needsTls = new NitroError('EncryptionRequired', `${address} takes no plain text`, { details: { address } })
+      give(statusCode === plainRefused ? needsTls : unavailable(`it answers with status ${statusCode}`))
+    })
+    ws.on('error', fail)
+    ws.once('open', () => {
+      settle()
+      resolve(
+        new WsLink(ws, present(socket, 'socket of the upgrade'), {
+          ...settings,
+          masked: true,
+          remote: address,
+          security,
+        }),
+      )
+    })
+  })
+}
+
+/** Makes the mask key zero, which leaves the payload as it is; see {@link Outbox}. */
+function zeroMask(key: Buffer): void {
+  key.fill(0)
+}
+
+function urlOf(address: string, isConnected: boolean): string {
+  if (!isUrl(address)) return `ws://${'path' in placeOf(address) ? 'localhost' : address}${linkPath}`
+  // What a connection that is there already does to bytes, it does by itself.
+  return isConnected && readEndpoint(address).isSecure === true ? `ws${address.slice('wss'.length)}` : address
+}

@@ -1,0 +1,129 @@
+/**
+ * Passes a page's WebSocket on to a node. Only bytes are copied: no frame is put together, so a link costs the buffers of its two sockets
+ * whatever is sent, and whoever reads slowly holds up the other end.
+ */
+import { createHash } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import { connect } from 'node:net'
+import type { Socket } from 'node:net'
+import { NitroError, messageOf } from '../../base/index.ts'
+import type { Scheduler } from '../../base/index.ts'
+import { parseAddress } from '../link/address.ts'
+import type { Encryption } from '../link/encryption.ts'
+import { ownCloseCode, reasonOf } from '../link/endings.ts'
+import { passedPath } from '../link/passed.ts'
+import type { Passed } from '../link/passed.ts'
+import type { DialOptions } from '../link/transport.ts'
+import { loadTls } from './ws.ts'
+import { closeTimeoutMs, plainRefused } from './wslink-options.ts'
+
+export interface PassOnOptions extends DialOptions {
+  readonly scheduler: Scheduler
+  /** Default: plain text. */
+  readonly encryption: Encryption | undefined
+  /** See {@link webSocketKey}. */
+  readonly key: string
+  readonly passed: Passed
+}
+
+const headBytesMax = 4_096
+/** Of RFC 6455, section 1.3. */
+const acceptSalt = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
+
+/** The key of a request for a WebSocket; undefined if the request is not as RFC 6455 wants it. */
+export function webSocketKey({ method, headers }: IncomingMessage): string | undefined {
+  const { 'sec-websocket-key': key = '', 'sec-websocket-version': version } = headers
+  return method === 'GET' && version === '13' && /^[A-Za-z0-9+/]{22}==$/.test(key) ? key : undefined
+}
+
+/** Resolves with a socket on which a node has agreed to a link. Throws `Unavailable`, `Cancelled`, or what `judge` returns. */
+export async function askForLink(address: string, options: PassOnOptions): Promise<Socket> {
+  const { encryption, scheduler } = options
+  const plain = encryption?.dials(address) ?? 'only'
+  if (encryption !== undefined && plain !== 'only') {
+    const secured = await (await loadTls(encryption)).TlsDialer.of(encryption).dial(address, options, scheduler)
+    if (secured !== undefined) return agreed(secured.socket, address, options)
+    if (plain === 'never') throw unreachable(address, 'it does not speak TLS')
+  }
+  return agreed(connect({ ...parseAddress(address), noDelay: true }), address, options)
+}
+
+function agreed(socket: Socket, address: string, options: PassOnOptions): Promise<Socket> {
+  const { scheduler, timeoutMs, signal, key, passed } = options
+  return new Promise((resolve, reject) => {
+    let head: Buffer = Buffer.alloc(0)
+    const settle = (): void => {
+      timer.cancel()
+      signal?.removeEventListener('abort', abort)
+      socket.off('data', read).off('close', closed)
+    }
+    const give = (error: NitroError): void => {
+      settle()
+      socket.destroy()
+      reject(error)
+    }
+    const read = (chunk: Buffer): void => {
+      head = Buffer.concat([head, chunk])
+      const end = head.indexOf('\r\n\r\n')
+      if (end < 0) return head.length > headBytesMax ? give(unreachable(address, 'it is no node')) : undefined
+      const status = Number(/^HTTP\/1\.1 (\d{3}) /.exec(head.toString('latin1', 0, end))?.[1])
+      if (status !== 101) return give(unreachable(address, whyRefused(status)))
+      settle()
+      socket.pause()
+      if (head.length > end + 4) socket.unshift(head.subarray(end + 4))
+      resolve(socket)
+    }
+    const timer = scheduler.after(timeoutMs, () => give(unreachable(address, `no answer within ${timeoutMs} ms`)))
+    const abort = (): void => give(new NitroError('Cancelled', `dialing ${address} was cancelled`))
+    const closed = (): void => give(unreachable(address, socket.errored ? messageOf(socket.errored) : 'it hangs up'))
+    socket.on('error', ignore).on('data', read).on('close', closed)
+    if (signal?.aborted === true) return abort()
+    signal?.addEventListener('abort', abort, { once: true })
+    socket.write(
+      `GET ${passedPath(passed)} HTTP/1.1\r\nHost: ${address}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
+        `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${key}\r\n\r\n`,
+    )
+  })
+}
+
+function whyRefused(status: number): string {
+  if (status === 404) return 'its release is too old for the dashboard'
+  if (status === plainRefused) return 'it takes no plain text'
+  return Number.isNaN(status) ? 'it is no node' : `it answers with status ${status}`
+}
+
+/** Agrees to the page's WebSocket, and copies bytes both ways. `head` came behind its request. When one socket ends, so does the other. */
+export function joinLink(page: Socket, node: Socket, key: string, head: Buffer): void {
+  page.write(switching(key))
+  if (head.length > 0) node.write(head)
+  for (const [from, to] of [
+    [page, node],
+    [node, page],
+  ] as const) {
+    const end = (): void => (to.destroyed ? undefined : to.destroySoon())
+    from.on('end', end).on('close', end).pipe(to, { end: false })
+  }
+}
+
+/** Agrees to the page's WebSocket only to end it with a reason: browsers hide from pages why one did not open. */
+export function refuseLink(page: Socket, key: string, error: NitroError, scheduler: Scheduler): void {
+  const reason = Buffer.from(reasonOf(error))
+  const close = Buffer.of(0x88, 2 + reason.length, ownCloseCode >> 8, ownCloseCode & 0xff)
+  page.write(Buffer.concat([Buffer.from(switching(key)), close, reason]))
+  // To close a socket with unread bytes resets it, and the reason might get lost.
+  const timer = scheduler.after(closeTimeoutMs, () => page.destroy())
+  page.once('close', () => timer.cancel())
+  page.once('data', () => page.end()).on('end', () => page.end())
+  page.resume()
+}
+
+function switching(key: string): string {
+  const accept = createHash('sha1').update(`${key}${acceptSalt}`).digest('base64')
+  return `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`
+}
+
+function unreachable(address: string, why: string): NitroError {
+  return new NitroError('Unavailable', `cannot reach ${address}: ${why}`, { details: { address } })
+}
+
+function ignore(): void {}

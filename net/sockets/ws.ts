@@ -1,0 +1,334 @@
+/**
+ * The WebSocket transport: links at `/v1/link`. The same port takes plain HTTP/1 requests and HTTP/2 connections; the first bytes of a
+ * connection tell which of the two it speaks.
+ *
+ * Requests that carry an `Origin` header come from web pages and are refused, so that no page a user visits can talk
+ * to a node on the loopback address. Pages that the operator lists may open WebSockets, and links to nodes.
+ */
+import type { IncomingMessage, Server } from 'node:http'
+import { connect, createServer as createSocketServer } from 'node:net'
+import type { Server as SocketServer, Socket } from 'node:net'
+import { WebSocketServer } from 'ws'
+import { type Clock, NitroError, type Scheduler, systemClock } from '../../base/index.ts'
+import { formatAddress } from '../link/address.ts'
+import { bind, mustBeSafe, placeOf } from './bind.ts'
+import { noteSecurity, securityOf } from '../link/encryption.ts'
+import type { Encryption, HandshakeCounts } from '../link/encryption.ts'
+import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
+import { Arena } from './outbox.ts'
+import { needsPace, Pace, PacedSocket } from './paced-socket.ts'
+import { readPassed } from '../link/passed.ts'
+import { tellApart } from './preface.ts'
+import { defaultLinkLimits, type Link, type Listener, type Transport } from '../link/transport.ts'
+import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
+import type { TlsDialer, TlsListener } from './tls.ts'
+import type { TextSocketHandler } from './text-socket.ts'
+import { foreignPage } from '../link/foreign-pages.ts'
+import { dial } from './ws-dial.ts'
+import { textSocket } from './ws-texts.ts'
+import { WsLink } from './wslink.ts'
+import { closeTimeoutMs, type LinkSettings, plainRefused } from './wslink-options.ts'
+
+/** Takes over a connection that speaks HTTP/2, from its first byte. When the listener closes, the connection ends in any case. */
+export type Http2Handler = (socket: Socket) => void
+
+/** Gets a request for a WebSocket, and must refuse foreign pages. It keeps the connection, or calls `next` for `webSocket`. */
+export type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer, next: () => void) => void
+
+/** A port that is listened on. */
+export interface OpenPort {
+  connections(): number
+  /** Gives the port up. Connections that are there go on until the listener closes. */
+  stopAccepting(): void
+}
+
+/** Options of {@link wsTransport}. */
+export interface WsTransportOptions {
+  readonly scheduler: Scheduler
+  /** Allows listening beyond loopback without encryption. */
+  readonly insecure?: boolean | undefined
+  /** How connections are encrypted. Default: they are plain. */
+  readonly encryption?: Encryption | undefined
+  /** Default: the system's clock. */
+  readonly clock?: Pick<Clock, 'monotonicMs'> | undefined
+  /** Answers plain requests. Without it every plain request is answered 404. */
+  readonly http?: HttpHandler | undefined
+  /** Takes WebSockets that are not links. Without it they are refused. */
+  readonly webSocket?: TextSocketHandler | undefined
+  /** Comes before `webSocket`. With it there are no links, and `allowOrigins` does not count. */
+  readonly upgrade?: UpgradeHandler | undefined
+  /** Gets each port that is opened. */
+  readonly opened?: ((port: OpenPort) => void) | undefined
+  /** Origins of web pages that may open these WebSockets. Default: none. */
+  readonly allowOrigins?: ReadonlySet<string> | undefined
+  /** Whether these pages may open links, and gateways pass links on. Whoever accepts one must look at `Link.page` and `Link.passed`. */
+  readonly linksPages?: boolean | undefined
+  /** Takes connections that begin as HTTP/2. Without it they are closed. */
+  readonly http2?: Http2Handler | undefined
+  /** Default 8 MiB. */
+  readonly maxFrameBytes?: number
+  /** Default 32 MiB. */
+  readonly maxBufferedBytes?: number
+  /** The most connections of one listener, links included; further connections are closed at once. Default 16,384. */
+  readonly maxConnections?: number
+  /** After this much silence a ping is sent; after three times this the link ends. Default 5,000. */
+  readonly keepaliveMs?: number
+  /** Time a connection has to send its whole request head. Default 10,000. */
+  readonly headersTimeoutMs?: number
+}
+
+/** All links of a process write to the same memory, because it is then mostly still in the processor's cache. */
+const arena = new Arena()
+
+/** Makes the settings of options, with defaults for those that are not given. */
+export function linkSettings(options: WsTransportOptions): LinkSettings {
+  return {
+    limits: {
+      maxFrameBytes: options.maxFrameBytes ?? defaultLinkLimits.maxFrameBytes,
+      maxBufferedBytes: options.maxBufferedBytes ?? defaultLinkLimits.maxBufferedBytes,
+    },
+    scheduler: options.scheduler,
+    arena,
+    keepaliveMs: options.keepaliveMs ?? 5_000,
+  }
+}
+
+/** Makes the transport. It holds no resources until it listens or dials. */
+export function wsTransport(options: WsTransportOptions): Transport {
+  const settings = linkSettings(options)
+  const { encryption, scheduler } = options
+  let tls: Promise<TlsDialer> | undefined
+  return {
+    listen: (address, accept) => listen(address, accept, options, settings),
+    async dial(address, dialOptions) {
+      const place = isUrl(address) ? readEndpoint(address) : placeOf(address)
+      if (!('host' in place)) return dial(address, dialOptions, settings, () => connect(place))
+      const node = formatAddress(place.host, place.port)
+      const plain = encryption?.dials(node) ?? 'only'
+      if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings)
+      const isSecure = 'isSecure' in place ? place.isSecure : undefined
+      if (isSecure === false && plain === 'also') return dial(address, dialOptions, settings)
+      if (isSecure === false) throw plainAsked(address)
+      tls ??= loadTls(encryption).then(({ TlsDialer }) => TlsDialer.of(encryption))
+      const secured = await (await tls).dial(node, dialOptions, scheduler)
+      if (secured !== undefined) return dial(address, dialOptions, settings, () => secured.socket, secured.security)
+      if (plain === 'also' && isSecure === undefined) return dial(address, dialOptions, settings)
+      throw new NitroError('Unavailable', `cannot reach ${address}: it does not speak TLS`, { details: { address } })
+    },
+  }
+}
+
+function plainAsked(address: string): NitroError {
+  const message = `${address} asks for plain text, which this end does not speak: begin the address with wss://`
+  return new NitroError('EncryptionRequired', message, { details: { address } })
+}
+
+async function listen(
+  address: string,
+  accept: (link: Link) => void,
+  options: WsTransportOptions,
+  settings: LinkSettings,
+): Promise<Listener> {
+  const place = placeOf(address)
+  const { scheduler } = options
+  // Bytes in a Unix socket never leave the machine.
+  const encryption = 'path' in place ? undefined : options.encryption
+  mustBeSafe(place, address, options)
+  const timeoutMs = options.headersTimeoutMs ?? 10_000
+  const server = requestServer({ scheduler, http: options.http ?? notFound, timeoutMs })
+  const pace = new Pace(scheduler)
+  const sockets = new Set<Socket>()
+  /** Connections that were handed over to another protocol's code. */
+  const handed = new Set<Socket>()
+  const links = new Set<Link>()
+  const hand = (socket: Socket): void => {
+    handed.add(socket)
+    socket.once('close', () => handed.delete(socket))
+  }
+  const http2 = options.http2 ?? ((socket) => socket.destroy())
+  const plainSockets = new Set<Socket>()
+  let tls: Promise<TlsListener> | undefined
+  let handshakes: HandshakeCounts = { done: 0, waiting: 0 }
+  const secure = async (by: Encryption, socket: Socket, first: Buffer): Promise<void> => {
+    tls ??= loadTls(by).then((loaded) => {
+      const clock = options.clock ?? systemClock
+      const secured = (one: Socket): void => take(one, true)
+      const made = new loaded.TlsListener({ encryption: by, clock, scheduler, timeoutMs, secured })
+      handshakes = made
+      return made
+    })
+    ;(await tls).take(socket, first)
+  }
+  const take = (socket: Socket, isSecure: boolean): void => {
+    const plain = encryption?.accepts() ?? 'only'
+    const isRefused = plain === 'never' && !isSecure
+    const isPlain = (): void => {
+      if (isSecure || encryption === undefined) return
+      plainSockets.add(socket)
+      socket.once('close', () => plainSockets.delete(socket))
+    }
+    const http1 = (first: Buffer): void => {
+      isPlain()
+      if (isRefused) refuse(socket, plainRefused, 'this port takes no plain text: use https\n')
+      else server.emit('connection', needsPace(first) ? paced(socket, pace) : socket)
+    }
+    const other = (): void => {
+      // Only HTTP/1 still answers on a connection whose other end has stopped sending.
+      socket.allowHalfOpen = false
+      isPlain()
+      hand(socket)
+      if (isRefused) socket.destroy()
+      else http2(socket)
+    }
+    const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
+    const takesTls = !isSecure && plain !== 'only'
+    tellApart(socket, { scheduler, timeoutMs, http1, http2: other, tls: takesTls ? begin : undefined })
+  }
+  const door = createSocketServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    sockets.add(socket)
+    socket.once('close', () => sockets.delete(socket))
+    take(socket, false)
+  })
+  door.maxConnections = options.maxConnections ?? 16_384
+  upgrades(server, settings, {
+    link: (link, socket) => {
+      links.add(link)
+      socket.once('close', () => links.delete(link))
+      accept(link)
+    },
+    webSocket: options.webSocket,
+    upgrade: options.upgrade,
+    allowOrigins: options.allowOrigins,
+    linksPages: options.linksPages,
+    handed: hand,
+  })
+  try {
+    const bound = await bind(door, place, address)
+    options.opened?.({ connections: () => sockets.size, stopAccepting: () => void door.close() })
+    encryption?.listening?.({
+      plainConnections: () => plainSockets.size,
+      endPlain: () => plainSockets.forEach((socket) => socket.destroy()),
+      handshakes: () => handshakes,
+    })
+    return { address: bound, close: () => shut(door, server, { links, sockets, handed }, scheduler) }
+  } catch (error) {
+    server.close()
+    throw error
+  }
+}
+
+/** The functions that take the connections made by requests to upgrade. */
+export interface UpgradeTakers {
+  readonly link: (link: Link, socket: Socket) => void
+  readonly webSocket?: TextSocketHandler | undefined
+  readonly upgrade?: UpgradeHandler | undefined
+  readonly allowOrigins?: ReadonlySet<string> | undefined
+  readonly linksPages?: boolean | undefined
+  /** Gets each connection that `webSocket` takes. */
+  readonly handed?: (socket: Socket) => void
+}
+
+function paced(socket: Socket, pace: Pace): PacedSocket {
+  const one = new PacedSocket(socket, pace)
+  const security = securityOf(socket)
+  if (security !== undefined) noteSecurity(one, security)
+  return one
+}
+
+/** Loads what encrypts, with the first encrypted connection. */
+export async function loadTls(encryption: Encryption): Promise<typeof import('./tls.ts')> {
+  const [loaded] = await Promise.all([import('./tls.ts'), encryption.prepare?.()])
+  return loaded
+}
+
+const noOrigins: ReadonlySet<string> = new Set()
+
+/** Accepts a server's requests for WebSockets: makes links of them, or WebSockets for `webSocket`. */
+export function upgrades(server: Server, settings: LinkSettings, takers: UpgradeTakers): void {
+  const { link, webSocket, upgrade, allowOrigins = noOrigins, linksPages = false, handed } = takers
+  const wsServer = new WebSocketServer({
+    noServer: true,
+    clientTracking: false,
+    perMessageDeflate: false,
+    maxPayload: settings.limits.maxFrameBytes,
+    ...{ closeTimeout: closeTimeoutMs },
+  })
+  wsServer.on('wsClientError', (_error, socket) => refuse(socket, 400))
+  server.on('upgrade', (request, duplex, head) => {
+    const socket = duplex instanceof PacedSocket ? duplex.release() : (duplex as Socket)
+    if (!offersWebSocket(request)) {
+      server.emit('connection', asPlain(request, socket, head))
+      return void socket.resume()
+    }
+    // Until `ws` takes the socket over, a reset must not become an uncaught error.
+    const ignore = (): void => {}
+    socket.on('error', ignore)
+    if (upgrade !== undefined) {
+      handed?.(socket)
+      return upgrade(request, socket, head, () => {
+        const taker = webSocket?.(request)
+        if (taker === undefined) refuse(socket, 404)
+        else wsServer.handleUpgrade(request, socket, head, (ws) => taker(textSocket(ws, socket)))
+      })
+    }
+    const passed = linksPages ? readPassed(request.url ?? '') : undefined
+    const isLink = request.url === linkPath || passed !== undefined
+    const take = isLink ? undefined : webSocket?.(request)
+    if (!isLink && take === undefined) return refuse(socket, 404)
+    const security = securityOf(socket)
+    const header = (name: string): string | undefined => request.headers[name]?.toString()
+    const origins = take === undefined && !linksPages ? noOrigins : allowOrigins
+    const refusal = foreignPage(origins, { header, isEncrypted: security !== undefined })
+    if (refusal !== undefined) return refuse(socket, 403, `${refusal}\n`)
+    wsServer.handleUpgrade(request, socket, head, (ws) => {
+      socket.off('error', ignore)
+      const { remoteAddress, remotePort = 0 } = socket
+      const remote = remoteAddress === undefined ? 'this machine' : formatAddress(remoteAddress, remotePort)
+      if (take === undefined) {
+        const page = header('origin') ?? (passed && 'behind a gateway')
+        return link(new WsLink(ws, socket, { ...settings, masked: false, remote, security, page, passed }), socket)
+      }
+      handed?.(socket)
+      take(textSocket(ws, socket))
+    })
+  })
+}
+
+/**
+ * Some requests offer to switch to another protocol: curl and Java offer HTTP/2. A server that does not know it must ignore the offer. So
+ * the connection starts again, with the same request without the offer. Only for releases of Node that can't ignore offers by themselves.
+ */
+function asPlain(request: IncomingMessage, socket: Socket, head: Buffer): Socket {
+  const { method, url, httpVersion, rawHeaders, headers } = request
+  const lines = [`${method} ${url} HTTP/${httpVersion}`]
+  if (/\bclose\b/i.test(headers.connection ?? '')) lines.push('connection: close')
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at] as string
+    if (!/^(?:upgrade|connection|http2-settings)$/i.test(name)) lines.push(`${name}: ${rawHeaders[at + 1]}`)
+  }
+  socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]))
+  return socket
+}
+
+/** Says goodbye to every link, waits for the sockets to end, and destroys what is left. */
+function shut(
+  door: SocketServer,
+  server: Server,
+  { links, sockets, handed }: { links: Set<Link>; sockets: Set<Socket>; handed: Set<Socket> },
+  scheduler: Scheduler,
+): Promise<void> {
+  return new Promise((resolve) => {
+    const force = scheduler.after(closeTimeoutMs, () => {
+      for (const socket of sockets) socket.destroy()
+    })
+    door.close(() => {
+      force.cancel()
+      resolve()
+    })
+    // This stops the checks of timeouts. It reports an error, because the server never listened; that error is expected.
+    server.close(() => undefined)
+    for (const socket of handed) socket.destroy()
+    for (const link of links) link.close(new NitroError('ConnectionClosed', 'the other side shut down'))
+    server.closeAllConnections()
+  })
+}

@@ -1,0 +1,30 @@
+/** In a file of its own, so that the published types do not refer to those of `ws`, which are not installed with them. */
+import type { Scheduler } from '../../base/index.ts'
+import type { Arena } from './outbox.ts'
+import type { LinkSecurity } from '../link/encryption.ts'
+import type { Passed } from '../link/passed.ts'
+import type { LinkLimits } from '../link/transport.ts'
+
+/** The answer to a plain request where only TLS is taken: 426, Upgrade Required. */
+export const plainRefused = 426
+
+/** Time for the closing handshake before the socket is destroyed. */
+export const closeTimeoutMs = 1_000
+
+/** What a link needs from its transport. */
+export interface WsLinkOptions {
+  readonly limits: LinkLimits
+  readonly scheduler: Scheduler
+  readonly arena: Arena
+  /** After this long without a received byte a ping is sent; after three times this long the link counts as dead. */
+  readonly keepaliveMs: number
+  /** Whether this end masks its frames, as the dialing side must. */
+  readonly masked: boolean
+  readonly remote: string
+  readonly security: LinkSecurity | undefined
+  readonly page?: string | undefined
+  readonly passed?: Passed | undefined
+}
+
+/** The settings that all links of a transport share. */
+export type LinkSettings = Omit<WsLinkOptions, 'masked' | 'remote' | 'security' | 'page' | 'passed'>

@@ -1,0 +1,148 @@
+/**
+ * A link over the WebSocket of the platform, as browsers have it. It can neither send pings nor stop reading. So its owner looks for signs
+ * of life by itself, and a link whose owner reads nothing for long ends before it fills the memory.
+ */
+import { concatBytes, NitroError } from '../../base/index.ts'
+import type { Scheduler, Timer } from '../../base/index.ts'
+import { closeError, ownCloseCode, reasonOf, tooLarge } from '../link/endings.ts'
+import { Inbox } from '../link/inbox.ts'
+import type { Link, LinkHandlers, LinkLimits } from '../link/transport.ts'
+
+/** What is used of its events. */
+export interface WebSocketEvent {
+  readonly type: string
+  /** Of messages. */
+  readonly data?: unknown
+  /** Of the end. */
+  readonly code?: number
+  readonly reason?: string
+}
+
+/** What is used of a WebSocket (https://websockets.spec.whatwg.org/#the-websocket-interface). */
+export interface WebSocketPort {
+  binaryType: string
+  readonly readyState: number
+  /** Bytes that `send` took and that have not left. */
+  readonly bufferedAmount: number
+  addEventListener(type: 'open' | 'message' | 'error' | 'close', listener: (event: WebSocketEvent) => void): void
+  /** Copies the bytes. */
+  send(data: Uint8Array): void
+  close(code?: number, reason?: string): void
+}
+
+const openState = 1
+/** How often a full buffer is looked at, since no event tells that it empties. */
+const lookAgainMs = 10
+
+export interface WebLinkOptions {
+  readonly limits: LinkLimits
+  readonly scheduler: Scheduler
+  readonly remote: string
+}
+
+export class WebLink implements Link {
+  readonly remote: string
+  readonly sendsPings = false
+  private readonly socket: WebSocketPort
+  private readonly limits: LinkLimits
+  private readonly scheduler: Scheduler
+  private readonly inbox: Inbox
+  private closed = false
+  /** Bytes that came while nobody wanted them. */
+  private heldBytes = 0
+  private looking: Timer | undefined
+
+  /** The socket must be open, and its `binaryType` be `arraybuffer`. */
+  constructor(socket: WebSocketPort, { limits, scheduler, remote }: WebLinkOptions) {
+    this.socket = socket
+    this.limits = limits
+    this.scheduler = scheduler
+    this.remote = remote
+    this.inbox = new Inbox(scheduler)
+    socket.addEventListener('message', ({ data }) => this.receive(data))
+    socket.addEventListener('close', ({ code = 1006, reason = '' }) => this.end(closeError(code, reason), false))
+  }
+
+  get bufferedBytes(): number {
+    return this.socket.bufferedAmount
+  }
+
+  start(handlers: LinkHandlers): void {
+    this.heldBytes = 0
+    this.inbox.start(handlers)
+  }
+
+  pause(): void {
+    this.inbox.pause()
+  }
+
+  resume(): void {
+    this.heldBytes = 0
+    this.inbox.resume()
+  }
+
+  send(frame: Uint8Array): boolean {
+    if (this.closed || this.socket.readyState !== openState) return false
+    const { maxFrameBytes, maxBufferedBytes } = this.limits
+    if (frame.length > maxFrameBytes) {
+      this.close(tooLarge(`a frame of ${frame.length} bytes is above the limit of ${maxFrameBytes}`))
+      return false
+    }
+    if (this.bufferedBytes + frame.length > maxBufferedBytes) {
+      this.looking ??= this.scheduler.after(lookAgainMs, this.look)
+      return false
+    }
+    this.socket.send(frame)
+    return true
+  }
+
+  sendParts(parts: readonly Uint8Array[]): boolean {
+    return this.send(parts.length === 1 ? (parts[0] as Uint8Array) : concatBytes(parts))
+  }
+
+  sendCopy(parts: readonly Uint8Array[]): boolean {
+    return this.sendParts(parts)
+  }
+
+  /** The platform sends by itself. */
+  flush(): void {}
+  hold(): void {}
+
+  close(error?: NitroError): void {
+    if (this.closed) return
+    this.end(error, true)
+    if (error === undefined) this.socket.close(1000)
+    else this.socket.close(ownCloseCode, reasonOf(error))
+  }
+
+  private readonly look = (): void => {
+    this.looking = undefined
+    if (this.closed) return
+    if (this.bufferedBytes > this.limits.maxBufferedBytes / 2) {
+      this.looking = this.scheduler.after(lookAgainMs, this.look)
+    } else this.inbox.drained()
+  }
+
+  private receive(data: unknown): void {
+    if (this.closed) return
+    if (!(data instanceof ArrayBuffer)) {
+      return this.close(new NitroError('MalformedFrame', 'a text frame on a binary link'))
+    }
+    const { maxFrameBytes, maxBufferedBytes } = this.limits
+    if (data.byteLength > maxFrameBytes) return this.close(tooLarge('a frame above the limit was received'))
+    if (this.inbox.closedToFrames) {
+      this.heldBytes += data.byteLength
+      if (this.heldBytes > maxBufferedBytes) {
+        return this.close(new NitroError('Overloaded', `more than ${maxBufferedBytes} bytes wait to be read`))
+      }
+    }
+    this.inbox.push(new Uint8Array(data))
+  }
+
+  private end(error: NitroError | undefined, drop: boolean): void {
+    if (this.closed) return
+    this.closed = true
+    this.looking?.cancel()
+    this.inbox.end(error, drop)
+  }
+}

@@ -1,0 +1,103 @@
+/** The transport of web pages: links over the platform's own WebSocket. Pages can dial, and nobody can dial a page. */
+import { messageOf, NitroError } from '../../base/index.ts'
+import type { Scheduler } from '../../base/index.ts'
+import { formatAddress, isLoopback } from '../link/address.ts'
+import { readEndpoint } from '../link/endpoint.ts'
+import { defaultLinkLimits } from '../link/transport.ts'
+import type { DialOptions, Link, LinkLimits, Transport } from '../link/transport.ts'
+import { WebLink } from './web-link.ts'
+import type { WebSocketPort } from './web-link.ts'
+
+/** Options of {@link webTransport}. */
+export interface WebTransportOptions extends Partial<LinkLimits> {
+  readonly scheduler: Scheduler
+  /** Default: that of the platform. */
+  readonly WebSocket?: (new (url: string) => WebSocketPort) | undefined
+  /** Whether the page itself came over TLS. Browsers let such a page reach others only over TLS. Default: what the page's address says. */
+  readonly isSecurePage?: boolean | undefined
+}
+
+interface WebPage {
+  readonly WebSocket?: new (url: string) => WebSocketPort
+  readonly location?: { readonly protocol?: string }
+}
+
+/** Browsers hide from pages why a WebSocket did not open. */
+const hints =
+  'browsers do not say why. Is a node there, does it list this page (--allow-origin), and does the browser know its certificate?'
+
+/** Makes the transport. It holds no resources until it dials. */
+export function webTransport(options: WebTransportOptions): Transport {
+  const { maxFrameBytes, maxBufferedBytes } = { ...defaultLinkLimits, ...options }
+  const page = globalThis as WebPage
+  const isSecurePage = options.isSecurePage ?? page.location?.protocol === 'https:'
+  const Socket = options.WebSocket ?? page.WebSocket
+  return {
+    listen: async (address) => {
+      throw new NitroError('Unavailable', `cannot listen on ${address}: web pages can only connect to others`)
+    },
+    dial: async (address, dialOptions) => {
+      const url = urlOf(address, isSecurePage)
+      if (Socket === undefined) throw new NitroError('Unavailable', 'this platform has no WebSocket')
+      const { scheduler } = options
+      const limits = { maxFrameBytes, maxBufferedBytes }
+      // The link must have the socket before its first frame comes, which may be at once.
+      const link = (socket: WebSocketPort): Link => new WebLink(socket, { limits, scheduler, remote: address })
+      return linked(address, () => new Socket(url), link, scheduler, dialOptions)
+    },
+  }
+}
+
+function urlOf(address: string, isSecurePage: boolean): string {
+  const { host, port, path, isSecure } = readEndpoint(address)
+  // Browsers trust whatever runs on their own machine, so a secure page reaches it in plain text, too.
+  const scheme = (isSecure ?? (isSecurePage && !isLoopback(host))) ? 'wss' : 'ws'
+  return `${scheme}://${formatAddress(host, port)}${path}`
+}
+
+function linked(
+  address: string,
+  open: () => WebSocketPort,
+  link: (socket: WebSocketPort) => Link,
+  scheduler: Scheduler,
+  { timeoutMs, signal }: DialOptions,
+): Promise<Link> {
+  return new Promise((resolve, reject) => {
+    const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
+    const unavailable = (why: string, cause?: unknown): NitroError =>
+      new NitroError('Unavailable', `cannot reach ${address}: ${why}`, { details: { address }, cause })
+    if (signal?.aborted === true) return reject(cancelled())
+    let socket: WebSocketPort
+    try {
+      socket = open()
+    } catch (error) {
+      // A secure page may not open plain connections, and a policy of the page may name all servers that it reaches.
+      return reject(unavailable(messageOf(error), error))
+    }
+    socket.binaryType = 'arraybuffer'
+    let isSettled = false
+    const settle = (): void => {
+      isSettled = true
+      timer.cancel()
+      signal?.removeEventListener('abort', abort)
+    }
+    const give = (error: NitroError): void => {
+      if (isSettled) return
+      settle()
+      socket.close()
+      reject(error)
+    }
+    const abort = (): void => give(cancelled())
+    const timer = scheduler.after(timeoutMs, () => give(unavailable(`no answer within ${timeoutMs} ms`)))
+    signal?.addEventListener('abort', abort, { once: true })
+    // An error is always followed by the end, and says nothing.
+    socket.addEventListener('error', () => undefined)
+    socket.addEventListener('close', () => give(unavailable(hints)))
+    socket.addEventListener('open', () => {
+      // Whoever gave up may hear of it late.
+      if (isSettled) return
+      settle()
+      resolve(link(socket))
+    })
+  })
+}

@@ -1,0 +1,197 @@
+/**
+ * Answers that a lying member can't make up, for `connect({ agree: true })`.
+ *
+ * At most f members lie, so what f + 1 of them say is right. Each command goes to so many members under one session and number: the
+ * machine executes it once and gives the same answer to all. Reads of keys go the same way, as transactions, since other members may read
+ * at other moments. All other reads are compared, and made again while what they read changes.
+ */
+import { ByteReader, ByteWriter, NitroError, capabilities, equalBytes, isNitroError } from '../../../base/index.ts'
+import { checkCommand, decodeRangeArgs, encodeRangeArgs, encodeTxnArgs } from '../../../execution/codec.ts'
+import type { Consistency, Engine } from '../../api/index.ts'
+import type { StoreEngine } from '../../store/index.ts'
+import { CommandSession, QueryRetrier } from '../../wire/index.ts'
+import type { CommandChannel, CommandOwner, QueryChannel } from '../../wire/index.ts'
+import { areBothRight, comparisonFor } from './comparisons.ts'
+import { Connector } from '../connector.ts'
+import { shuffled } from '../dialing.ts'
+import type { ClientSettings } from '../options.ts'
+import { Poll } from './poll.ts'
+import type { Question } from './poll.ts'
+
+/** Fewer can't bear a liar. */
+const membersMin = 4
+
+export class Agreement implements CommandChannel, QueryChannel {
+  private readonly settings: ClientSettings
+  private readonly commands: CommandSession
+  private readonly queries: QueryRetrier
+  /** How many members have to say the same. */
+  private readonly needed: number
+  /** Those that lately answered as others did come first. */
+  private members: readonly Connector[]
+  /** One more member can be asked. */
+  private up: () => void = () => undefined
+
+  /** Begins to connect to all members. Throws `InvalidArgument`. */
+  constructor(settings: ClientSettings) {
+    checkSettings(settings)
+    const { endpoints, ports, timeoutMs } = settings
+    this.settings = settings
+    this.needed = Math.floor((endpoints.length - 1) / 3) + 1
+    const common = { ...ports, defaultTimeoutMs: timeoutMs, channel: this }
+    this.commands = new CommandSession(common)
+    this.queries = new QueryRetrier(common)
+    const up = (): void => {
+      this.up()
+      this.commands.retryNow()
+      this.queries.retryNow()
+    }
+    this.members = shuffled(endpoints, ports.random).map(
+      (endpoint) =>
+        new Connector(
+          { ...settings, endpoints: [endpoint], followLeader: false },
+          { up, roundFailed: () => undefined },
+        ),
+    )
+    for (const member of this.members) void member.dial()
+  }
+
+  /** Resolves when enough members can be asked. Throws `ProtocolMismatch` if they run Raft, `Unavailable`, or the signal's reason. */
+  ready(): Promise<void> {
+    const { connectTimeoutMs, ports, signal } = this.settings
+    return new Promise((resolve, reject) => {
+      const end = (settle: () => void): void => {
+        timer.cancel()
+        signal?.removeEventListener('abort', abort)
+        this.up = () => undefined
+        settle()
+      }
+      const abort = (): void => end(() => reject(signal?.reason))
+      const timer = ports.scheduler.after(connectTimeoutMs, () => end(() => reject(this.unavailable())))
+      signal?.addEventListener('abort', abort)
+      this.up = () => {
+        const all = this.members.flatMap(({ current }) => current?.session.remote ?? [])
+        const able = all.filter((remote) => remote.capabilities?.includes(capabilities.bft) === true).length
+        if (able >= this.needed) end(resolve)
+        else if (all.length - able >= this.needed) end(() => reject(onRaft()))
+      }
+      if (signal?.aborted === true) abort()
+      else this.up()
+    })
+  }
+
+  private unavailable(): NitroError {
+    const reasons = this.members.flatMap((member) =>
+      member.current === undefined ? [member.unavailable().message] : [],
+    )
+    return new NitroError('Unavailable', `agree needs answers of ${this.needed} members; ${reasons.join('; ')}`)
+  }
+
+  submit(command: Uint8Array, done: CommandOwner, tag: number): void {
+    const isSame = checkCommand(command).sessionAt < 0 ? areBothRight : equalBytes
+    this.poll({ ask: (member, owner, at) => member.submit(command, owner, at), isSame, done, tag })
+  }
+
+  query(
+    program: string,
+    method: string,
+    args: Uint8Array,
+    consistency: Consistency,
+    timeoutMs: number,
+    done: CommandOwner,
+    tag: number,
+  ): void {
+    const ask: Question['ask'] = (member, owner, at) =>
+      member.query(program, method, args, consistency, timeoutMs, owner, at)
+    this.poll({ ask, isSame: comparisonFor(program, method), done, tag })
+  }
+
+  private poll(question: Pick<Question, 'ask' | 'isSame' | 'done' | 'tag'>): void {
+    const { members, needed, settings } = this
+    const doubt: Question['doubt'] = (doubted) => {
+      this.members = this.members.toSorted((a, b) => Number(a === doubted) - Number(b === doubted))
+    }
+    new Poll({ ...question, members, needed, doubt, scheduler: settings.ports.scheduler }).begin()
+  }
+
+  /** An engine that believes only what enough members say, but for watches and `committed` reads: those are left to `single`. */
+  over(single: Engine): Required<StoreEngine> {
+    const { commands, queries } = this
+    const explained = (error: unknown): never => {
+      throw this.explain(error)
+    }
+    return {
+      watch: (request, listener) => single.watch(request, listener),
+      command: (...args) => commands.command(...args).catch(explained),
+      commandAs: (...args) => commands.commandAs(...args).catch(explained),
+      query: async (program, method, args, options) => {
+        if ((options?.consistency ?? 'linearizable') !== 'linearizable')
+          return single.query(program, method, args, options)
+        if (program !== 'kv' || (method !== 'get' && method !== 'range'))
+          return queries.query(program, method, args, options).catch(explained)
+        const range = method === 'get' ? encodeRangeArgs({ start: args }) : args
+        const answer = commands.command('kv', 'txn', readingOnly(range), options).then(rangeIn)
+        return (method === 'get' ? answer.then(getOfRange) : answer).catch(explained)
+      },
+    }
+  }
+
+  private explain(error: unknown): unknown {
+    if (!isNitroError(error, 'Timeout')) return error
+    const { executed } = error
+    const why = isNitroError(error.cause) ? `: ${error.cause.message}` : ''
+    const message = `no answer that ${this.needed} members agree on came in time${why}`
+    return new NitroError('Unavailable', message, { executed, cause: error })
+  }
+
+  async close(): Promise<void> {
+    this.commands.close()
+    this.queries.close()
+    await Promise.all(this.members.map((member) => member.close()))
+  }
+}
+
+function checkSettings({ credentials, endpoints, storage }: ClientSettings): void {
+  if (endpoints.length < membersMin) {
+    const message = `agree needs the addresses of all members in endpoints, at least ${membersMin}, not ${endpoints.length}`
+    throw new NitroError('InvalidArgument', message)
+  }
+  if (credentials === undefined && storage === undefined) return
+  throw new NitroError('InvalidArgument', 'agree is for BFT clusters, which have no logins and no documents')
+}
+
+function onRaft(): NitroError {
+  const message = 'agree is for BFT clusters, whose members may lie, and this one runs Raft: leave out agree'
+  return new NitroError('ProtocolMismatch', message)
+}
+
+/** The arguments of a transaction that only reads a range. */
+function readingOnly(range: Uint8Array): Uint8Array {
+  return encodeTxnArgs({
+    conditions: [],
+    success: [{ kind: 'range', request: decodeRangeArgs(range) }],
+    failure: [],
+  })
+}
+
+/** The answer of the range that such a transaction has read: it stands as a blob behind revision, success, count and kind. */
+function rangeIn(payload: Uint8Array): Uint8Array {
+  const reader = new ByteReader(payload)
+  reader.uint()
+  reader.pass(3)
+  return reader.blob()
+}
+
+/** The answer of a range of one key, as that of a get. */
+function getOfRange(payload: Uint8Array): Uint8Array {
+  const reader = new ByteReader(payload)
+  const revision = reader.uint()
+  reader.uint()
+  reader.u8()
+  const found = reader.uint()
+  const writer = new ByteWriter(16 + reader.remaining)
+  writer.uint(revision)
+  writer.u8(found)
+  writer.raw(reader.raw(reader.remaining))
+  return writer.take()
+}

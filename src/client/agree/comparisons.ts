@@ -1,0 +1,57 @@
+/** Whether members have given the same answer, as results (`execution/format/result.ts`). */
+import { equalBytes, isNitroError } from '../../../base/index.ts'
+import {
+  decodeCellResult,
+  decodeHistoryResult,
+  decodeInspectResult,
+  decodeSyncListResult,
+  decodeTimeToLiveResult,
+  okStatus,
+} from '../../../execution/codec.ts'
+
+export type Comparison = (one: Uint8Array, other: Uint8Array) => boolean
+
+/** By how much the clocks of honest members may differ in what they say of the remaining time of a lease or lock. */
+const clocksApartMs = 2_000
+
+type Decode = (payload: Uint8Array) => object
+
+/** Queries whose answers tell a remaining time or the newest revision of the store, which depend on the moment. */
+const momentary: Readonly<Record<string, Decode>> = {
+  'kv history': decodeHistoryResult,
+  'lease timeToLive': decodeTimeToLiveResult,
+  'sync cell': decodeCellResult,
+  'sync inspect': decodeInspectResult,
+  'sync list': decodeSyncListResult,
+}
+
+/** How to compare answers to a query that members have read at different moments. */
+export function comparisonFor(program: string, method: string): Comparison {
+  const decode = momentary[`${program} ${method}`]
+  if (decode === undefined) return equalBytes
+  const factsOf = (answer: Uint8Array): object => ({ ...decode(answer.subarray(1)), revision: 0 })
+  return (one, other) => {
+    if (one[0] !== okStatus || other[0] !== okStatus) return equalBytes(one, other)
+    try {
+      return areAlike(factsOf(one), factsOf(other))
+    } catch (error) {
+      // A liar may answer what nobody can read.
+      if (isNitroError(error)) return false
+      throw error
+    }
+  }
+}
+
+/** For whoever opens or closes a session: each member tells whether another copy of the command came first. */
+export function areBothRight(one: Uint8Array, other: Uint8Array): boolean {
+  return equalBytes(one, other) || (one[0] === okStatus && other[0] === okStatus)
+}
+
+function areAlike(one: unknown, other: unknown, name = ''): boolean {
+  if (typeof one === 'number' && typeof other === 'number' && name === 'remainingMs')
+    return Math.abs(one - other) <= clocksApartMs
+  if (one instanceof Uint8Array && other instanceof Uint8Array) return equalBytes(one, other)
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return one === other
+  const [fields, others] = [Object.entries(one), new Map(Object.entries(other))]
+  return fields.length === others.size && fields.every(([key, value]) => areAlike(value, others.get(key), key))
+}

@@ -1,0 +1,137 @@
+/** One question to several members, until enough of them have given the same answer. */
+import { NitroError } from '../../../base/index.ts'
+import type { Scheduler, Timer } from '../../../base/index.ts'
+import { decodeResult } from '../../../execution/codec.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { Comparison } from './comparisons.ts'
+import type { Connection } from '../connection.ts'
+import type { Connector } from '../connector.ts'
+
+/** A member of the cluster, connected or not. */
+export type Member = Pick<Connector, 'current' | 'unavailable'>
+
+export interface Question {
+  readonly ask: (member: Connection, owner: CommandOwner, tag: number) => void
+  /** Whether two members have given the same answer. Must not throw, as a liar may answer anything. */
+  readonly isSame: Comparison
+  /** How many have to give the same answer. */
+  readonly needed: number
+  /** Whom to ask, in this order. */
+  readonly members: readonly Member[]
+  readonly scheduler: Scheduler
+  /** A member was silent, or said something else than the others: it should be asked last. */
+  readonly doubt: (member: Member) => void
+  readonly done: CommandOwner
+  readonly tag: number
+}
+
+interface Answer {
+  readonly bytes: Uint8Array
+  readonly from: Member[]
+}
+
+/** After this time without enough answers one more member is asked, and the next one after twice the time. */
+const silentMs = 1_000
+
+export class Poll implements CommandOwner {
+  /** Undefined when the poll is over: a silent member may keep the poll for long, and should not keep the command, too. */
+  private question: Question | undefined
+  private readonly left: Member[]
+  private asked = 0
+  /** Members that were asked and have not answered, by their tags. */
+  private readonly waiting = new Map<number, Member>()
+  private answers: Answer[] = []
+  private lastError: NitroError | undefined
+  private timer: Timer | undefined
+
+  constructor(question: Question) {
+    this.question = question
+    this.left = [...question.members]
+  }
+
+  begin(): void {
+    this.goOn()
+    this.watchTime(silentMs)
+  }
+
+  /** Asks as many members as could still be enough. */
+  private goOn(): void {
+    for (let { question } = this; question !== undefined; { question } = this) {
+      const most = Math.max(0, ...this.answers.map(({ from }) => from.length))
+      if (most + this.waiting.size >= question.needed) return
+      if (!this.askNext(question)) this.giveUp(question)
+    }
+  }
+
+  private askNext({ ask }: Question): boolean {
+    for (let member = this.left.shift(); member !== undefined; member = this.left.shift()) {
+      const { current } = member
+      if (current === undefined) {
+        this.lastError = member.unavailable()
+        continue
+      }
+      const tag = ++this.asked
+      this.waiting.set(tag, member)
+      ask(current, this, tag)
+      return true
+    }
+    return false
+  }
+
+  private watchTime(ms: number): void {
+    const { question } = this
+    this.timer = question?.scheduler.after(ms, () => {
+      for (const member of this.waiting.values()) question.doubt(member)
+      if (this.askNext(question)) this.watchTime(2 * ms)
+      else this.giveUp(question)
+    })
+  }
+
+  completed(tag: number, bytes: Uint8Array): void {
+    const { question } = this
+    const member = this.waiting.get(tag)
+    if (member === undefined || question === undefined) return
+    this.waiting.delete(tag)
+    let answer = this.answers.find((one) => question.isSame(one.bytes, bytes))
+    if (answer === undefined) this.answers.push((answer = { bytes, from: [] }))
+    answer.from.push(member)
+    if (answer.from.length === question.needed) this.agree(question, answer)
+    else this.goOn()
+  }
+
+  failed(tag: number, error: NitroError): void {
+    if (!this.waiting.delete(tag)) return
+    this.lastError = error
+    this.goOn()
+  }
+
+  private agree({ done, doubt, needed, tag }: Question, { bytes }: Answer): void {
+    const others = this.answers.filter((one) => one.bytes !== bytes)
+    const isUnanimous = this.asked === needed
+    this.end()
+    for (const { from } of others) from.forEach(doubt)
+    const result = decodeResult(bytes)
+    if (result.ok || isUnanimous || !leavesOpen(result.error)) return done.completed(tag, bytes)
+    const { error: cause } = result
+    done.failed(tag, new NitroError('Unavailable', cause.message, { executed: 'maybe', cause }))
+  }
+
+  private giveUp({ done, needed, tag }: Question): void {
+    const { asked, lastError: cause } = this
+    this.end()
+    const message = `fewer than ${needed} members have given the same answer`
+    const text = cause === undefined ? message : `${message}; ${cause.message}`
+    done.failed(tag, new NitroError('Unavailable', text, { executed: asked === 0 ? 'no' : 'maybe', cause }))
+  }
+
+  private end(): void {
+    this.question = undefined
+    this.answers = []
+    this.timer?.cancel()
+  }
+}
+
+/** Whether an error says that a copy of a command has done nothing, while another copy may do it. */
+function leavesOpen({ code, retryable }: NitroError): boolean {
+  return retryable || code === 'SessionEvicted' || code === 'LimitExceeded'
+}

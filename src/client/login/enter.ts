@@ -1,0 +1,47 @@
+/** How somebody comes in by an invite: makes a key, shows the invite to the cluster that has made it, and gets an identity. */
+import type { Certificates } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import { callOnce } from '../client.ts'
+import { contentOf, encryptionFor } from './identity.ts'
+import type { IdentityContent } from './identity.ts'
+import { nodePlatform } from '../node-client.ts'
+import type { ClientPorts } from '../options.ts'
+
+/** The parts of an invite. */
+export interface InviteParts {
+  readonly endpoints: readonly string[]
+  readonly trust: string
+  readonly number: number
+  readonly secret: Uint8Array
+}
+
+const attempts = 3
+
+/** Uses an invite. Throws `InviteInvalid`, and what `connect` throws. */
+export async function enter(
+  { endpoints, trust, number, secret }: InviteParts,
+  certificates: Certificates,
+  ports: Partial<ClientPorts> = {},
+): Promise<IdentityContent> {
+  const { key, publicKey } = certificates.newKey()
+  const encryption = encryptionFor(trust, certificates, ofAnother)
+  const { transport: given, ...others } = ports
+  const transport = given?.encrypted?.(encryption)
+  const options = {
+    ...{ endpoints, followLeader: false, encryption },
+    ports: transport === undefined ? others : { ...others, transport },
+  }
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return contentOf(await callOnce(nodePlatform, options, 'trust.enter', { number, secret, publicKey }), key)
+    } catch (error) {
+      // The invite may have been used before the member went away. For the same key it counts again, for another one it would not.
+      if (attempt === attempts || !isNitroError(error, 'ConnectionClosed')) throw error
+    }
+  }
+}
+
+function ofAnother(): NitroError {
+  const message = 'another cluster than that of the invite answers there'
+  return new NitroError('InviteInvalid', message, { details: { reason: 'of another cluster' } })
+}

@@ -1,0 +1,216 @@
+/**
+ * The identity of a client: a key, its certificate and the authority that issued it. It encrypts the client's connections, proves who the
+ * client is, and refuses whoever is no member of the cluster. Halfway through its time it gets a new certificate, with a new key.
+ */
+import { Fields, NitroError, certificateLeadMs, isMemberOf } from '../../../base/index.ts'
+import type { CertificateFacts, Certificates, Certified } from '../../../base/index.ts'
+import { isLoopback, parseAddress } from '../../../net/index.ts'
+import type { Credentials, Encryption, LinkSecurity, PlainText } from '../../../net/index.ts'
+import type { CallValue } from '../../wire/index.ts'
+
+/** What an identity consists of, as it is kept. */
+export interface IdentityContent extends Certified {
+  /** The certificate of the cluster's authority, DER. */
+  readonly authority: Uint8Array
+  /** Addresses of the members. */
+  readonly endpoints: readonly string[]
+}
+
+export interface IdentityPorts {
+  readonly certificates: Certificates
+  readonly wallMs: () => number
+  /** Keeps another content, so that the next process begins with it. */
+  readonly save?: ((content: IdentityContent) => Promise<void>) | undefined
+}
+
+/** An identity that is in use. Clients that share one also share its renewals. */
+export class Identity {
+  content: IdentityContent
+  private readonly ports: IdentityPorts
+  private shown: Credentials | undefined
+  private renewing: Promise<void> | undefined
+  /** When a member last gave a certificate, by this machine's clock, and for how long no other one is asked for. */
+  private rest = { fromMs: -Infinity, forMs: 0 }
+  private readonly listeners = new Set<() => void>()
+
+  constructor(content: IdentityContent, ports: IdentityPorts) {
+    this.content = content
+    this.ports = ports
+  }
+
+  /** The user whom the certificate names. */
+  get user(): string {
+    const { holder = '' } = this.facts
+    return holder.replace(/^user\//, '')
+  }
+
+  private get facts(): CertificateFacts {
+    return this.ports.certificates.read(this.content.certificate)
+  }
+
+  /** How long until it should be renewed, in milliseconds; 0 if it is due. */
+  get renewInMs(): number {
+    const { startMs, endMs } = this.facts
+    const nowMs = this.ports.wallMs()
+    const dueMs = (startMs + certificateLeadMs + endMs) / 2 - nowMs
+    const sinceMs = nowMs - this.rest.fromMs
+    const restMs = sinceMs >= 0 ? this.rest.forMs - sinceMs : 0
+    return Math.max(0, dueMs, restMs)
+  }
+
+  /** Key and certificates as other programs take them, PEM. */
+  get credentials(): Credentials {
+    if (this.shown === undefined) {
+      const { certificates: to } = this.ports
+      const { key, certificate, authority } = this.content
+      const chain = to.pem('certificate', certificate) + to.pem('certificate', authority)
+      this.shown = { key: to.pem('key', key), certificates: chain }
+    }
+    return this.shown
+  }
+
+  /** The certificate of the cluster's authority, PEM. */
+  get authorityPem(): string {
+    return this.ports.certificates.pem('certificate', this.content.authority)
+  }
+
+  /** The user of another certificate of the same authority; undefined for every other certificate. */
+  userOf(certificate: Uint8Array): string | undefined {
+    const { certificates } = this.ports
+    const { holder = '' } = certificates.read(certificate)
+    const isOurs = holder.startsWith('user/') && certificates.isIssuedBy(certificate, this.content.authority)
+    return isOurs ? holder.slice('user/'.length) : undefined
+  }
+
+  /**
+   * Why a certificate does not prove at this time that somebody is this user; undefined if it does. A name that ends with a slash stands
+   * for all services of a namespace.
+   */
+  judge(user: string, certificate: Uint8Array): NitroError | undefined {
+    const found = this.userOf(certificate)
+    if (user.endsWith('/') ? found?.startsWith(user) !== true : found !== user) {
+      const message = `the other end is ${found ?? 'nobody of this cluster'}, not ${user}`
+      return new NitroError('CertificateInvalid', message)
+    }
+    if (isValid(this.ports.certificates.read(certificate), this.ports.wallMs())) return undefined
+    return new NitroError(
+      'CertificateInvalid',
+      `the certificate of ${found} is not valid at this time; compare the clocks`,
+    )
+  }
+
+  /** Calls `run` after each renewal; returns a function that ends this. */
+  onRenewed(run: () => void): () => void {
+    this.listeners.add(run)
+    return () => this.listeners.delete(run)
+  }
+
+  /** The encryption of a client's connections. */
+  readonly encryption: Encryption = {
+    accepts: () => 'never',
+    dials: (address) => this.plainFor(address),
+    own: () => this.credentials,
+    judge: (theirs) => judgeMember(theirs, this.content.authority, this.ports),
+  }
+
+  /** A cluster on this machine that the identity is not for may be plain. */
+  private plainFor(address: string): PlainText {
+    return isLoopback(parseAddress(address).host) && !this.content.endpoints.includes(address) ? 'also' : 'never'
+  }
+
+  /** Gets a new certificate through `call`, once for all who ask at the same time. */
+  renew(call: (publicKey: Uint8Array) => Promise<CallValue>): Promise<void> {
+    this.renewing ??= this.renewed(call).finally(() => (this.renewing = undefined))
+    return this.renewing
+  }
+
+  private async renewed(call: (publicKey: Uint8Array) => Promise<CallValue>): Promise<void> {
+    const { certificates, save, wallMs } = this.ports
+    const { key, publicKey } = certificates.newKey()
+    const content = contentOf(await call(publicKey), key)
+    const next = certificates.read(content.certificate)
+    const [spanMs, fromMs] = [timeOf(next), wallMs()]
+    if (this.isBetterThan(next, fromMs)) {
+      this.rest = { fromMs, forMs: spanMs / 64 }
+      const message = 'the new certificate is not valid at this time, so the old one stays in use; compare the clocks'
+      throw new NitroError('CertificateInvalid', message)
+    }
+    await save?.(content)
+    // A clock that is far ahead takes every new certificate for an old one, and must not ask for the next one at once.
+    this.rest = { fromMs, forMs: spanMs / 4 }
+    this.take(content)
+  }
+
+  /**
+   * A member whose clock is wrong issues certificates that nobody else takes, so a good one is kept. In its last quarter any new one is
+   * taken, because this machine's clock may be the wrong one.
+   */
+  private isBetterThan(next: CertificateFacts, nowMs: number): boolean {
+    const { facts } = this
+    return !isValid(next, nowMs) && isValid(facts, nowMs) && facts.endMs - nowMs > timeOf(facts) / 4
+  }
+
+  /** Uses another content from now on. */
+  protected take(content: IdentityContent): void {
+    this.content = content
+    this.shown = undefined
+    for (const run of this.listeners) run()
+  }
+}
+
+function isValid({ startMs, endMs }: CertificateFacts, atMs: number): boolean {
+  return startMs <= atMs && atMs <= endMs
+}
+
+/** For how long a certificate counts after it was issued. */
+function timeOf({ startMs, endMs }: CertificateFacts): number {
+  return endMs - startMs - certificateLeadMs
+}
+
+/** The content of an identity from a node's answer. Throws `MalformedFrame`. */
+export function contentOf(answer: CallValue, key: Uint8Array): IdentityContent {
+  const fields = new Fields(answer, "the node's answer")
+  const own = (name: string): Uint8Array => Uint8Array.from(fields.bytes(name))
+  return { key, certificate: own('certificate'), authority: own('authority'), endpoints: fields.texts('endpoints') }
+}
+
+/** Whether the other end is a member: the cluster's authority says so, and the date is good. */
+function judgeMember(
+  { certificates: [own] }: LinkSecurity,
+  authority: Uint8Array,
+  { certificates, wallMs }: IdentityPorts,
+): NitroError | undefined {
+  const facts = own === undefined ? undefined : certificates.read(own)
+  if (own === undefined || facts?.holder?.startsWith('member/') !== true || !certificates.isIssuedBy(own, authority)) {
+    return new NitroError('CertificateInvalid', 'whoever answers there is no member of the cluster of this identity')
+  }
+  if (isValid(facts, wallMs())) return undefined
+  return new NitroError('CertificateInvalid', "the member's certificate is not valid at this time; compare the clocks")
+}
+
+/** The encryption of a client that somebody has told the id of the authority. Throws `InvalidArgument`. */
+export function encryptionByName(trust: string, certificates: Certificates): Encryption {
+  if (/^[0-9a-f]{32}$/.test(trust)) return encryptionFor(trust, certificates)
+  const message = `"${trust}" is no id of an authority: "nitrostate trust status" shows it, 32 digits and letters a to f`
+  throw new NitroError('InvalidArgument', message)
+}
+
+/** For clients without an identity: the other end must be a member of the cluster whose authority has this id. */
+export function encryptionFor(
+  trust: string,
+  certificates: Certificates,
+  refusal: () => NitroError = notTrusted,
+): Encryption {
+  return {
+    accepts: () => 'never',
+    dials: () => 'never',
+    judge: ({ certificates: shown }) => (isMemberOf(certificates, trust, shown) ? undefined : refusal()),
+  }
+}
+
+function notTrusted(): NitroError {
+  return new NitroError(
+    'CertificateInvalid',
+    'whoever answers there is no member of the cluster that is trusted; compare its id with "nitrostate trust status"',
+  )
+}

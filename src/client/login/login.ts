@@ -1,0 +1,234 @@
+/** The login of a client. It logs in on each connection before any request is sent, and again when that login is out of date. */
+import { NitroError, capabilities, isNitroError, timerMsMax } from '../../../base/index.ts'
+import type { Timer } from '../../../base/index.ts'
+import type { Caller } from '../../../execution/codec.ts'
+import type { RequestOptions } from '../../api/index.ts'
+import { decodeReply, ownerMessage } from '../../wire/index.ts'
+import type { CallParams, CallValue, OwnerProof } from '../../wire/index.ts'
+import type { Connection } from '../connection.ts'
+import { DeviceLogin } from './device.ts'
+import type { DeviceCredentials } from './device.ts'
+import type { ClientSettings } from '../options.ts'
+
+export type Credentials =
+  | { readonly user: string; readonly password: string }
+  | { readonly token: string }
+  | { readonly owner: OwnerProof }
+  /** The gateway's certificate lets it name somebody else. */
+  | { readonly as: { readonly user: string; readonly address?: string | undefined } }
+  | { readonly device: DeviceCredentials }
+  /** The client's certificate says who it is. */
+  | { readonly identity: true }
+
+/** Errors against which a new login may help. A request that is answered with one of them was not executed. */
+const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
+/** Errors that another node would answer too, and that a later attempt would get again. */
+const finalErrors: ReadonlySet<string> = new Set([
+  ...['AuthFailed', 'NoPasswordUser', 'InvalidAuthToken', 'PermissionDenied', 'UserNotFound', 'InviteInvalid'],
+])
+const attempts = 10
+/** When the login of a device is renewed again if it could not be. */
+const replaceAgainMs = 60_000
+
+/** Whether a login failed because of its credentials. */
+export function isRefusedLogin(error: NitroError): boolean {
+  return finalErrors.has(error.code)
+}
+
+export class ClientLogin {
+  /** The principal from the last login; undefined before the first login, and while permissions are not in force. */
+  principal: Caller | undefined
+  /** The token that replaces the password after the first login. */
+  token: string | undefined
+  private readonly settings: ClientSettings
+  private readonly credentials: Credentials
+  private renewing: Promise<void> | undefined
+  private readonly device: DeviceLogin | undefined
+  private renewal: Timer | undefined
+  private isClosed = false
+  /** The connection of the last login. */
+  private latest: Connection | undefined
+  /** The highest auth revision that a refusal named. A node that lags behind must not log the client in at an older revision. */
+  private reached = 0
+
+  constructor(settings: ClientSettings, credentials: Credentials) {
+    this.settings = settings
+    this.credentials = credentials
+    if ('token' in credentials) this.token = credentials.token
+    if ('device' in credentials) this.device = new DeviceLogin(credentials.device)
+  }
+
+  /** Logs in on a connection. Throws what the node answers, or `ConnectionClosed`, `Timeout`. */
+  async on(connection: Connection): Promise<void> {
+    this.latest = connection
+    if ('owner' in this.credentials) return this.prove(connection, this.credentials.owner)
+    if ('identity' in this.credentials) return this.show(connection, undefined)
+    if ('as' in this.credentials) return this.actFor(connection, this.credentials.as)
+    if (this.token !== undefined) {
+      try {
+        return await this.show(connection, this.token)
+      } catch (error) {
+        if (!isNitroError(error, 'InvalidAuthToken') || 'token' in this.credentials) throw error
+        this.token = undefined
+      }
+    }
+    if ('token' in this.credentials) return
+    try {
+      this.token = await this.newToken(connection, this.credentials)
+    } catch (error) {
+      // Permissions are not in force, so no login is needed and nothing is checked.
+      if (!isNitroError(error, 'AuthNotEnabled')) throw error
+      this.principal = undefined
+      return
+    }
+    await this.show(connection, this.token)
+  }
+
+  private async newToken(
+    connection: Connection,
+    credentials: { readonly user: string; readonly password: string } | { readonly device: unknown },
+  ): Promise<string> {
+    if (this.device === undefined) {
+      return tokenOf(await this.call(connection, 'auth.authenticate', { ...(credentials as CallParams) }))
+    }
+    const { token, ttlMs } = await this.device.logIn((method, params) => this.call(connection, method, params))
+    this.replaceLater(ttlMs / 2)
+    return token
+  }
+
+  /** Gets another login before the old one ends: a device that does not log in for long is forgotten, however busy it is. */
+  private replaceLater(delayMs: number): void {
+    this.renewal?.cancel()
+    if (this.isClosed) return
+    this.renewal = this.settings.ports.scheduler.after(Math.min(delayMs, timerMsMax), () => {
+      this.token = undefined
+      this.replaceLater(replaceAgainMs)
+      // What a refusal means, the next request tells whoever makes it.
+      this.renew(this.latest).catch(() => undefined)
+    })
+  }
+
+  /** Ends the renewal of logins. */
+  close(): void {
+    this.isClosed = true
+    this.renewal?.cancel()
+  }
+
+  /**
+   * Runs a request. If the request is refused because of the login, logs in anew on the current connection and runs the request again.
+   * A request that changes something is run again only if it was certainly not executed. Throws what the request throws.
+   */
+  request<T>(
+    kind: 'read' | 'change',
+    options: RequestOptions | undefined,
+    current: () => Connection | undefined,
+    run: (options: RequestOptions | undefined) => Promise<T>,
+  ): Promise<T> {
+    const { clock } = this.settings.ports
+    const untilMs = clock.monotonicMs() + (options?.timeoutMs ?? this.settings.timeoutMs)
+    // Nearly every request succeeds at once: an async function around it would cost as much as its encryption.
+    return run(options).catch(async (refusal: unknown) => {
+      let error = refusal
+      for (let attempt = 1; ; attempt++) {
+        if (!isNitroError(error) || !loginErrors.has(error.code)) throw error
+        if ((kind === 'change' && error.executed !== 'no') || attempt === attempts) throw error
+        if (clock.monotonicMs() >= untilMs) throw error
+        if (error.code === 'AuthOldRevision')
+          this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 0)
+        // Permissions are in force. A node that lags behind must find that out before it says who the client is.
+        if (error.code === 'UserEmpty') this.reached = Math.max(this.reached, 1)
+        await this.renew(current())
+        try {
+          return await run({ ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) })
+        } catch (thrown) {
+          error = thrown
+        }
+      }
+    })
+  }
+
+  /** Logs in once for all requests that were refused together. Without a connection it does nothing: the next one begins with a login. */
+  private async renew(connection: Connection | undefined): Promise<void> {
+    if (connection === undefined) return
+    this.renewing ??= this.on(connection).finally(() => (this.renewing = undefined))
+    try {
+      await this.renewing
+    } catch (error) {
+      if (!isNitroError(error) || !error.retryable) throw error
+    }
+  }
+
+  /** The owner's token is that of a member, which is for nodes alone. */
+  get usersToken(): string | undefined {
+    return 'owner' in this.credentials ? undefined : this.token
+  }
+
+  /** Gets a new token if it would soon be over: the owner's is meant for one call. */
+  async refresh(connection: Connection): Promise<void> {
+    if ('owner' in this.credentials) await this.on(connection)
+  }
+
+  private async prove(connection: Connection, owner: OwnerProof): Promise<void> {
+    if (connection.session.remote.capabilities?.includes(capabilities.ownerLogin) !== true) {
+      throw new NitroError('PermissionDenied', `${connection.address} runs a release that knows no login of the owner`)
+    }
+    const { challenge } = Object(await this.call(connection, 'auth.challenge', {})) as CallParams
+    if (!(challenge instanceof Uint8Array)) throw malformed()
+    const binding = connection.session.otherEnd.security?.binding
+    const signature = owner.sign(ownerMessage({ clusterId: owner.clusterId, challenge, binding }))
+    this.token = tokenOf(await this.call(connection, 'auth.owner', { member: owner.member, signature }))
+    this.principal = 'owner'
+  }
+
+  private async actFor(
+    connection: Connection,
+    { user, address }: { user: string; address?: string | undefined },
+  ): Promise<void> {
+    await this.show(connection, undefined, { as: user, address })
+    const { principal } = this
+    if (principal === undefined || (principal !== 'owner' && principal.user === user)) return
+    // A node that does not know this login takes the client for itself, which may do other things than the user.
+    throw new NitroError('PermissionDenied', `${connection.address} does not let the gateway act for ${user}`)
+  }
+
+  /** Without a token the node takes the user of the certificate. */
+  private async show(connection: Connection, token: string | undefined, more: CallParams = {}): Promise<void> {
+    const { user, authRevision } = Object(
+      await this.call(connection, 'auth.login', { token, atLeast: this.reached, ...more }),
+    ) as CallParams
+    if (typeof user !== 'string' || typeof authRevision !== 'number') throw malformed()
+    this.principal = user === '' ? undefined : { user, authRevision }
+  }
+
+  private call(connection: Connection, method: string, params: CallParams): Promise<CallValue> {
+    const { scheduler } = this.settings.ports
+    const { timeoutMs } = this.settings
+    return new Promise((resolve, reject) => {
+      const late = (): void => reject(new NitroError('Timeout', `no answer to ${method}`, { executed: 'no' }))
+      const timer = scheduler.after(timeoutMs, late)
+      const owner = {
+        completed: (_tag: number, payload: Uint8Array): void => {
+          timer.cancel()
+          const reply = decodeReply(payload)
+          if (reply.ok) resolve(reply.value)
+          else reject(reply.error)
+        },
+        failed: (_tag: number, error: NitroError): void => {
+          timer.cancel()
+          reject(error)
+        },
+      }
+      connection.call(method, { ...params, timeoutMs }, owner, 0)
+    })
+  }
+}
+
+function tokenOf(answer: CallValue): string {
+  const { token } = Object(answer) as CallParams
+  if (typeof token !== 'string') throw malformed()
+  return token
+}
+
+function malformed(): NitroError {
+  return new NitroError('MalformedFrame', "the node's answer is no login")
+}

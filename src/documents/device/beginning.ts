@@ -1,0 +1,57 @@
+/** What a device opens a document from. */
+import { isNitroError } from '../../../base/index.ts'
+import { Doc } from '../../../crdt/document.ts'
+import type { RequestOptions } from '../../api/index.ts'
+import type { Initial } from '../initial.ts'
+import { beginningOf } from '../log.ts'
+import type { Beginning, DocumentLog } from '../log.ts'
+import type { DocumentPorts } from '../sender.ts'
+import type { Shelf } from './shelf.ts'
+
+/** Errors with which a device goes on without the log. */
+const passing: ReadonlySet<string> = new Set([
+  'Unavailable',
+  'Timeout',
+  'ConnectionClosed',
+  'NotBootstrapped',
+  'Overloaded',
+])
+
+interface Place {
+  readonly log: DocumentLog
+  readonly ports: DocumentPorts
+}
+
+/** What the device has, or what the log has, or, without a way to the log, nothing. Only then `filling` is kept for it. */
+export async function beginOnDevice(
+  place: Place,
+  name: string,
+  shelf: Shelf,
+  filling: Initial | undefined,
+  options: RequestOptions,
+): Promise<Beginning> {
+  const { kept, left } = shelf
+  if (kept !== undefined) {
+    const { created, revision, document } = kept
+    return { created, revision, open: (writer) => Doc.decode(document, writer) }
+  }
+  // Changes that were left may tell which document they belong to.
+  const created = Math.max(0, ...left.map(({ content }) => content.created))
+  const beginning = (await readLog(place, name, options)) ?? { created, revision: 0, open: (writer) => new Doc(writer) }
+  if (filling !== undefined && beginning.created === 0 && left.length === 0) await shelf.fill(filling)
+  return beginning
+}
+
+async function readLog({ log, ports }: Place, name: string, options: RequestOptions): Promise<Beginning | undefined> {
+  const { network } = ports
+  if (network !== undefined) {
+    await network.known()
+    if (!network.isUp()) return undefined
+  }
+  try {
+    return beginningOf(await log.read(name, 0, options))
+  } catch (error) {
+    if (isNitroError(error) && passing.has(error.code)) return undefined
+    throw error
+  }
+}

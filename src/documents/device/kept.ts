@@ -1,0 +1,118 @@
+/** A prefix that a device keeps: all its documents are brought, and brought again after changes. */
+import { fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
+import { documentEventOf, documentsBounds } from '../../../execution/codec.ts'
+import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
+import { pause } from '../../waiting/index.ts'
+import type { Keeper } from './keeper.ts'
+import type { DocumentLog } from '../log.ts'
+import { Persistence } from '../patience.ts'
+import type { DocumentPorts } from '../sender.ts'
+import type { Device } from './shelf.ts'
+
+/** Changes of this time are brought together. */
+const gatherMs = 1_000
+const pageDocuments = 1_000
+
+export interface KeptParts {
+  readonly prefix: string
+  readonly log: DocumentLog
+  readonly ports: DocumentPorts
+  readonly device: Device
+  readonly keeper: Keeper
+}
+
+export class KeptPrefix implements KeptDocuments {
+  readonly fresh: Promise<void>
+  private readonly parts: KeptParts
+  private readonly changed = new Set<string>()
+  private revision = 0
+  private watch: WatchHandle | undefined
+  private isGathering = false
+  private isClosed = false
+
+  constructor(parts: KeptParts) {
+    this.parts = parts
+    this.fresh = this.begin()
+    this.fresh.catch(() => undefined)
+  }
+
+  private async begin(): Promise<void> {
+    await new Persistence(this.parts.ports, () => this.isClosed).run(() => this.bringAll())
+    if (!this.isClosed) this.follow()
+  }
+
+  /** Brings whatever differs from what is here. */
+  private async bringAll(): Promise<void> {
+    const { prefix, log, device, keeper } = this.parts
+    const gone = new Set(await device.storage.names(prefix))
+    const differing: string[] = []
+    let revision = 0
+    for (let after = '', more = true; more;) {
+      const page = await log.list(prefix, after, pageDocuments)
+      revision ||= page.revision
+      for (const { key, created, changed } of page.documents) {
+        after = latin1(key)
+        gone.delete(after)
+        const kept = await device.read(after)
+        if (kept?.created !== created || kept.revision < changed) differing.push(after)
+      }
+      more = page.more && page.documents.length > 0
+    }
+    await keeper.visit([...differing, ...gone], revision)
+    this.revision = revision
+  }
+
+  private follow(): void {
+    const { prefix, log } = this.parts
+    const [start, end] = documentsBounds(prefix)
+    const handle = log.engine.watch(
+      {
+        range: { start: fromLatin1(start), end: fromLatin1(end) },
+        fromRevision: this.revision + 1,
+        ...{ puts: true, deletes: true, emits: false, previous: false, creditBytes: 1 << 20, progressMs: 0 },
+      },
+      {
+        opened: () => undefined,
+        progress: () => undefined,
+        delivered: (delivery) => {
+          for (const { revision, events } of delivery.revisions()) {
+            this.revision = revision
+            for (const event of events) {
+              const told = documentEventOf(event)
+              if (told !== undefined) this.changed.add(latin1(told.key))
+            }
+          }
+          handle.consumed(delivery.sizeBytes)
+          void this.gather()
+        },
+        ended: (error) => {
+          this.watch = undefined
+          // Some changes are no longer told of, or not to us: look at everything again.
+          if (!isNitroError(error, 'Closed')) void pause(this.parts.ports.scheduler, gatherMs).then(() => this.begin())
+        },
+      },
+    )
+    this.watch = handle
+  }
+
+  private async gather(): Promise<void> {
+    if (this.isGathering) return
+    this.isGathering = true
+    await pause(this.parts.ports.scheduler, gatherMs)
+    this.isGathering = false
+    if (this.isClosed) return
+    const names = [...this.changed]
+    this.changed.clear()
+    await this.parts.keeper.visit(names, this.revision)
+  }
+
+  close(): Promise<void> {
+    this.isClosed = true
+    this.watch?.close()
+    return Promise.resolve()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}

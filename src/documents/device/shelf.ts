@@ -1,0 +1,219 @@
+/**
+ * The documents of a device. A record is what the log had at a revision; changes that the log lacks stand in lists beside it.
+ *
+ *   record   u8 format, uint created, uint revision, blob document, blob older, [uint time of that rewriting, blob each]
+ *
+ * `older` is the document before its history was last rewritten, empty if it never was: a list may still build on it. Those that
+ * were replaced shortly before it follow, newest first.
+ */
+import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
+import type { Doc } from '../../../crdt/document.ts'
+import type { Anchoring } from '../anchoring.ts'
+import type { Initial } from '../initial.ts'
+import { Journal, encodeItem, readJournal } from './journal.ts'
+import type { Journaled } from './journal.ts'
+import { Keeping } from './keeping.ts'
+import type { DocumentPorts } from '../sender.ts'
+import type { DocumentStorage } from './storage.ts'
+
+const recordFormat = 1
+/** A list gets its own past within two seconds. Until then the record has it, however often it is rewritten. */
+const olderMs = 5_000
+const olderMax = 8
+
+/** What a device keeps of a document. */
+export interface Kept {
+  /** 0 if the log had none. */
+  readonly created: number
+  readonly revision: number
+  /** As `Doc.encode` writes it. */
+  readonly document: Uint8Array
+  /** Newest first. */
+  readonly older: readonly Uint8Array[]
+  /** When the history was last rewritten; 0 for never. */
+  readonly rewrittenAt: number
+}
+
+type Present = Omit<Kept, 'older' | 'rewrittenAt'>
+
+/** What an opening has left that is over. */
+export interface Left {
+  readonly journal: Journal
+  readonly content: Journaled
+}
+
+export class Device {
+  readonly storage: DocumentStorage
+  private readonly logger: Logger
+
+  constructor(storage: DocumentStorage, logger: Logger) {
+    this.storage = storage
+    this.logger = logger
+  }
+
+  async read(name: string): Promise<Kept | undefined> {
+    const record = await this.storage.read(name)
+    if (record === undefined) return undefined
+    const reader = new ByteReader(record)
+    const format = reader.u8()
+    if (format !== recordFormat) {
+      throw new NitroError(
+        'UnsupportedFormat',
+        `a document of format ${format} on this device; a newer release wrote it`,
+      )
+    }
+    const kept = { created: reader.uint(), revision: reader.uint(), document: reader.blob() }
+    const older = [reader.blob()]
+    const rewrittenAt = reader.remaining > 0 ? reader.uint() : 0
+    while (reader.remaining > 0) older.push(reader.blob())
+    return { ...kept, older, rewrittenAt }
+  }
+
+  /** Replaces the record, unless another process has written a newer one. `rewrittenAt`: the time, if it has a new history. */
+  async write(name: string, { created, revision, document }: Present, rewrittenAt: number | undefined): Promise<void> {
+    const there = await this.read(name)
+    if (there !== undefined && there.revision > revision) return
+    const writer = new ByteWriter(document.length + 32)
+    writer.u8(recordFormat)
+    writer.uint(created)
+    writer.uint(revision)
+    writer.blob(document)
+    let older = there?.older ?? []
+    if (there !== undefined && rewrittenAt !== undefined)
+      older = [there.document, ...(rewrittenAt - there.rewrittenAt < olderMs ? older : [])]
+    writer.blob(older[0] ?? emptyBytes)
+    writer.uint(rewrittenAt ?? there?.rewrittenAt ?? 0)
+    for (const one of older.slice(1, olderMax)) writer.blob(one)
+    await this.storage.write(name, writer.take())
+  }
+
+  /** Takes a document for an opening. */
+  async open(name: string): Promise<Shelf> {
+    const { storage } = this
+    const failed = (error: unknown): void => {
+      this.logger.error(
+        { reason: messageOf(error) },
+        'this device could not keep a change of a document; it is sent all the same',
+      )
+    }
+    const journal = new Journal(await storage.begin(name), failed)
+    const shelf = new Shelf(this, name, await this.read(name), journal, failed)
+    await shelf.takeOver()
+    return shelf
+  }
+}
+
+/** One document of a device, as an opening holds it. */
+export class Shelf {
+  readonly kept: Kept | undefined
+  readonly journal: Journal
+  /** Changes of others that this opening sends, as long as the log lacks some. */
+  left: Left[] = []
+  private readonly device: Device
+  private readonly name: string
+  private readonly failed: (error: unknown) => void
+  /** The last writing of the record. It waits for no list, as lists wait for it. */
+  private writing: Promise<void> = Promise.resolve()
+  private work: Promise<void> = Promise.resolve()
+
+  constructor(
+    device: Device,
+    name: string,
+    kept: Kept | undefined,
+    journal: Journal,
+    failed: (error: unknown) => void,
+  ) {
+    this.device = device
+    this.name = name
+    this.kept = kept
+    this.journal = journal
+    this.failed = failed
+  }
+
+  /** Begins to keep what an opening has. */
+  keep(anchoring: Anchoring, ports: DocumentPorts, isQuiet: boolean, lost: (copy: Doc) => void): Keeping {
+    return new Keeping(anchoring, this, ports, isQuiet, lost)
+  }
+
+  /** Takes over what openings have left that are over. */
+  async takeOver(): Promise<void> {
+    const left: Left[] = []
+    for (const list of await this.device.storage.takeOver(this.name)) {
+      const content = readJournal(await list.items())
+      if (content === undefined) await list.close()
+      else {
+        const journal = new Journal(list, this.failed)
+        journal.begin(content.writer)
+        left.push({ journal, content })
+      }
+    }
+    // Whose changes another one has made again.
+    const replaced = new Set(left.flatMap(({ content }) => content.instead))
+    for (const one of left) {
+      if (replaced.has(one.content.writer)) await one.journal.clear()
+      else if (one.content.isInitial) this.left.unshift(one)
+      else this.left.push(one)
+    }
+  }
+
+  /** Keeps what fills the document, in a list of its own, as its writer is nobody here. */
+  async fill({ writer, update }: Initial): Promise<void> {
+    const list = await this.device.storage.begin(this.name)
+    const content = { isInitial: true, created: 0, writer, sent: 0, instead: [], updates: [update] }
+    await list.append(encodeItem(content))
+    const journal = new Journal(list, this.failed)
+    journal.begin(writer)
+    this.left.unshift({ journal, content })
+  }
+
+  /**
+   * Keeps what the log has. After that the lists of the writers `done` can go, whose changes are all in there, and that of this opening
+   * if it `isClean`.
+   */
+  save(
+    kept: Present,
+    rewrittenAt: number | undefined,
+    writers: ReadonlySet<number>,
+    isClean: () => boolean,
+  ): Promise<void> {
+    const written = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
+    this.writing = written.catch(() => undefined)
+    // Changes that build on another history could not be opened without it.
+    if (rewrittenAt !== undefined) this.journal.after(this.writing)
+    return this.run(async () => {
+      await written
+      // What was made again has to be in its new list before the old one goes.
+      await this.journal.flush()
+      const done = this.left.filter(({ content }) => writers.has(content.writer))
+      this.left = this.left.filter((one) => !done.includes(one))
+      await Promise.all(done.map(({ journal }) => journal.clear()))
+      if (isClean()) await this.journal.clear()
+    })
+  }
+
+  /** Removes the list of a writer whose changes nobody can send any more. */
+  drop(one: Left): void {
+    this.left = this.left.filter((other) => other !== one)
+    void one.journal.clear()
+  }
+
+  /** The document is gone, and with it everything that this device had of it. */
+  forget(): Promise<void> {
+    return this.run(async () => {
+      await this.writing
+      await this.device.storage.remove(this.name)
+      await Promise.all([this.journal, ...this.left.map(({ journal }) => journal)].map((journal) => journal.clear()))
+    })
+  }
+
+  private run(work: () => Promise<void>): Promise<void> {
+    this.work = this.work.then(work).catch(this.failed)
+    return this.work
+  }
+
+  async close(): Promise<void> {
+    await this.work
+    await Promise.all([this.journal, ...this.left.map(({ journal }) => journal)].map((journal) => journal.close()))
+  }
+}

@@ -1,0 +1,329 @@
+/**
+ * Serves the requests of operators, from every source: the local `admin`, a client's call, the server's HTTP.
+ *
+ * Only the leader makes changes. A node that does not lead passes a change on to the leader; a change is passed on only once.
+ */
+import { NitroError, emptyBytes, hashText, hex, isNitroError } from '../../../base/index.ts'
+import { emptyProgramSet, flagsUpTo, lacking, namesOf } from '../../../execution/index.ts'
+import type { OtherEnd } from '../../../net/index.ts'
+import type { HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role, WatchList } from '../../api/index.ts'
+import {
+  backup,
+  callOnce,
+  decodeOffer,
+  isClaimed,
+  memberById,
+  memberByName,
+  memberRole,
+  planAdd,
+  planPromote,
+  planRemove,
+  planReplace,
+  planUpdate,
+} from '../../replica/index.ts'
+import type { Group, Replica } from '../../replica/index.ts'
+import { nextTurn, pause } from '../../waiting/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
+import { joinCluster } from './joining.ts'
+import type { UseInvite } from './joining.ts'
+import { count, movedTo, newAddress, newName, optionalText, targetOf, text } from './params.ts'
+import { version } from '../version.ts'
+import { watchList } from './watch-list.ts'
+
+const changeTimeoutMs = 10_000
+const changePauseMs = 100
+/** How long a node that has ended waits for answers to the calls that it passed on. */
+const answersWithinMs = 2_000
+const answersPauseMs = 10
+/** Errors after which a change is tried again: nothing was executed, and the cause may go away soon. */
+const changeRetries: ReadonlySet<string> = new Set(['NotLeader', 'MembershipChangePending'])
+
+export class AdminService {
+  private readonly replica: Replica
+  private readonly memberToken: () => string | undefined
+  /** Calls that were passed on and are not answered yet. */
+  private readonly passedOn = new Set<Promise<CallValue>>()
+
+  /** Uses an invite for a machine; set by the node that this service belongs to. Throws `InviteInvalid`. */
+  admitted: UseInvite = () => Promise.reject(new NitroError('InviteInvalid', 'this node knows no invites'))
+
+  /** When the first of the node's certificates ends; set by the node, too. */
+  certificateEndMs: () => number | undefined = () => undefined
+
+  /** `memberToken` gives the token that proves to another member that this member has checked the caller. */
+  constructor(replica: Replica, memberToken: () => string | undefined) {
+    this.replica = replica
+    this.memberToken = memberToken
+  }
+
+  private get group(): Group {
+    const { group } = this.replica
+    if (group === undefined) throw this.replica.notThereYet()
+    return group
+  }
+
+  /** Address of the leader that this node follows; empty when the node knows no leader. */
+  leaderAddress(): string {
+    const { group } = this.replica
+    return group === undefined ? '' : (memberById(group.configuration, group.leaderId)?.address ?? '')
+  }
+
+  /** Runs a call by name, as clients send it. Throws NitroError. */
+  async call(method: string, params: CallParams): Promise<CallValue> {
+    switch (method) {
+      case 'status':
+        return statusValue(this.status())
+      case 'members':
+        return this.members().map((member) => ({ ...member }))
+      case 'hash':
+        return { ...(await this.hash()) }
+      case 'card':
+        return { ...this.card() }
+      case 'watches': {
+        const list = this.watches()
+        return { ...list, watches: list.watches.map((one) => ({ ...one })) }
+      }
+      case 'changeMembers':
+        return this.changeMembers(params)
+      case 'addMember':
+      case 'promoteMember':
+      case 'updateMember':
+      case 'removeMember':
+      case 'replaceMember':
+      case 'transferLeadership':
+      case 'join':
+        return this.onLeader(method, params)
+      default:
+        throw new NitroError('UnknownMethod', `there is no call ${method}`)
+    }
+  }
+
+  /** Asks the leader until the deadline, even if the leader changes meanwhile. A call that was passed on is not passed on again. */
+  private async onLeader(method: string, wish: CallParams): Promise<CallValue> {
+    const params = takesOut(method) ? this.aimed(wish) : wish
+    const { clock, scheduler } = this.replica.ports
+    const patienceMs = Math.min(count(params, 'timeoutMs') ?? changeTimeoutMs, changeTimeoutMs)
+    const untilMs = clock.monotonicMs() + patienceMs
+    for (;;) {
+      try {
+        return await this.onLeaderOnce(method, params)
+      } catch (error) {
+        const again = isNitroError(error) && changeRetries.has(error.code) && params['forwarded'] !== true
+        if (!again || this.replica.ended || clock.monotonicMs() + changePauseMs >= untilMs) throw error
+      }
+      await pause(scheduler, changePauseMs)
+    }
+  }
+
+  /** Adds the id of the member to remove: if the call arrives late, the name may already belong to the member's successor. */
+  private aimed(params: CallParams): CallParams {
+    const member = memberByName(this.group.configuration, text(params, 'name'))
+    return params['id'] !== undefined || member === undefined ? params : { ...params, id: member.id }
+  }
+
+  private async onLeaderOnce(method: string, params: CallParams): Promise<CallValue> {
+    const { group } = this
+    if (group.isLeader) {
+      const successor = await this.leaveFirst(group, method, params)
+      if (successor === undefined) return this.change(group, method, params)
+    }
+    const address = this.leaderAddress()
+    if (address === '') throw new NitroError('NotLeader', 'no leader is known: is a majority of members up?')
+    if (params['forwarded'] === true) throw new NitroError('NotLeader', `${this.replica.options.name} does not lead`)
+    const { ports, startId } = this.replica
+    const passed = { ...params, token: this.memberToken(), forwarded: true }
+    const verify = (other: OtherEnd): NitroError | undefined => this.replica.handshakes.judgeAsked(other)
+    const answer = callOnce({ ports, startId, address, timeoutMs: changeTimeoutMs, verify }, method, passed)
+    this.passedOn.add(answer)
+    try {
+      return await answer
+    } finally {
+      this.passedOn.delete(answer)
+    }
+  }
+
+  /**
+   * Resolves when every call that was passed on is answered and its caller told, or when the time limit is over. It is for a node that
+   * has ended: one of these calls may be the very call that removed this node.
+   */
+  async answered(): Promise<void> {
+    const { clock, scheduler } = this.replica.ports
+    const untilMs = clock.monotonicMs() + answersWithinMs
+    while (this.passedOn.size > 0 && clock.monotonicMs() < untilMs) {
+      await pause(scheduler, answersPauseMs)
+    }
+  }
+
+  /** A leader that is to be removed first hands leadership over, so that the cluster need not wait for an election. */
+  private async leaveFirst(group: Group, method: string, params: CallParams): Promise<string | undefined> {
+    const self = this.replica.options.name
+    if (!takesOut(method) || params['name'] !== self) return undefined
+    if (group.configuration.confState.voters.length === 1) return undefined
+    return group.ordering.transfer(undefined)
+  }
+
+  private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
+    const { ordering } = group
+    switch (method) {
+      case 'addMember':
+        await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
+        return null
+      case 'updateMember':
+        await ordering.change((view) => planUpdate(view, text(params, 'name'), newAddress(params)))
+        return null
+      case 'promoteMember':
+        await ordering.change((view) => planPromote(view, text(params, 'name')))
+        return null
+      case 'removeMember':
+        await ordering.change((view) => planRemove(view, text(params, 'name'), count(params, 'id')))
+        return null
+      case 'replaceMember':
+        await ordering.change((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
+        return null
+      case 'transferLeadership':
+        return ordering.transfer(optionalText(params, 'to'))
+      default:
+        return joinCluster(this.replica, group, params, this.admitted)
+    }
+  }
+
+  /** Makes a change that the operator has signed. Every member can have it ordered. */
+  private async changeMembers({ signed: bytes }: CallParams): Promise<CallValue> {
+    const { signed } = this.group.ordering
+    if (signed === undefined) {
+      throw new NitroError('ProtocolMismatch', "this cluster runs Raft, whose members change without an operator's key")
+    }
+    if (!(bytes instanceof Uint8Array)) throw new NitroError('InvalidArgument', 'changeMembers: signed must be bytes')
+    const done = signed.change(Uint8Array.from(bytes)).then(() => null)
+    this.passedOn.add(done)
+    return done.finally(() => this.passedOn.delete(done))
+  }
+
+  /** What the operator signs of this node, and of its cluster. */
+  card(): NodeCard {
+    const { group, vault } = this.replica
+    const { clusterId = emptyBytes, incarnation, name } = vault.identity
+    const epoch = group?.ordering.signed?.epoch ?? 0
+    return { name, incarnation, clusterId, epoch, keys: vault.keys.pair.publicKeys }
+  }
+
+  /** Facts of this node that are very cheap to get. */
+  position(): NodePosition {
+    const { group, vault } = this.replica
+    const machine = group?.applier.machine
+    return {
+      id: vault.identity.raftId ?? 0,
+      leaderId: group?.leaderId ?? 0,
+      term: group?.ordering.term ?? 0,
+      revision: machine?.revision ?? 0,
+      compactRevision: machine?.compactRevision ?? 0,
+    }
+  }
+
+  status(): NodeStatus {
+    const { replica } = this
+    const { group, vault, options } = replica
+    const { identity } = vault
+    const machine = group?.applier.machine
+    const offer = decodeOffer(replica.own.bytes)
+    const evidence = group?.ordering.evidence
+    const certificateEndMs = this.certificateEndMs()
+    return {
+      name: options.name,
+      id: identity.raftId ?? 0,
+      role: this.role(),
+      version,
+      clusterId: hex(identity.clusterId ?? emptyBytes),
+      incarnation: hex(identity.incarnation),
+      address: options.address,
+      term: group?.ordering.term ?? 0,
+      leader: group === undefined ? '' : group.nameOf(group.leaderId),
+      commitIndex: group?.ordering.commitIndex ?? 0,
+      appliedIndex: machine?.appliedIndex ?? 0,
+      durableAppliedIndex: group?.flusher.durable.index ?? 0,
+      firstIndex: group?.parts.log.firstIndex() ?? 0,
+      lastIndex: group?.parts.log.lastIndex() ?? 0,
+      revision: machine?.revision ?? 0,
+      keys: machine?.keyCount ?? 0,
+      sessions: machine?.sessionCount ?? 0,
+      active: namesOf(machine?.activation.active ?? emptyProgramSet),
+      offered: namesOf(offer),
+      // Members that may lie can't have the others.
+      heldBack: options.consensus === 'bft' ? [] : lacking({ programs: [], flags: flagsUpTo() }, offer),
+      stateHash: machine === undefined || group?.applier.atBoundary !== true ? '' : hashText(machine.stateHash()),
+      logBytes: group?.parts.log.retainedBytes ?? 0,
+      lateMs: Math.round(group?.lateness.lastMs ?? 0),
+      worstLateMs: Math.round(group?.lateness.worstMs ?? 0),
+      uptimeMs: Math.round(replica.ports.clock.monotonicMs() - replica.startedMs),
+      ready: replica.ready,
+      waiting: replica.waitingFor,
+      ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
+      ...(evidence === undefined ? {} : { evidence }),
+    }
+  }
+
+  private role(): Role {
+    const { group, vault } = this.replica
+    if (this.replica.ended) return 'stopped'
+    if (group === undefined) return vault.identity.stage === 'joining' ? 'joining' : 'bootstrapping'
+    const { role } = group.ordering.status()
+    if (role === 'leader') return 'leader'
+    if (role === 'candidate') return role
+    const known = memberById(group.configuration, group.parts.raftId) !== undefined
+    return known && memberRole(group.configuration, group.parts.raftId) !== 'learner' ? 'follower' : 'learner'
+  }
+
+  /** The configuration as this node has applied it. */
+  members(): readonly MemberInfo[] {
+    const { group } = this
+    const view = group.ordering.view()
+    return group.configuration.members.map((member) => ({
+      name: member.name,
+      id: member.id,
+      address: member.address,
+      incarnation: isClaimed(member) ? hex(member.incarnation) : '',
+      role: memberRole(group.configuration, member.id),
+      connected: view.connected(member.id),
+      leader: member.id === group.leaderId,
+      match: member.id === group.parts.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
+    }))
+  }
+
+  watches(): WatchList {
+    return watchList(this.group.watches.list())
+  }
+
+  /** The current state hash, taken between two entries. */
+  async hash(): Promise<HashInfo> {
+    const { group, replica } = this
+    while (!group.applier.atBoundary && !group.halted) {
+      await nextTurn(replica.ports.scheduler)
+    }
+    const { machine } = group.applier
+    if (machine === undefined || !group.applier.atBoundary) {
+      throw new NitroError('Unavailable', 'this node is repairing its state')
+    }
+    return {
+      name: replica.options.name,
+      index: machine.appliedIndex,
+      revision: machine.revision,
+      hash: hashText(machine.stateHash()),
+    }
+  }
+
+  /** Everything that this node has applied, as snapshot chunks. Throws `Unavailable` while the node can't provide it. */
+  async *snapshot(): AsyncGenerator<Uint8Array> {
+    yield* backup(this.replica.ports.crypto, this.group.flusher)
+  }
+}
+
+/** Whether a call removes a member's process from the cluster. */
+function takesOut(method: string): boolean {
+  return method === 'removeMember' || method === 'replaceMember'
+}
+
+function statusValue(status: NodeStatus): CallValue {
+  const { active, offered, heldBack = [], evidence, ...facts } = status
+  const value = { ...facts, active: [...active], offered: [...offered], heldBack: [...heldBack] }
+  return evidence === undefined ? value : { ...value, evidence }
+}

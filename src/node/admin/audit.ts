@@ -1,0 +1,132 @@
+/**
+ * Appends the administrative acts of this member to the stream `nitro/audit`, as MessagePack, which apps read.
+ *
+ * Whoever reaches a port can be refused, and strangers must not write to the log: their refusals are left out. Of those of others some a
+ * minute get there and the rest is counted, so that nobody pushes what was done out of the stream.
+ */
+import { hex, isNitroError, messageOf } from '../../../base/index.ts'
+import type { Logger, Random, Scheduler } from '../../../base/index.ts'
+import { auditStream } from '../../../execution/index.ts'
+import type { Act, EventStreams, NewStreamEvent } from '../../api/index.ts'
+import { encodeMsgpack } from '../../wire/index.ts'
+
+const waitingMax = 1000
+const refusalsMax = 60
+const refusalsEveryMs = 60_000
+const objectLengthMax = 1024
+const refusedObjectLengthMax = 128
+const againMs = 1000
+const closingMs = 1000
+
+export interface AuditOptions {
+  readonly member: string
+  readonly streams: Pick<EventStreams, 'append'>
+  readonly scheduler: Scheduler
+  readonly random: Random
+  readonly logger: Logger
+}
+
+export class Audit {
+  private readonly options: AuditOptions
+  private readonly waiting: NewStreamEvent[] = []
+  private sending: Promise<void> | undefined
+  /** The refusals of the present minute; undefined between such minutes. */
+  private refusals: number | undefined
+  /** Acts that the stream will not get. */
+  private missed = 0
+  private endMinute: (() => void) | undefined
+  private endPause: (() => void) | undefined
+  private isClosed = false
+
+  constructor(options: AuditOptions) {
+    this.options = options
+  }
+
+  add({ index, object, ...act }: Act): void {
+    const isDone = act.outcome === 'done'
+    if (this.isClosed || (!isDone && act.by === 'nothing')) return
+    if (!isDone && this.refusals === undefined) this.beginMinute()
+    if (!isDone) this.refusals = (this.refusals ?? 0) + 1
+    if (this.waiting.length >= waitingMax || (!isDone && (this.refusals ?? 0) > refusalsMax)) {
+      this.missed++
+      return
+    }
+    const cut = object.slice(0, isDone ? objectLengthMax : refusedObjectLengthMax)
+    this.put({ ...act, object: cut, ...(index === undefined ? {} : { index }) })
+  }
+
+  /** Gives what waits a moment to get into the log. */
+  async close(): Promise<void> {
+    this.endMinute?.()
+    this.stop()
+    if (this.sending === undefined) return
+    await Promise.race([this.sending, this.pause(closingMs)])
+    this.endPause?.()
+  }
+
+  /** Nothing is tried again. */
+  stop(): void {
+    this.isClosed = true
+    this.endMinute?.()
+    this.endPause?.()
+  }
+
+  private beginMinute(): void {
+    const timer = this.options.scheduler.after(refusalsEveryMs, () => this.endMinute?.())
+    this.endMinute = () => {
+      timer.cancel()
+      this.endMinute = this.refusals = undefined
+      this.tellMissed()
+    }
+  }
+
+  private tellMissed(): void {
+    if (this.missed === 0 || this.isClosed || this.waiting.length >= waitingMax) return
+    const count = this.missed
+    this.missed = 0
+    this.put({ act: 'audit.missed', count })
+  }
+
+  private put(fields: Readonly<Record<string, string | number>>): void {
+    const { member, random } = this.options
+    // With an id, an append whose answer was lost can be repeated.
+    this.waiting.push({ value: encodeMsgpack({ ...fields, member }), key: member, id: hex(random.bytes(12)) })
+    this.sending ??= this.send()
+  }
+
+  private async send(): Promise<void> {
+    const { logger, streams } = this.options
+    while (this.waiting.length > 0) {
+      const events = this.waiting.slice(0, waitingMax / 4)
+      try {
+        await streams.append(auditStream, events)
+      } catch (error) {
+        if (this.isClosed) break
+        if (!isLasting(error)) {
+          await this.pause(againMs)
+          continue
+        }
+        // Until all members know streams, the lines of their logs are all there is.
+        if (!isNitroError(error, 'UnknownProgram'))
+          logger.warn({ reason: messageOf(error) }, 'acts are missing in the audit stream')
+      }
+      this.waiting.splice(0, events.length)
+      if (this.refusals === undefined) this.tellMissed()
+    }
+    this.sending = undefined
+  }
+
+  private pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.options.scheduler.after(ms, resolve)
+      this.endPause = () => {
+        timer.cancel()
+        resolve()
+      }
+    })
+  }
+}
+
+function isLasting(error: unknown): boolean {
+  return !isNitroError(error) || ['UnknownProgram', 'LimitExceeded', 'Closed', 'Removed'].includes(error.code)
+}

@@ -1,0 +1,108 @@
+/** How the leader lets a process in that wants to be a member. */
+import { Fields, NitroError, equalBytes, flagNumbers } from '../../../base/index.ts'
+import { emptyProgramSet } from '../../../execution/index.ts'
+import {
+  decodeOffer,
+  encodeConfiguration,
+  isClaimed,
+  memberByName,
+  placeFor,
+  planJoin,
+  reservedPlace,
+} from '../../replica/index.ts'
+import type { Configuration, Founder, Group, Member, Replica } from '../../replica/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
+import { count, newAddress, newName, optionalText, targetOf } from './params.ts'
+
+/** Uses an invite for a machine, unless `check` throws. `taker` tells one machine from another. Throws `InviteInvalid`. */
+export type UseInvite = (invite: Fields, taker: Uint8Array, check: () => void) => Promise<{ readonly learner: boolean }>
+
+/** Admits a process, at its second call: the first one only shows it the place that it may claim. */
+export async function joinCluster(
+  replica: Replica,
+  group: Group,
+  params: CallParams,
+  useInvite: UseInvite,
+): Promise<CallValue> {
+  const name = newName(params)
+  const { incarnation } = params
+  if (!(incarnation instanceof Uint8Array) || incarnation.length !== 16) {
+    throw new NitroError('InvalidArgument', 'join: incarnation must be 16 bytes')
+  }
+  const request = {
+    name,
+    incarnation: Uint8Array.from(incarnation),
+    address: newAddress(params),
+    target: targetOf(params),
+    ...keysOf(replica, group, params),
+  }
+  const { signed } = group.ordering
+  if (signed !== undefined) return admittedBySignature(group, request, signed.proof)
+  const invite = params['invite'] === undefined ? undefined : new Fields(params['invite'], 'an invite')
+  const invited = invite && (await useInvite(invite, incarnation, () => mustBeFree(group.configuration, request)))
+  if (invited === undefined) mustBeReserved(replica, group, request)
+  else if (invited.learner) request.target = 'learner'
+  const offer = params['offer'] instanceof Uint8Array ? decodeOffer(params['offer']) : emptyProgramSet
+  const unable = replica.handshakes.judgeNewcomer(name, [optionalText(params, 'machine') ?? ''], offer)
+  if (unable !== undefined) throw unable
+  const place = count(params, 'place')
+  let shown = 0
+  await group.ordering.change((view) => {
+    shown = placeFor(view.configuration, request)
+    const plan = planJoin(view, { ...request, place: place ?? shown })
+    return place === undefined && admitted(view.configuration, request) === undefined ? undefined : plan
+  })
+  const member = admitted(group.configuration, request)
+  if (member === undefined && place === undefined) return { place: shown }
+  if (member === undefined) throw new NitroError('ProposalDropped', `${name} was not admitted; ask again`)
+  return { id: member.id, configuration: encodeConfiguration(group.configuration) }
+}
+
+/** The keys of a newcomer, once the member table can have them. Throws `Unavailable` while the newcomer could not know the others. */
+function keysOf(replica: Replica, group: Group, { keys }: CallParams): { readonly keys?: Uint8Array } {
+  if (!(keys instanceof Uint8Array) || group.machine?.activation.flagOn(flagNumbers.ground) !== true) return {}
+  if (replica.ports.mustEncrypt?.() === true && group.configuration.members.some(isUnknown)) {
+    throw new NitroError('Unavailable', 'the keys of some members are not in the log yet; ask again')
+  }
+  return { keys: Uint8Array.from(keys) }
+}
+
+/** Invited machines take the names of their hosts, and those are often alike. Such a machine has lost no directory. */
+function mustBeFree(configuration: Configuration, request: Founder): void {
+  const { name } = request
+  const member = memberByName(configuration, name)
+  if (member === undefined || !isClaimed(member) || admitted(configuration, request) !== undefined) return
+  const message = `another member is called ${name} already; the invite was not used`
+  throw new NitroError('IdentityLost', message, { details: { name, isTaken: true } })
+}
+
+/** Throws unless a process may join without an invite. */
+function mustBeReserved(replica: Replica, group: Group, request: Founder): void {
+  if (replica.ports.mustEncrypt?.() === true) {
+    const message = 'this cluster lets machines in by invite alone: run "nitrostate invite" on a member'
+    throw new NitroError('InviteInvalid', message, { details: { reason: 'missing' } })
+  }
+  if (group.applier.machine?.auth.enabled !== true || reservedPlace(group.configuration, request) !== undefined) return
+  const message = `permissions are in force: root must reserve a place for ${request.name} first`
+  throw new NitroError('PermissionDenied', message)
+}
+
+/** Lets in whom the operator has made a member. */
+function admittedBySignature({ configuration }: Group, request: Founder, proof: Uint8Array): CallValue {
+  const { address, name } = request
+  const member = admitted(configuration, request)
+  if (member !== undefined) return { id: member.id, configuration: encodeConfiguration(configuration), proof }
+  const verb = memberByName(configuration, name) === undefined ? 'add' : 'replace'
+  const message = `${name} is no member yet: run "nitrostate member ${verb} ${name} ${address} --operator-key FILE"`
+  throw new NitroError('Unavailable', message)
+}
+
+function admitted(configuration: Configuration, process: Founder): Member | undefined {
+  const member = memberByName(configuration, process.name)
+  return member !== undefined && equalBytes(member.incarnation, process.incarnation) ? member : undefined
+}
+
+/** Whether the cluster does not know a member by its keys yet. */
+function isUnknown(member: Member): boolean {
+  return isClaimed(member) && member.keys === undefined
+}

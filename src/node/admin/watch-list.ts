@@ -1,0 +1,38 @@
+/** The answer of `admin.watches()`. A node may have 100,000 watches, so one pass keeps the few that are furthest behind. */
+import { fromLatin1 } from '../../../base/index.ts'
+import { documentNames } from '../../../execution/index.ts'
+import type { WatchInfo, WatchList } from '../../api/index.ts'
+import type { OpenWatch } from '../../replica/index.ts'
+
+const listedMax = 200
+/** With it, an answer stays below 250 kB. */
+const keyBytesMax = 512
+
+export function watchList(watches: Iterable<OpenWatch>, listed = listedMax): WatchList {
+  let worst: OpenWatch[] = []
+  let [count, slow, least] = [0, 0, -1]
+  const cut = (): OpenWatch[] => worst.sort((one, other) => other.behind - one.behind).slice(0, listed)
+  for (const watch of watches) {
+    count++
+    if (watch.isSlow) slow++
+    if (watch.behind <= least || worst.push(watch) < 2 * listed) continue
+    worst = cut()
+    least = worst.at(-1)?.behind ?? least
+  }
+  return { count, slow, watches: cut().map(infoOf) }
+}
+
+function infoOf({ outlet, caller, spec, behind, isSlow }: OpenWatch): WatchInfo {
+  const names = documentNames(spec.start, spec.end)
+  const [start, end = ''] = names ?? [spec.start, spec.end]
+  return {
+    client: outlet.client?.name ?? '',
+    address: outlet.client?.address ?? '',
+    user: caller === 'owner' ? '' : caller.user,
+    of: names === undefined ? 'keys' : 'documents',
+    start: fromLatin1(start.slice(0, keyBytesMax)),
+    end: fromLatin1(end.slice(0, keyBytesMax)),
+    behind,
+    slow: isSlow,
+  }
+}
