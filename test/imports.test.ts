@@ -205,6 +205,35 @@ describe('imports', () => {
   })
 })
 
+describe('the engine and its guests', () => {
+  const guests = /^src\/(?:service|runner|gateway|dashboard)\//
+  /** What puts both together. */
+  const hosts = /^src\/(?:server|cli|testing|bundling)\//
+  const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
+
+  const links = (): (Import & { readonly to: string })[] =>
+    typescript()
+      .filter(({ path }) => /^(?:base|consensus|crdt|execution|net|src)\//.test(path))
+      .flatMap(importsOf)
+      .filter(({ target }) => target.startsWith('.'))
+      .map((one) => ({ ...one, to: join(dirname(one.from), one.target) }))
+
+  test('the engine imports nothing of a guest, not even a type, and neither imports a host', () => {
+    const below = links().filter(({ from }) => !hosts.test(from))
+    const wrong = below.filter(({ from, to }) => hosts.test(to) || (guests.test(to) && !guests.test(from)))
+    expect(wrong.map(({ place, to }) => `${place} imports ${to}`)).toEqual([])
+    expect(below.some(({ to }) => guests.test(to))).toBe(true)
+  })
+
+  test('of the inside of a node, guests take only types, codecs and `openNode`, when they need it', () => {
+    const taken = links().filter(
+      ({ from, to, typesOnly }) => guests.test(from) && insides.test(to) && !typesOnly && !to.endsWith('codec.ts'),
+    )
+    expect(taken.map(({ from, to }) => [from, to])).toEqual([['src/service/state.ts', 'src/node/index.ts']])
+    expect(readSource('src/service/state.ts').text).toContain("const { openNode } = await import('../node/index.ts')")
+  })
+})
+
 type Outputs = Metafile['outputs']
 
 /** The sources of which something is in an output. */
