@@ -1,6 +1,6 @@
 /**
  * What was on disk at each moment of a trace: records of the log and slots of the witness, in the formats of
- * src/storage/README.md. A write counts as on disk once a sync of its file, begun after the write had returned, has returned 0, or
+ * src/storage/log/README.md. A write is on disk once a sync of its file, begun after the write had returned, has returned 0, or
  * when it has returned itself if the file was opened with O_DSYNC; in a new segment only when the file has its name, and the
  * directory was synced after that.
  */
