@@ -29,7 +29,7 @@ export const metricTable = {
   nitrostate_store_leases: ['gauge', 'Leases that have not ended.'],
   nitrostate_store_streams: ['gauge', 'Streams of events.'],
   nitrostate_store_stream_bytes: ['gauge', 'Length of the events that all streams keep.'],
-  nitrostate_documents_count: ['gauge', 'Documents in the store.'],
+  nitrostate_store_documents: ['gauge', 'Documents in the store.'],
   nitrostate_documents_updates: ['gauge', 'Updates that are in no folded document yet.'],
   nitrostate_documents_updates_bytes: ['gauge', 'Length of these updates.'],
   nitrostate_documents_folds_total: ['counter', 'Documents that this node folded as the leader.'],

@@ -51,7 +51,7 @@ export class Folds {
       updates += document.updates
       bytes += document.updateBytes
     }
-    ports.metrics.set('nitrostate_documents_count', known.count)
+    ports.metrics.set('nitrostate_store_documents', known.count)
     ports.metrics.set('nitrostate_documents_updates', updates)
     ports.metrics.set('nitrostate_documents_updates_bytes', bytes)
   }

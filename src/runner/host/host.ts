@@ -201,7 +201,7 @@ class OneHost implements RunningHost {
     )
     for (const { pid, tag } of machine.processes.tagged()) {
       if (!tag.startsWith(`${machine.id}/`) || own.includes(tag)) continue
-      logger.warn({ process: pid, instance: tag }, 'a process that belongs to no instance is killed')
+      logger.warn({ instancePid: pid, instance: tag }, 'a process that belongs to no instance is killed')
       metrics.add('nitrostate_runner_strays_total')
       machine.processes.kill(pid)
     }

@@ -122,7 +122,7 @@ class ClaimedCalls implements ClosableOnce {
     let isUnclear = false
     const unclear = (error: unknown): void => {
       isUnclear = true
-      logger.warn({ error: messageOf(error) }, 'cannot say what became of an idempotency key')
+      logger.warn({ reason: messageOf(error) }, 'cannot say what became of an idempotency key')
     }
     try {
       const answer = await handle(claim.txn)
@@ -133,7 +133,7 @@ class ClaimedCalls implements ClosableOnce {
       const noted = claim.answer ?? (await claim.free().catch(unclear))
       if (noted === undefined) throw error
       logger.warn(
-        { error: messageOf(error) },
+        { reason: messageOf(error) },
         'a handler threw after its transaction had noted the answer, which counts',
       )
       return noted
@@ -144,7 +144,7 @@ class ClaimedCalls implements ClosableOnce {
 
   /** Throws what the caller gets if its call cannot begin. The reason may name machines, so it is for the log. */
   private refuse(error: unknown): never {
-    this.options.logger.warn({ error: messageOf(error) }, 'cannot claim an idempotency key')
+    this.options.logger.warn({ reason: messageOf(error) }, 'cannot claim an idempotency key')
     const { retryable } = asNitroError(error)
     throw new NitroError('Unavailable', 'this instance cannot claim the idempotency key', { retryable, cause: error })
   }

@@ -145,7 +145,10 @@ class AskedRights implements ClusterRights {
   /** Tells once that no answers come, until one does. */
   private tell(error: unknown): void {
     if (error !== undefined && !this.isSilent) {
-      this.options.logger.warn({ error: messageOf(error) }, 'cannot ask who may call; what is known counts for an hour')
+      this.options.logger.warn(
+        { reason: messageOf(error) },
+        'cannot ask who may call; what is known counts for an hour',
+      )
     }
     this.isSilent = error !== undefined
   }
