@@ -52,7 +52,8 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   Conflict: tryAgain,
 
   UserEmpty:
-    'get an identity with "nitrostate login INVITE", log in with --user and the password in NITROSTATE_PASSWORD, or as the owner with --data-dir',
+    'get an identity with "nitrostate login INVITE", log in with --user and the password in NITROSTATE_PASSWORD, ' +
+    'or as the owner with --data-dir',
   UserNotFound: `${seeUsers}; "nitrostate user add NAME" adds a user`,
   UserExists: seeUsers,
   RoleEmpty: seeRoles,
@@ -142,7 +143,6 @@ export const lists: Readonly<Record<string, string>> = {
   service: 'services',
   'service update': 'services SERVICE --releases',
   'service config': 'service config get SERVICE',
-  'service config get': 'services',
   'service config versions': 'services',
   'service config rollback': 'service config versions SERVICE',
   'service host': 'service host list',

@@ -3,10 +3,9 @@ import { type Argument, InvalidArgumentError, type Option } from 'commander'
 import { NitroError, timerMsMax } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { CliContext } from './context.ts'
+import { bytesOf, millisecondsOf } from './measures.ts'
 
-const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const
-
-/** Reads `500`, `500ms`, `10s`, `1.5m` or `1h`. Gives at least one millisecond. */
+/** Reads `500`, `500ms`, `10s`, `1.5m`, `1h` or `7d`. Gives at least one millisecond. */
 export function duration(value: string): number {
   // Nobody wants to wait for only 30 ms, so a small number without a unit probably means seconds, and is refused.
   return time(value, { bareMin: 100, max: timerMsMax })
@@ -33,9 +32,9 @@ interface TimeLimits {
 }
 
 function time(value: string, { bareMin, least = 1, max }: TimeLimits): number {
-  const [, number = '', unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/i.exec(value.trim()) ?? []
-  const ms = number === '' ? Number.NaN : Math.round(Number(number) * units[unitOf(unit)])
-  if (unit === undefined && ms >= 1 && ms < bareMin) {
+  const number = /^\d+(?:\.\d+)?$/.exec(value.trim())?.[0]
+  const ms = millisecondsOf(number === undefined ? value : `${number}ms`)
+  if (number !== undefined && ms >= 1 && ms < bareMin) {
     throw new InvalidArgumentError(
       ms < least
         ? `A number without a unit is milliseconds, and this is less than a second: write ${number}s.`
@@ -46,8 +45,18 @@ function time(value: string, { bareMin, least = 1, max }: TimeLimits): number {
   return ms
 }
 
-function unitOf(unit = 'ms'): keyof typeof units {
-  return unit.toLowerCase() as keyof typeof units
+/** Reads how long something is kept. The unit must be given. */
+export function age(value: string): number {
+  const ms = millisecondsOf(value)
+  if (ms >= 1 && Number.isSafeInteger(ms)) return ms
+  throw new InvalidArgumentError('Expected a time such as 30m, 12h or 7d.')
+}
+
+/** Reads a size in bytes. The unit must be given: a small number without one was meant as more. */
+export function size(value: string): number {
+  const bytes = bytesOf(value)
+  if (bytes >= 1024) return bytes
+  throw new InvalidArgumentError('Expected a size with its unit, such as 500K, 64M or 1G.')
 }
 
 /** Makes a parser of whole numbers in [min, max]. */

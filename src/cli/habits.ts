@@ -123,26 +123,17 @@ const ttlOf = (amount = '', unit: 's' | 'ms'): Words => [
 
 const save: Rule = ([file = 'backup.snap'], flags) => ['snapshot', 'save', file, ...carried(flags)]
 
-/** Subcommands of command groups, and their names here. */
+/** Subcommands of command groups, and their names here. `mistakes.ts` knows the verbs that all groups share. */
 const synonyms: Readonly<Record<string, string>> = {
-  'doc del': 'doc delete',
-  'doc ls': 'doc list',
-  'doc remove': 'doc delete',
-  'doc rm': 'doc delete',
+  'invite list': 'trust invites',
   'lease create': 'lease grant',
   'lease delete': 'lease revoke',
-  'member delete': 'member remove',
-  'role create': 'role add',
-  'role remove': 'role delete',
-  'service delete': 'service remove',
   'service list': 'services',
   'service logs': 'logs',
   'service ls': 'services',
-  'service rm': 'service remove',
   'service status': 'services',
-  'user create': 'user add',
+  'trust list': 'trust invites',
   'user grant': 'user grant-role',
-  'user remove': 'user delete',
   'user revoke': 'user revoke-role',
   'role grant': 'role grant-permission',
   'role revoke': 'role revoke-permission',

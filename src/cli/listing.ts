@@ -1,5 +1,6 @@
-/** Prints long lists while they are read. */
+/** Prints lists. An empty one is `[]` in JSON, and in place of a table a note such as `No keys.` */
 import { note, type CliContext } from './context.ts'
+import { hintLine } from './failure.ts'
 import { printRows, type OutputFormat, type Row } from './output.ts'
 
 /** The most rows of a table. A table needs all its rows before the first row can be printed, and nobody reads more rows than this. */
@@ -17,7 +18,20 @@ export interface Listing {
   readonly what: string
 }
 
-/** Prints rows; `read` is told how many are printed, and may give more. Tables end after {@link tableRows} rows unless there is a limit. */
+/** Prints a list that is there as a whole. `hint` says how an empty one gets its first row. */
+export async function printList(
+  context: CliContext,
+  output: OutputFormat,
+  rows: readonly Row[],
+  { main, what, hint }: Omit<Listing, 'limit'> & { readonly hint?: string },
+): Promise<void> {
+  await printRows(context, output, rows, main)
+  if (rows.length > 0 || output !== 'table') return
+  await note(context, `No ${what}.`)
+  if (hint !== undefined) await context.stderr.write(hintLine(hint, context.invocation))
+}
+
+/** Prints rows as they are read; `read` is told how many are printed, and may give more. Without a limit, {@link tableRows} end a table. */
 export async function printListing(
   context: CliContext,
   output: OutputFormat,

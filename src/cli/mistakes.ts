@@ -1,9 +1,10 @@
 /** Advice after the message about an invalid or refused command line: the intended command, where to find it, or who can allow it. */
 import { type Command, CommanderError } from 'commander'
-import { isNitroError } from '../../base/index.ts'
+import { isNitroError, messageOf } from '../../base/index.ts'
 import { permissionHint } from './denied.ts'
 import { errorText, hintLine } from './failure.ts'
 import { habitOf } from './habits.ts'
+import { commonOptions, wordsOf } from './help.ts'
 import { shellLine } from './shell.ts'
 
 /** Mistakes that a habit from another program may explain. */
@@ -14,11 +15,14 @@ const unknownWords: ReadonlySet<string> = new Set([
 
 /** What standard error gets for a command line that has failed. Commander has written its own messages already. */
 export function failureText(args: readonly string[], root: Command, error: unknown, invocation: string): string {
-  const words = pathOf(args, root)
+  const words = wordsOf(commandOf(args, root))
   const isUsage = error instanceof CommanderError
   const habit =
     (isUsage && unknownWords.has(error.code)) || isNitroError(error, 'InvalidArgument') ? habitOf(args) : undefined
-  const meant = habit && `${invocation} ${shellLine(habit)}`
+  const line =
+    habit ??
+    (isUsage && error.code === 'commander.unknownCommand' ? withOwnVerb(args, root) : withNamespace(args, root, error))
+  const meant = line && `${invocation} ${shellLine(line)}`
   if (!isUsage) {
     const hint = isNitroError(error, 'PermissionDenied') ? permissionHint(args, error.details) : meant
     return errorText(error, invocation, { words, hint })
@@ -30,6 +34,37 @@ export function failureText(args: readonly string[], root: Command, error: unkno
     : hintLine(`see "nitrostate ${[...words, '--help'].join(' ')}"`, invocation)
 }
 
+/** Words for one thing. A group has at most one of each row: data is deleted, and what runs or takes part is removed. */
+export const verbs: readonly (readonly string[])[] = [
+  ['list', 'ls'],
+  ['add', 'create'],
+  ['get', 'show'],
+  ['delete', 'remove', 'del', 'rm'],
+]
+
+/** `member ls` as `member list`. */
+function withOwnVerb(args: readonly string[], root: Command): readonly string[] | undefined {
+  const group = commandOf(args, root)
+  const at = args.indexOf(group.name()) + 1
+  const same = verbs.find((words) => words.includes(args[at] ?? ''))
+  const verb = group.commands.find((one) => same?.includes(one.name()))
+  return group === root || verb === undefined ? undefined : args.with(at, verb.name())
+}
+
+/** Invites and roles name a service as `shop/bank`. Commands about services take the first part as `--namespace`. */
+function withNamespace(args: readonly string[], root: Command, error: unknown): readonly string[] | undefined {
+  const takesOne = commandOf(args, root).options.some(
+    (one) => one.long === '--namespace' && one.helpGroupHeading === commonOptions,
+  )
+  const refused = /['"]([a-z][\w-]*)\/([a-z][\w-]*)['"] is (?:invalid for argument|no name of a service)/.exec(
+    messageOf(error),
+  )
+  if (!takesOne || refused === null) return undefined
+  const [, namespace = '', name = ''] = refused
+  const at = args.indexOf(`${namespace}/${name}`)
+  return at < 0 ? undefined : args.toSpliced(at, 1, '--namespace', namespace, name)
+}
+
 /**
  * The text of a commander error, without its guess of a similarly spelt word if there is an equivalent command, or if the guess begins with
  * other letters: a slip of the fingers leaves most of the word.
@@ -37,14 +72,16 @@ export function failureText(args: readonly string[], root: Command, error: unkno
 export function withoutGuess(text: string, args: readonly string[]): string {
   const [, typed = '', guess = ''] = /'-{0,2}([^']+)'\n\(Did you mean (?:one of )?-{0,2}([\w-]+)/.exec(text) ?? []
   const isSlip = guess.includes(typed) || typed.slice(0, 2).toLowerCase().includes(guess.charAt(0))
-  return isSlip && habitOf(args) === undefined ? text : text.replace(/\n\(Did you mean .*\)/, '')
+  return isSlip && habitOf(args) === undefined && !verbs.flat().includes(typed)
+    ? text
+    : text.replace(/\n\(Did you mean .*\)/, '')
 }
 
-/** The names of the command that the arguments lead to. Each shared option before a name has a value. */
-function pathOf(args: readonly string[], root: Command): readonly string[] {
+/** The command that the arguments lead to. Each shared option before a name has a value. */
+function commandOf(args: readonly string[], root: Command): Command {
   const [name = '', ...more] = args
   if (root.commands.length > 0 && name.startsWith('-'))
-    return pathOf(more.slice(/^(?:-\w|--[\w-]+)$/.test(name) ? 1 : 0), root)
+    return commandOf(more.slice(/^(?:-\w|--[\w-]+)$/.test(name) ? 1 : 0), root)
   const found = root.commands.find((command) => command.name() === name)
-  return found === undefined ? [] : [found.name(), ...pathOf(more, found)]
+  return found === undefined ? root : commandOf(more, found)
 }

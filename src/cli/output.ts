@@ -1,6 +1,7 @@
 /** Prints data in the form that the user requested: table, json, jsonl or value. Only data goes to standard output. */
 import { bytesMember, displayBytes, escapeText, textOf } from './bytes-text.ts'
-import type { CliContext } from './context.ts'
+import { note, type CliContext } from './context.ts'
+import { Measure } from './measures.ts'
 import { renderRecord, renderTable, type TableStyle } from './table.ts'
 
 /** The forms in which data can be printed. */
@@ -9,7 +10,7 @@ export const outputFormats = ['table', 'json', 'jsonl', 'value'] as const
 export type OutputFormat = (typeof outputFormats)[number]
 
 /** A printable field: bytes become text or base64, undefined is left out of JSON and shown as `-`. */
-export type Field = string | number | boolean | undefined | Uint8Array | readonly (string | object)[]
+export type Field = string | number | boolean | undefined | Uint8Array | Measure | readonly (string | object)[]
 /** One record to print. Its field names are the names of the JSON members. */
 export type Row = Readonly<Record<string, Field>>
 
@@ -18,15 +19,18 @@ export function jsonOf(row: Row): Record<string, unknown> {
   const out: Record<string, unknown> = {}
   for (const [name, field] of Object.entries(row)) {
     if (field instanceof Uint8Array) Object.assign(out, bytesMember(name, field))
-    else if (field !== undefined) out[name] = field
+    else if (field !== undefined) out[name] = plain(field)
   }
   return out
 }
+
+const plain = (field: Field): Field => (field instanceof Measure ? field.json : field)
 
 /** A field as text for people. */
 export function displayField(field: Field): string {
   if (field === undefined || field === '') return '-'
   if (field instanceof Uint8Array) return displayBytes(field)
+  if (field instanceof Measure) return field.text
   if (typeof field === 'boolean') return field ? 'yes' : 'no'
   return escapeText(typeof field === 'object' ? field.map(displayItem).join(', ') : String(field))
 }
@@ -55,13 +59,18 @@ function escapeLines(text: string): string {
 /** Prints one record; with the form `value`, only the field named `main`. */
 export async function printRecord(context: CliContext, format: OutputFormat, row: Row, main: string): Promise<void> {
   if (format === 'table') {
-    const pairs = Object.entries(row).map(([name, field]) => [title(name), displayField(field)] as const)
+    const pairs = Object.entries(row).map(([name, field]) => [title(name, [field]), displayField(field)] as const)
     await context.stdout.write(renderRecord(pairs, styleOf(context)))
   } else if (format === 'json') {
     await writeText(context, `${JSON.stringify(jsonOf(row), undefined, 2)}\n`)
   } else {
     await context.stdout.write(lineOf(context, format, row, main))
   }
+}
+
+/** Says what a command has done: in a sentence for people, or as a record whose first field is the main one. */
+export function printDone(context: CliContext, format: OutputFormat, row: Row, sentence: string): Promise<void> {
+  return format === 'table' ? note(context, sentence) : printRecord(context, format, row, Object.keys(row)[0] ?? '')
 }
 
 /** Prints a list; with the form `value`, only the field named `main` of each record, one on each line. */
@@ -79,8 +88,11 @@ export async function printRows(
 function tableOf(context: CliContext, rows: readonly Row[]): string {
   const names = Object.keys(rows[0] ?? {})
   const columns = names.map((name) => ({
-    title: title(name).toUpperCase(),
-    align: rows.some((row) => typeof row[name] === 'number') ? ('right' as const) : ('left' as const),
+    title: title(
+      name,
+      rows.map((row) => row[name]),
+    ).toUpperCase(),
+    align: rows.some((row) => typeof plain(row[name]) === 'number') ? ('right' as const) : ('left' as const),
   }))
   const cells = rows.map((row) => names.map((name) => displayField(row[name])))
   return renderTable(columns, cells, styleOf(context))
@@ -89,16 +101,23 @@ function tableOf(context: CliContext, rows: readonly Row[]): string {
 /** One line of bytes: the row as JSON, or only the main field. */
 function lineOf(context: CliContext, format: 'jsonl' | 'value', row: Row, main: string): Buffer {
   if (format === 'jsonl') return Buffer.concat([valueFor(context, Buffer.from(JSON.stringify(jsonOf(row)))), newline])
-  const field = row[main]
+  const field = plain(row[main])
   const bytes = field instanceof Uint8Array ? field : Buffer.from(field === undefined ? '' : String(field))
   return Buffer.concat([valueFor(context, bytes), newline])
 }
 
 const newline = Buffer.from('\n')
 
-/** `modRevision` as `mod revision`. */
-function title(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+/** `modRevision` as `mod revision`. A measure shows its unit itself, so `sizeBytes` is `size`; but `retainMs` is `retain time`. */
+function title(name: string, fields: readonly Field[]): string {
+  const isMeasure = fields.some((field) => field instanceof Measure)
+  const words = isMeasure
+    ? name
+        .replace(/^(size|memory)Bytes$/, '$1')
+        .replace(/Bytes$/, 'Size')
+        .replace(/Ms$/, 'Time')
+    : name
+  return words.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
 }
 
 function styleOf(context: CliContext): TableStyle {

@@ -80,7 +80,8 @@ export async function withServices(
   if (rest.length === 0 || (isSlip(service, root) && !(found === 'no answer' && looksLikeCall))) return { args }
   // The call says what is wrong: there is no such service, or no right to see it.
   if (found === 'refused') return call
-  if (found === 'absent') return { ...call, remark: noCommand(service, root, context.invocation) }
+  if (found === 'absent')
+    return looksLikeCall ? call : { ...call, remark: noCommand(service, root, context.invocation) }
   const longer = `"${context.invocation} call ${service} ..." says more`
   return { args, remark: `hint: if ${service} is a service: no cluster has answered within a second; ${longer}\n` }
 }

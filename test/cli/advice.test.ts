@@ -38,7 +38,7 @@ test('so do all messages and examples in the source', () => {
   const named = product.flatMap((source) => linesOf(source).flatMap(linesIn))
   expect(named.length).toBeGreaterThan(250)
   // Examples call the service helloworld, and some have shared options before their command.
-  expect(named.filter((line) => !/^(?:helloworld|-o )/.test(line)).flatMap(mistakesIn)).toEqual([])
+  expect(named.filter((line) => !/^(?:helloworld|-o |--namespace )/.test(line)).flatMap(mistakesIn)).toEqual([])
 })
 
 test('a command or flag that does not exist is found', () => {

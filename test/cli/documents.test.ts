@@ -42,8 +42,8 @@ test('doc list shows documents by key, those of a prefix alone, and as many as w
   expect((await run('doc list b/ -o value')).out).toBe('b/1\nb/2\n')
   expect((await run('doc list --limit 1 -o value')).out).toBe('a\n')
   const [title = '', row = ''] = (await run('doc list a')).out.split('\n')
-  expect(title.split(/ {2,}/)).toEqual(['KEY', 'SIZE BYTES', 'CREATE REVISION', 'MOD REVISION', 'LEASE'])
-  expect(row).toMatch(/^a +\d+ +\d+ +\d+ +0$/)
+  expect(title.split(/ {2,}/)).toEqual(['KEY', 'SIZE', 'CREATE REVISION', 'MOD REVISION', 'LEASE'])
+  expect(row).toMatch(/^a +\d+B +\d+ +\d+ +0$/)
   expect(await run('doc list nothing/')).toMatchObject({ code: 0, out: '', err: 'No documents.\n' })
 })
 

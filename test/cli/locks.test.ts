@@ -144,7 +144,7 @@ describe('nitrostate elect, observe and locks', () => {
     interrupt()
     const { out } = await observing
     expect(out).toMatch(/^nobody leads\nhost-a {2}token \d+ {2}first\nnobody leads\n$/)
-    expect((await run('locks sched')).err).toContain('Nothing is held')
+    expect((await run('locks sched')).err).toBe('No locks.\n')
   })
 })
 

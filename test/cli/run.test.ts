@@ -86,7 +86,7 @@ test('services lists what is run, with its trouble, and apps that run by themsel
     bytesOf({ ...report, last, lines: ['\u001b[2Jboom'] }),
   )
   const { out } = await cli('services')
-  expect(out).toMatch(/^alone +by itself +1 /m)
+  expect(out).toMatch(/^alone +registered +1 /m)
   expect(out).toMatch(/^mailer +down +0 of 1 +1 +m1 +instance 1 ends with exit code 7$/m)
   expect((await cli('services', 'mailer')).err).toContain(String.raw`  | \u001b[2Jboom`)
   expect(JSON.parse((await cli('services', 'mailer', '-o', 'json')).out)).toMatchObject([{ restarts: 4, lastCode: 7 }])

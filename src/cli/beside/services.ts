@@ -89,7 +89,11 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
     // A free port that it has taken stays its port.
     gateway: keep('gateway', 'listening', () => [
       ...['gateway', 'http', '--listen', address ?? options.listen, '--host', host, ...options.gateway],
-      ...['--dashboard-listen', dashboard ?? options.dashboardListen, ...(options.isReadOnly ? ['--read-only'] : [])],
+      ...[
+        '--dashboard-listen',
+        dashboard ?? options.dashboardListen,
+        ...(options.isReadOnly ? ['--dashboard-read-only'] : []),
+      ],
     ]),
     address: () => address,
     dashboard: () => dashboard,

@@ -11,6 +11,7 @@ import { failed, withHint } from '../failure.ts'
 import { printEach, printJson } from '../json-output.ts'
 import { announce } from '../namespace.ts'
 import { printRows } from '../output.ts'
+import { namespacesWith } from '../run/elsewhere.ts'
 import { readFlags, wantsHelp } from './flags.ts'
 import { endpointHelp } from './help.ts'
 import { manyMessages, oneMessage } from './input.ts'
@@ -38,7 +39,7 @@ export async function callService(context: CliContext, command: Command, guest: 
     if (asked.endpoint === undefined) await listEndpoints(context, guest, service)
     else await callEndpoint(context, command, guest, { ...asked, service, endpoint: asked.endpoint })
   } catch (error) {
-    if (isNitroError(error, 'ServiceNotFound')) throw await absent(context, guest, service, error)
+    if (isNitroError(error, 'ServiceNotFound')) throw await absent(context, guest, { ...asked, service }, error)
     const seeHelp = `see "nitrostate call ${service} ${asked.endpoint} --help"`
     if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) throw withHint(error, seeHelp)
     if (isNitroError(error, 'HandlerFailed')) throw withHint(error, `see why with "nitrostate logs ${service}"`)
@@ -140,7 +141,8 @@ async function* parsed(messages: AsyncIterable<Uint8Array>): AsyncIterable<unkno
 }
 
 /** Says why a service has no instance: nobody knows it, it is down, or it is no app. */
-async function absent(context: CliContext, guest: Guest, name: string, error: NitroError): Promise<ExitWith> {
+async function absent(context: CliContext, guest: Guest, asked: Asked, error: NitroError): Promise<ExitWith> {
+  const name = asked.service
   const { client, namespace, timeoutMs } = guest
   const read = <T>(key: string, as: (bytes: Uint8Array) => T): Promise<T | undefined> =>
     client.store
@@ -154,7 +156,11 @@ async function absent(context: CliContext, guest: Guest, name: string, error: Ni
     const { nearest } = error.details
     const guess = typeof nearest === 'string' ? `; did you mean ${nearest}?` : ''
     const message = `ServiceNotFound: the namespace ${namespace} has no service ${name}${guess}`
-    return failed(context, exitCodes.notFound, message, 'see "nitrostate services"')
+    const [other] = await namespacesWith(guest, name)
+    const line = `"nitrostate --namespace ${other} ${name} ${asked.endpoint ?? 'ENDPOINT'}"`
+    const hint =
+      other === undefined ? 'see "nitrostate services"' : `it is in ${other}, and options stand first: ${line}`
+    return failed(context, exitCodes.notFound, message, hint)
   }
   if (release !== undefined && release.kind !== 'app') {
     const what = release.kind === 'port' ? `listens on PORT, and the gateway serves it below /${name}` : 'is a worker'

@@ -9,6 +9,7 @@ import { note, type CliContext } from '../context.ts'
 import { newsJson, newsLines } from '../doc/news.ts'
 import { isMap, jsonValue, outline } from '../doc/values.ts'
 import { printListing } from '../listing.ts'
+import { Measure } from '../measures.ts'
 import { printRecord, valueFor, writeText } from '../output.ts'
 import { consistencyOption, usesCluster, withClient, type SharedOptions } from '../shared.ts'
 
@@ -40,7 +41,7 @@ function listCommand(context: CliContext): Command {
     readonly consistency: Consistency
   }
   return usesCluster(new Command('list'))
-    .description('list documents, with their size in bytes')
+    .description('list documents, with their sizes')
     .argument('[prefix]', 'list only documents whose keys begin with this prefix')
     .addOption(new Option('--limit <count>', 'list at most this many documents').argParser(integer(1)))
     .addOption(consistencyOption())
@@ -49,7 +50,7 @@ function listCommand(context: CliContext): Command {
         await printListing(context, output, { main: 'key', limit, what: 'documents' }, async function* (most) {
           const listed = store.docs({ prefix, consistency, timeoutMs, limit: most < Infinity ? most + 1 : undefined })
           for await (const { key, sizeBytes, createRevision, modRevision, lease } of listed) {
-            yield { key, sizeBytes, createRevision, modRevision, lease }
+            yield { key, sizeBytes: Measure.size(sizeBytes), createRevision, modRevision, lease }
           }
         })
       }),

@@ -4,6 +4,7 @@ import { parseAddress } from '../../../net/index.ts'
 import { defaultEndpoints, duration, endpointList, oneOf } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import type { GatewayFlags } from '../gateway/run.ts'
+import { processOptions } from '../process-options.ts'
 
 const examples = `
 Examples:
@@ -28,8 +29,8 @@ export function httpCommand(context: CliContext): Command {
     option('--dashboard-listen <host:port>', 'address of the dashboard, or off (default: 127.0.0.1:8082)').argParser(
       (value) => (value === 'off' ? value : address(value)),
     ),
-    option('--read-only', 'nothing can be changed through the dashboard; calls at --listen are not limited'),
-    oneOf(option('--if-in-use <what>', 'if a port is in use: fail, wait for it, or take an other one'), [
+    option('--dashboard-read-only', 'nothing can be changed through the dashboard; calls at --listen are not limited'),
+    oneOf(option('--if-in-use <what>', 'if a port is in use: fail, wait for it, or take another one'), [
       ...['fail', 'wait', 'other'],
     ]).default('fail'),
     option(
@@ -50,15 +51,7 @@ export function httpCommand(context: CliContext): Command {
     option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and believe X-Forwarded-*'),
     option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(address),
     option('--grace <time>', 'how long requests may go on after SIGTERM (default: 10s)').argParser(duration),
-    oneOf(option('--log-level <level>', 'what is logged'), ['debug', 'info', 'warn', 'error', 'silent']).default(
-      'info',
-    ),
-    oneOf(option('--log-format <format>', 'auto is pretty on a terminal, else json'), [
-      'json',
-      'pretty',
-      'auto',
-    ]).default('auto'),
-    option('--exit-with-parent', 'stop when standard input closes'),
+    ...processOptions(),
   ]
   const command = new Command('http').description('pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C')
   for (const one of options) command.addOption(one)

@@ -4,6 +4,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
 import { duration, integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
+import { exactTime } from '../measures.ts'
 import { printRecord, writeText } from '../output.ts'
 import { shellLine } from '../shell.ts'
 import { usesCluster, withClient } from '../shared.ts'
@@ -30,7 +31,7 @@ export function inviteCommand(context: CliContext): Command {
     .option('--role <name>', 'a role that the user gets')
     .option('--service <namespace/name>', 'for this service, any number of times until it is revoked')
     .option('--learner', 'for a machine that becomes a member without a vote')
-    .option('--uses <n>', 'how many may use it (default: 1)', integer(1, 1000))
+    .option('--uses <count>', 'how many may use it (default: 1)', integer(1, 1000))
     .option('--ttl <time>', 'how long it counts, such as 30m or 24h (default: 1h)', duration)
     .addHelpText('after', examples)
     .action(({ role, service, learner, uses, ttl }: InviteFlags, command: Command) => {
@@ -45,7 +46,7 @@ export function inviteCommand(context: CliContext): Command {
         if (output !== undefined && output !== 'table')
           return printRecord(context, output, { invite, number }, 'invite')
         await writeText(context, `${lineFor(context, wish, invite)}\n`)
-        const ends = service === undefined ? `counts for ${timeOf(ttl ?? 3_600_000)}` : 'counts until you revoke it'
+        const ends = service === undefined ? `counts for ${exactTime(ttl ?? 3_600_000)}` : 'counts until you revoke it'
         await note(context, `Invite ${number} ${ends}. To take it back: ${context.invocation} trust revoke ${number}`)
       })
     })
@@ -56,10 +57,4 @@ function lineFor({ invocation }: CliContext, { user, service }: InviteOptions, i
   if (service !== undefined) return `NITROSTATE_INVITE=${invite}`
   if (user !== undefined) return `${invocation} ${shellLine(['login', invite])}`
   return `${invocation} ${shellLine(['server', '--data-dir', 'data', '--invite', invite])}`
-}
-
-function timeOf(ms: number): string {
-  const minutes = Math.round(ms / 60_000)
-  if (minutes < 1) return `${Math.round(ms / 1000)} s`
-  return minutes % 60 === 0 ? `${minutes / 60} h` : `${minutes} min`
 }

@@ -5,7 +5,8 @@ import type { Leases } from '../../api/index.ts'
 import { holderMs } from '../../store/index.ts'
 import { integer, lifetime } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
-import { printRecord, printRows } from '../output.ts'
+import { printList } from '../listing.ts'
+import { printRecord } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
 
 const examples = `
@@ -147,13 +148,12 @@ function listCommand(context: CliContext): Command {
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ leases }, { output = 'table', timeoutMs }) => {
         const ids = await leases.list({ timeoutMs })
-        await printRows(
+        await printList(
           context,
           output,
           ids.map((id) => ({ id })),
-          'id',
+          { main: 'id', what: 'leases' },
         )
-        if (ids.length === 0 && output === 'table') await note(context, 'No leases.')
       }),
     )
 }

@@ -4,8 +4,8 @@ import { latin1 } from '../../../base/index.ts'
 import type { SyncKind } from '../../api/index.ts'
 import { oneOf } from '../arguments.ts'
 import { displayBytes } from '../bytes-text.ts'
-import { note, type CliContext } from '../context.ts'
-import { printRows } from '../output.ts'
+import type { CliContext } from '../context.ts'
+import { printList } from '../listing.ts'
 import { usesCluster, withClient } from '../shared.ts'
 
 const kinds: readonly SyncKind[] = ['lock', 'rwlock', 'semaphore', 'leader', 'doubleBarrier', 'once', 'assign']
@@ -29,8 +29,7 @@ export function locksCommand(context: CliContext): Command {
             ...{ kind, namespace, name: output === 'table' ? shown(name) : name, item, holding, waiting },
             ...{ token: holder?.token, lease: holder?.lease, label: holder?.label },
           }))
-          await printRows(context, output, rows, 'name')
-          if (rows.length === 0 && output === 'table') await note(context, 'Nothing is held or waited for.')
+          await printList(context, output, rows, { main: 'name', what: 'locks' })
         }),
     )
 }

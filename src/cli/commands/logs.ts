@@ -9,6 +9,8 @@ import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
+import { failed } from '../failure.ts'
+import { millisecondsOf } from '../measures.ts'
 import { namespaceName, namespaceOf, usesNamespace } from '../namespace.ts'
 import { writeText, type OutputFormat } from '../output.ts'
 import { withSite } from '../run/site.ts'
@@ -23,7 +25,6 @@ interface Options {
 
 const tailDefault = 100
 const all = Number.MAX_SAFE_INTEGER
-const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
 const examples = `
 Each line has its time, the host and number of its instance, and its stream: out, err, or runner for
@@ -63,8 +64,7 @@ export function logsCommand(context: CliContext): Command {
 }
 
 function moment(value: string, nowMs: number): number {
-  const [, count, unit = ''] = /^(\d+(?:\.\d+)?)([smhd])$/.exec(value) ?? []
-  const at = /^\d{4}-\d\d-\d\d/.test(value) ? Date.parse(value) : nowMs - Number(count) * (units[unit] ?? Number.NaN)
+  const at = /^\d{4}-\d\d-\d\d/.test(value) ? Date.parse(value) : nowMs - millisecondsOf(value)
   if (Number.isNaN(at)) throw new InvalidArgumentError('Expected a time such as 30s, 10m, 2h, 1d or 2030-01-31T12:00.')
   return Math.max(0, Math.floor(at))
 }
@@ -93,8 +93,11 @@ function printLogs(context: CliContext, command: Command, question: LogsQuestion
       )
       if (follow || signal.aborted) return
       if (!hasLines && !isKnown) throw new NitroError('NotFound', `${unknown}; see "nitrostate services"`)
-      if (asked === 0) await note(context, 'No runner is there, and runners have the logs.')
-      if (!isWhole || asked === 0) throw new ExitWith(exitCodes.unavailable)
+      if (asked === 0) {
+        const message = 'Unavailable: no runner is there, and runners have the logs'
+        throw await failed(context, exitCodes.unavailable, message, 'see "nitrostate service host list"')
+      }
+      if (!isWhole) throw new ExitWith(exitCodes.unavailable)
     })
   })
 }

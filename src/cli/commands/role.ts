@@ -6,7 +6,8 @@ import type { Access, Permission } from '../../api/index.ts'
 import { allowCalls, calledBy, forbidCalls, withoutFinding } from '../../service/codec.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
-import { printRows, type Row } from '../output.ts'
+import { printList } from '../listing.ts'
+import type { Row } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
 import { shellLine } from '../shell.ts'
 import { change } from './user.ts'
@@ -63,8 +64,7 @@ function getCommand(context: CliContext): Command {
         const found = await auth.roleGet(role, { timeoutMs })
         const { permissions } = found
         const rows = output === 'table' ? withoutFinding(found).map(typedRowOf) : permissions.map(rowOf)
-        await printRows(context, output, rows, 'key')
-        if (permissions.length === 0 && output === 'table') await note(context, `${role} has no permissions.`)
+        await printList(context, output, rows, { main: 'key', what: 'permissions' })
       }),
     )
 }
@@ -86,13 +86,12 @@ function listCommand(context: CliContext): Command {
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
         const names = await auth.roleList({ timeoutMs })
-        await printRows(
+        await printList(
           context,
           output,
           names.map((name) => ({ name })),
-          'name',
+          { main: 'name', what: 'roles' },
         )
-        if (names.length === 0 && output === 'table') await note(context, 'No roles.')
       }),
     )
 }

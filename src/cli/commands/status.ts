@@ -3,6 +3,7 @@ import { Command } from 'commander'
 import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
+import { shortTime } from '../measures.ts'
 import { printRows, type Row } from '../output.ts'
 import { sharedOptions, usesCluster } from '../shared.ts'
 import { noteIfNobody, probe, probedEndpoints, type Probe } from './node-probe.ts'
@@ -125,12 +126,4 @@ function tableRow({ endpoint, answer }: Probe<NodeStatus>, name: string | undefi
 
 function fullRow({ endpoint, answer, error }: Probe<NodeStatus>): Row {
   return answer === undefined ? { endpoint, error } : { endpoint, ...answer }
-}
-
-/** `4s`, `12m`, `3h`, `9d`: the largest unit that fits. */
-export function shortTime(ms: number): string {
-  const seconds = Math.floor(ms / 1000)
-  if (seconds < 60) return `${seconds}s`
-  if (seconds < 3600) return `${Math.floor(seconds / 60)}m`
-  return seconds < 86_400 ? `${Math.floor(seconds / 3600)}h` : `${Math.floor(seconds / 86_400)}d`
 }

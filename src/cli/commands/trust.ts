@@ -3,14 +3,15 @@ import { Command } from 'commander'
 import { makeOperatorKey } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
 import { note, type CliContext } from '../context.ts'
-import { printRecord, printRows, type OutputFormat } from '../output.ts'
+import { printList } from '../listing.ts'
+import { printDone, printRecord, printRows, type OutputFormat } from '../output.ts'
 import { sharedOptions, usesCluster, withClient, withNode } from '../shared.ts'
 
 const examples = `
 Examples:
   nitrostate trust status              # who has the cluster secret, and who is still plain
   nitrostate trust status -o value     # the id of the authority, for NITROSTATE_TRUST
-  nitrostate trust revoke ada          # make void what was issued to ada, open connections included
+  nitrostate trust revoke ada          # revoke what was issued to ada, open connections included
   nitrostate trust revoke 12           # take invite 12 back
   nitrostate trust require             # end plain text, once every member runs with --tls both
   nitrostate trust operator-key op.key # make the key that changes the members of a BFT cluster`
@@ -74,15 +75,14 @@ function invitesCommand(context: CliContext): Command {
           .toSorted((a, b) => a.number - b.number)
           // Nobody counts how often a service begins.
           .map((one) => ({ ...one, ...(one.uses === 0 && { used: undefined, uses: 'any' }) }))
-        await printRows(context, output, rows, 'number')
-        if (invites.length === 0 && output === 'table') await note(context, 'No invites.')
+        await printList(context, output, rows, { main: 'number', what: 'invites' })
       }),
     )
 }
 
 function revokeCommand(context: CliContext): Command {
   return usesCluster(new Command('revoke'))
-    .description('make void what was issued to a user or service, or one invite')
+    .description('revoke what was issued to a user or service, or one invite')
     .argument('<who>', 'name of a user or service, or number of an invite')
     .action((who: string, _options: unknown, command: Command) =>
       withClient(context, command, async ({ trust }, { output, timeoutMs }) => {
@@ -96,9 +96,10 @@ function requireCommand(context: CliContext, word: string, isRequired: boolean, 
   return usesCluster(new Command(word))
     .description(description)
     .action((_options: unknown, command: Command) =>
-      withClient(context, command, async ({ trust }, { timeoutMs }) => {
+      withClient(context, command, async ({ trust }, { output = 'table', timeoutMs }) => {
         await trust.require(isRequired, { timeoutMs })
-        await note(context, isRequired ? 'Plain text is refused.' : 'Plain text is allowed where --tls says so.')
+        const sentence = isRequired ? 'Plain text is refused.' : 'Plain text is allowed where --tls says so.'
+        await printDone(context, output, { isRequired }, sentence)
       }),
     )
 }

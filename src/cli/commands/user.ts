@@ -2,8 +2,9 @@
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Auth, RequestOptions } from '../../api/index.ts'
-import { note, type CliContext } from '../context.ts'
-import { printRecord, printRows, type Row } from '../output.ts'
+import type { CliContext } from '../context.ts'
+import { printList } from '../listing.ts'
+import { printRecord, type Row } from '../output.ts'
 import { readPassword } from '../password.ts'
 import { usesCluster, withClient } from '../shared.ts'
 
@@ -86,13 +87,12 @@ function listCommand(context: CliContext): Command {
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
         const names = await auth.userList({ timeoutMs })
-        await printRows(
+        await printList(
           context,
           output,
           names.map((name) => ({ name })),
-          'name',
+          { main: 'name', what: 'users' },
         )
-        if (names.length === 0 && output === 'table') await note(context, 'No users.')
       }),
     )
 }

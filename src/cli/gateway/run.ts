@@ -24,7 +24,7 @@ export interface GatewayFlags extends AsOptions, ReachFlags, LogFlags {
   readonly insecure?: true
   /** An address, or `off`. */
   readonly dashboardListen?: string
-  readonly readOnly?: true
+  readonly dashboardReadOnly?: true
   readonly grace?: number
   readonly exitWithParent?: true
 }
@@ -34,10 +34,10 @@ const closingMs = 3_000
 
 /** Resolves after a request to end. Throws what keeps the gateway from starting. */
 export async function runGateway(context: CliContext, flags: GatewayFlags): Promise<void> {
-  if (flags.readOnly === true && flags.dashboardListen === 'off') {
+  if (flags.dashboardReadOnly === true && flags.dashboardListen === 'off') {
     throw new NitroError(
       'InvalidArgument',
-      '--read-only is for the dashboard, which is off; it does not limit --listen',
+      '--dashboard-read-only is for the dashboard, which is off; it does not limit --listen',
     )
   }
   const { clock, scheduler, random, colors } = context
@@ -65,7 +65,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
     const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway
     logger.info({ address, metrics, dashboard, version }, 'listening')
     supervisor.works(`listening on ${gateway.address}`)
-    logger.info({ reason: await stop.reason }, 'draining')
+    logger.info({ reason: await stop.reason }, 'stopping')
     const { grace = 10_000 } = flags
     await stopWithin({ stop: () => gateway.close(grace), graceMs: grace + closingMs, scheduler, source })
   } catch (error) {
@@ -79,7 +79,7 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
 }
 
 function dashboardOf(
-  { dashboardListen, ifInUse, readOnly }: GatewayFlags,
+  { dashboardListen, ifInUse, dashboardReadOnly }: GatewayFlags,
   { identity }: Reached,
   heap: Heap | undefined,
 ): GatewayOptions['dashboard'] {
@@ -89,7 +89,7 @@ function dashboardOf(
     // A port that nobody has asked for keeps no gateway from starting.
     ifInUse: dashboardListen === undefined && ifInUse === 'fail' ? 'wait' : ifInUse,
     folder: join(createRequire(import.meta.url).resolve('nitrostate/package.json'), '../dist/src/dashboard/public'),
-    isReadOnly: readOnly,
+    isReadOnly: dashboardReadOnly,
     encryption: identity?.encryption,
     onBytes: heap && freeingBuffers(heap),
   }

@@ -15,10 +15,13 @@ import type { ServiceState } from '../../runner/deploy/index.ts'
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
-import { lastLines } from '../failure.ts'
+import { hintLine, lastLines } from '../failure.ts'
+import { printList } from '../listing.ts'
+import { Measure, mebibyte, shortTime } from '../measures.ts'
 import { printRows } from '../output.ts'
 import type { Row } from '../output.ts'
 import { shellLine } from '../shell.ts'
+import { namespacesWith } from './elsewhere.ts'
 import type { Site } from './site.ts'
 
 /** These lists are needed most while the cluster has no leader. */
@@ -46,16 +49,20 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
   const run = new Set(services.map(({ name }) => name))
   const rows = [
     ...services.map((one) => rowOf(one.name, conditionOf(one), readyOf(one), one)),
-    ...[...registered].filter(([name]) => !run.has(name)).map(([name, all]) => rowOf(name, 'by itself', all.length)),
+    ...[...registered].filter(([name]) => !run.has(name)).map(([name, all]) => rowOf(name, 'registered', all.length)),
   ].sort((a, b) => (String(a['name']) < String(b['name']) ? -1 : 1))
-  await printRows(context, output, rows, 'name')
-  if (rows.length === 0 && isTable) await note(context, `No service is there; "${context.invocation} run" starts one.`)
+  const others = isTable ? (await namespacesWith(site)).filter((one) => one !== namespace) : []
+  const first = others.length === 0 ? { hint: '"nitrostate run" starts one' } : {}
+  await printList(context, output, rows, { main: 'name', what: 'services', ...first })
+  if (others.length === 0) return
+  const hint = `other namespaces have services: ${others.join(', ')}; see "nitrostate services --namespace ${others[0]}"`
+  await context.stderr.write(hintLine(escapeText(hint), context.invocation))
 }
 
 function settingsRow(wanted: Wanted | undefined): Row {
   if (wanted === undefined) return {}
   const { single, memoryMb, domain, on } = wanted
-  return { single, memoryMb, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
+  return { single, memoryBytes: memoryMb * mebibyte, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
 }
 
 function problemOf({ progress, revision, instances }: ServiceState): string | undefined {
@@ -79,11 +86,15 @@ export async function printInstances(context: CliContext, site: Site, name: stri
     ({ instance, host, state, release, pid, restarts, last, since, address, adopted, lines }) => {
       const own = { instance, host, state, release, pid: pid === 0 ? undefined : pid, restarts }
       if (output !== 'table') {
-        const ended = { lastCode: last?.code ?? undefined, lastSignal: last?.signal ?? undefined, lastAt: last?.at }
-        return { ...own, since, address, adopted, ...ended, lines }
+        const ended = {
+          lastCode: last?.code ?? undefined,
+          lastSignal: last?.signal ?? undefined,
+          lastAt: last && Measure.moment(last.at, nowMs),
+        }
+        return { ...own, since: Measure.moment(since, nowMs), address, adopted, ...ended, lines }
       }
-      const lastEnd = last && `${causeOf(last)}, ${spanOf(nowMs - last.at)} ago`
-      return { ...own, lastEnd, up: state === 'ready' ? spanOf(nowMs - since) : undefined }
+      const lastEnd = last && `${causeOf(last)}, ${shortTime(nowMs - last.at)} ago`
+      return { ...own, lastEnd, up: state === 'ready' ? shortTime(nowMs - since) : undefined }
     },
   )
   await printRows(context, output, rows, 'instance')
@@ -113,8 +124,9 @@ export async function printReleases(context: CliContext, site: Site, name: strin
       source: sourceText(source),
       by,
     }
-    if (output !== 'table') return [{ ...own, at, health, command, env }]
-    return [{ ...own, made: `${spanOf(nowMs - at)} ago`, command: command && shellLine(command), env: env.join(' ') }]
+    const made = Measure.moment(at, nowMs)
+    if (output !== 'table') return [{ ...own, at: made, health, command, env }]
+    return [{ ...own, made, command: command && shellLine(command), env: env.join(' ') }]
   })
   await printRows(context, output, rows, 'release')
 }
@@ -135,17 +147,4 @@ async function appsOf({ client, namespace }: Site, part = ''): Promise<ReadonlyM
     }
   }
   return apps
-}
-
-/** In its largest unit. The clocks of two machines may differ, so nothing lies ahead. */
-function spanOf(ms: number): string {
-  const seconds = Math.max(0, Math.round(ms / 1000))
-  const [size, unit] = (
-    [
-      [86_400, 'days'],
-      [3_600, 'h'],
-      [60, 'min'],
-    ] as const
-  ).find(([one]) => seconds >= 2 * one) ?? [1, 's']
-  return `${Math.floor(seconds / size)} ${unit}`
 }

@@ -7,6 +7,7 @@ import { runLimits } from '../../runner/codec.ts'
 import type { Change } from '../../runner/deploy/index.ts'
 import { readConfigFile } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
+import { bytesOf, mebibyte } from '../measures.ts'
 import { namespaceName } from '../namespace.ts'
 
 /** A change, and the name of the service if one is given. */
@@ -33,7 +34,7 @@ const memoryMbMin = 32
 /** Adds the flags that `run` and `service update` share. */
 export function usesSettings(command: Command): Command {
   return command
-    .option('--instances <n>', 'how many run, or "each" for one on each host (default: 1)', instances)
+    .option('--instances <count>', 'how many run, or "each" for one on each host (default: 1)', instances)
     .option(
       '--env <name=value>',
       'set a variable; the value config:PATH is read from the settings; repeat for more',
@@ -50,7 +51,7 @@ export function usesSettings(command: Command): Command {
     .option('--no-health', 'ask no path any more')
     .option('--domain <name>', 'a name under which the gateway serves a program that listens on PORT')
     .option('--no-domain', 'give the name up')
-    .option('--no-wait', 'end when the change is written, not when it has come about')
+    .option('--no-wait', 'end when the change is written, not when it has taken effect')
 }
 
 function instances(value: string): Settings['instances'] {
@@ -61,8 +62,7 @@ function instances(value: string): Settings['instances'] {
 
 function memory(value: string): number {
   if (value === '0') return 0
-  const [, number, unit = ''] = /^(\d{1,7}(?:\.\d+)?) ?([mg])(?:i|b|ib)?$/i.exec(value.trim()) ?? []
-  const mb = Math.round(Number(number) * (unit.toLowerCase() === 'g' ? 1024 : 1))
+  const mb = Math.round(bytesOf(value) / mebibyte)
   if (mb >= memoryMbMin) return mb
   throw new InvalidArgumentError(`Expected a size with its unit, such as 512M or 2G, and ${memoryMbMin}M at least.`)
 }

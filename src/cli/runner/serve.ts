@@ -65,7 +65,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
     undo.push(() => runner.close({ endsServices: flags.endServices }))
     logger.info({ host: name, address: runner.address }, 'the runner is ready')
     supervisor.works(`the host ${name}, listening on ${runner.address}`)
-    logger.info({ reason: await stopped }, `the runner stops; its services ${flags.endServices ? 'end' : 'go on'}`)
+    logger.info({ reason: await stopped, services: flags.endServices ? 'end' : 'go on' }, 'stopping')
   } catch (error) {
     if (!signal.aborted) throw error
   } finally {

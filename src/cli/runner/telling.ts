@@ -6,8 +6,7 @@ import { parseAddress } from '../../../net/index.ts'
 import { nodeHttp } from '../../../net/sockets/node-http.ts'
 import { prettyLine } from '../../server/process.ts'
 import type { ServerHost } from '../../server/index.ts'
-
-const levels = ['debug', 'info', 'warn', 'error', 'silent'] as const
+import { logLevels as levels } from '../process-options.ts'
 
 export interface LogFlags {
   readonly logLevel: (typeof levels)[number]

@@ -21,7 +21,7 @@ export async function closedLinks(report: Report, stage: Stage): Promise<void> {
   const certFile = join(commands.directory, 'links.pem')
   writeFileSync(certFile, certificate + pkcs8(key))
   const { invite } = await client.trust.invite({ service: 'nitro/gateway' })
-  const port = await dashboardOn(commands, ['--invite', invite, '--cert-file', certFile, '--read-only'])
+  const port = await dashboardOn(commands, ['--invite', invite, '--cert-file', certFile, '--dashboard-read-only'])
   const known = new X509Certificate(certificate).raw
   const encryption: Encryption = {
     ...{ accepts: () => 'never', dials: () => 'never' },

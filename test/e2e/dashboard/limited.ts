@@ -100,7 +100,7 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
     await open.client.auth.roleAdd('fixed')
     await open.client.auth.roleGrantPermission('fixed', { access: 'read', key: 'fixed/price' })
     await open.client.trust.invite({ user: 'fixed', role: 'fixed' })
-    return visit(await stage.open(await gatewayOn(open.commands, ['--read-only'])), {
+    return visit(await stage.open(await gatewayOn(open.commands, ['--dashboard-read-only'])), {
       '#/data?key=fixed/price': /1 key in all[^]*nitrostate get/,
       '#/data/documents?key=fixed/plan': 'nitrostate doc get',
       '#/data/locks': 'fixed-worker',

@@ -69,7 +69,7 @@ const openLinks = (port: Port, count: number): Promise<unknown> =>
 export async function links(report: Report, stage: Stage): Promise<void> {
   report.section('links that are passed on')
   const site = await stage.dev()
-  const port = await dashboardOn(site.commands, ['--read-only'])
+  const port = await dashboardOn(site.commands, ['--dashboard-read-only'])
 
   await report.check('a link goes to the member that it names, and an unknown member is 404', async () => {
     for (const name of ['n1', 'n2', 'n3']) {
@@ -82,14 +82,17 @@ export async function links(report: Report, stage: Stage): Promise<void> {
     }
   })
 
-  await report.check('with --read-only, a client that ignores the settings reads and changes nothing', async () => {
-    await site.client.store.put('links/mode', 'blue')
-    await using page = await pageAt(port)
-    const changes = [page.store.put('links/mode', 'red'), page.auth.roleAdd('links'), page.admin.removeMember('n3')]
-    for (const told of await Promise.all(changes.map(refusalOf))) expect(told.startsWith('PermissionDenied'), told)
-    expect((await page.store.get('links/mode'))?.text() === 'blue', 'the key has changed')
-    expect((await site.client.admin.members()).length === 3, 'a member is gone')
-  })
+  await report.check(
+    'with --dashboard-read-only, a client that ignores the settings reads and changes nothing',
+    async () => {
+      await site.client.store.put('links/mode', 'blue')
+      await using page = await pageAt(port)
+      const changes = [page.store.put('links/mode', 'red'), page.auth.roleAdd('links'), page.admin.removeMember('n3')]
+      for (const told of await Promise.all(changes.map(refusalOf))) expect(told.startsWith('PermissionDenied'), told)
+      expect((await page.store.get('links/mode'))?.text() === 'blue', 'the key has changed')
+      expect((await site.client.admin.members()).length === 3, 'a member is gone')
+    },
+  )
 
   await report.check(
     "in Chromium the dashboard's own page opens a link, and a page of another origin none",

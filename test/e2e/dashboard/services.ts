@@ -139,7 +139,10 @@ async function changing(report: Report, site: Site, tab: Tab, isShort: boolean):
 
 async function readOnly(report: Report, site: Site, stage: Stage): Promise<void> {
   await report.check('a read-only dashboard says so, has no actions, and offers only endpoints that read', async () => {
-    const tab = await stage.open(await gatewayOn(site.commands, ['--read-only']), '#/services/helloworld?tab=try')
+    const tab = await stage.open(
+      await gatewayOn(site.commands, ['--dashboard-read-only']),
+      '#/services/helloworld?tab=try',
+    )
     await tab.shows(/Read-only[^]*Greets somebody/)
     const offered = await tab.page.locator('main').locator('button, option').allInnerTexts()
     expect(offered.join() === 'call,Call,Edit as JSON', offered.join())

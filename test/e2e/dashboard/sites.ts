@@ -59,7 +59,7 @@ export async function startServers(directory: string, gatewayArgs: readonly stri
   return gatewayOn(commands, gatewayArgs)
 }
 
-/** Starts one more gateway for a cluster that is open to all; `['--read-only']`. It ends with the commands. */
+/** Starts one more gateway for a cluster that is open to all; `['--dashboard-read-only']`. It ends with the commands. */
 export async function gatewayOn(commands: RunStage, args: readonly string[]): Promise<Site> {
   const [services = 0, dashboard = 0] = await freePorts(2)
   const line = `gateway http --listen 127.0.0.1:${services} --dashboard-listen 127.0.0.1:${dashboard} --exit-with-parent`

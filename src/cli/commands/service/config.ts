@@ -5,11 +5,13 @@ import type { Settings, SettingsChange } from '../../../service/index.ts'
 import { withApp, type Guest } from '../../app.ts'
 import { integer } from '../../arguments.ts'
 import { note, readText, type CliContext } from '../../context.ts'
-import { withHint } from '../../failure.ts'
+import { hintLine, withHint } from '../../failure.ts'
 import { printJson } from '../../json-output.ts'
+import { Measure } from '../../measures.ts'
 import { announce, usesNamespace } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
 import { readPassword } from '../../password.ts'
+import { namespacesWith } from '../../run/elsewhere.ts'
 
 interface SetFlags {
   readonly secret?: true
@@ -140,7 +142,11 @@ function versionsCommand(context: CliContext): Command {
       withApp(context, command, async (guest) => {
         const versions = await guest.app.settings(service).versions({ timeoutMs: guest.timeoutMs })
         if (versions.length === 0) throw missing(guest, service, undefined)
-        const rows = versions.map(({ version, atMs, paths }) => ({ version, at: new Date(atMs).toISOString(), paths }))
+        const rows = versions.map(({ version, atMs, paths }) => ({
+          version,
+          at: Measure.moment(atMs, context.clock.wallMs()),
+          paths,
+        }))
         await printRows(context, guest.output ?? 'table', rows, 'version')
       }),
   )
@@ -164,5 +170,15 @@ async function change(
   await withApp(context, command, async (guest) => {
     const { version } = await make(guest.app.settings(service), guest)
     await printRecord(context, guest.output ?? 'table', { version }, 'version')
+    await noteOtherNamespace(context, guest, service)
   })
+}
+
+/** Settings may be written before their service runs. But if it runs only in another namespace, that one was probably meant. */
+async function noteOtherNamespace(context: CliContext, guest: Guest, name: string): Promise<void> {
+  const { namespace } = guest
+  const found = await namespacesWith(guest, name)
+  if (found.length === 0 || found.includes(namespace)) return
+  const hint = `this has changed ${namespace}/${name}, which is not run; for ${found[0]}/${name} add --namespace ${found[0]}`
+  await context.stderr.write(hintLine(hint, context.invocation))
 }

@@ -2,8 +2,10 @@
 import { Command } from 'commander'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
+import { printList } from '../../listing.ts'
+import { Measure, mebibyte } from '../../measures.ts'
 import { announce } from '../../namespace.ts'
-import { printRows } from '../../output.ts'
+import { printDone } from '../../output.ts'
 import { withSite } from '../../run/site.ts'
 import { usesCluster } from '../../shared.ts'
 
@@ -26,14 +28,17 @@ function listCommand(context: CliContext): Command {
           const labels = Object.entries(host?.labels ?? {}).map((pair) => pair.join('='))
           return {
             ...{ name, state: isDrained ? drained : host === undefined ? 'away' : 'up', instances: placed.length },
-            ...{ memoryMb: host?.memoryMb, node: host?.node, address: host?.address },
+            ...{
+              memoryBytes: host && Measure.size(host.memoryMb * mebibyte),
+              node: host?.node,
+              address: host?.address,
+            },
             labels: output === 'table' ? labels.join(' ') : labels,
           }
         })
-        await printRows(context, output, rows, 'name')
+        const hint = '"nitrostate service runner" makes this machine one'
+        await printList(context, output, rows, { main: 'name', what: 'hosts', hint })
         const { invocation } = context
-        if (rows.length === 0 && output === 'table')
-          await note(context, `No runner is there; "${invocation} service runner" starts one.`)
         if (await standsStill(site)) {
           await note(
             context,
@@ -57,7 +62,8 @@ function drainCommand(context: CliContext): Command {
         if (wait) await emptied(site, name, ran)
         for (const line of wait ? await withoutRoom(site, ran) : []) await note(context, `warning: ${escapeText(line)}`)
         const state = wait ? 'runs nothing' : 'is being drained'
-        await note(context, `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`)
+        const sentence = `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`
+        await printDone(context, site.output, { name, state: wait ? 'drained' : 'draining' }, sentence)
       })
     })
 }
@@ -70,13 +76,14 @@ function resumeCommand(context: CliContext): Command {
       await announce(context, command)
       await withSite(context, command, async (site) => {
         const { endStandstill, resume } = await import('../../../runner/deploy/index.ts')
-        if (name !== undefined) {
-          await resume(site, name)
-          await note(context, `${name} takes instances again.`)
-        }
-        if (await endStandstill(site)) await note(context, 'The services of this restored backup start.')
-        else if (name === undefined)
-          await note(context, 'The cluster does not stand still. To resume a drained host, name it.')
+        if (name !== undefined) await resume(site, name)
+        const restored = await endStandstill(site)
+        const sentences = [
+          ...(name === undefined ? [] : [`${name} takes instances again.`]),
+          ...(restored ? ['The services of this restored backup start.'] : []),
+        ]
+        const nothing = 'The cluster does not stand still. To resume a drained host, name it.'
+        await printDone(context, site.output, { resumed: name, restored }, sentences.join('\n') || nothing)
       })
     })
 }

@@ -2,9 +2,9 @@
 import { Command } from 'commander'
 import { isNitroError } from '../../../../base/index.ts'
 import { wantedPrefix } from '../../../runner/codec.ts'
-import { note, type CliContext } from '../../context.ts'
+import type { CliContext } from '../../context.ts'
 import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
-import { printRows } from '../../output.ts'
+import { printDone, printRows } from '../../output.ts'
 import { withSite } from '../../run/site.ts'
 import { usesCluster } from '../../shared.ts'
 
@@ -25,7 +25,8 @@ function add(context: CliContext): Command {
         const { addNamespace, developerRole } = await import('../../../runner/deploy/index.ts')
         await addNamespace(site, name)
         const invite = `${context.invocation} invite --user NAME --role ${developerRole(name)}`
-        await note(context, `The namespace ${name} is there. To let somebody run services in it: ${invite}`)
+        const sentence = `The namespace ${name} is there. To let somebody run services in it: ${invite}`
+        await printDone(context, site.output, { added: name, role: developerRole(name) }, sentence)
       })
     })
 }
@@ -58,7 +59,9 @@ function remove(context: CliContext): Command {
       await announce(context, command)
       await confirm(context, command, `Remove the namespace ${name}?`)
       const { removeNamespace } = await import('../../../runner/deploy/index.ts')
-      await withSite(context, command, (site) => removeNamespace(site, name))
-      await note(context, `Removed the namespace ${name}.`)
+      await withSite(context, command, async (site) => {
+        await removeNamespace(site, name)
+        await printDone(context, site.output, { removed: name }, `Removed the namespace ${name}.`)
+      })
     })
 }

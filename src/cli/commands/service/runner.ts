@@ -1,7 +1,9 @@
 /** `nitrostate service runner`. `alone.ts` loads this file without the other commands, so it imports little. */
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { endpoint, endpointList, oneOf } from '../../arguments.ts'
+import { endpoint, endpointList } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
+import { bytesOf, mebibyte } from '../../measures.ts'
+import { processOptions } from '../../process-options.ts'
 import type { RunnerFlags } from '../../runner/serve.ts'
 
 const examples = `
@@ -38,13 +40,7 @@ export function runnerCommand(context: CliContext): Command {
     new Option('--identity <file>', 'identity of nitro/runner (env: NITROSTATE_IDENTITY, default: DIR/identity.json)'),
     new Option('--invite <invite>', 'makes the identity if there is none; @FILE reads it (env: NITROSTATE_INVITE)'),
     option('--metrics-listen <host:port>', 'where /metrics is served, in plain text (default: nowhere)', endpoint),
-    oneOf(new Option('--log-level <level>', 'what is logged'), ['debug', 'info', 'warn', 'error', 'silent']).default(
-      'info',
-    ),
-    oneOf(new Option('--log-format <format>', 'auto: pretty on a terminal'), ['json', 'pretty', 'auto']).default(
-      'auto',
-    ),
-    new Option('--exit-with-parent', 'stop when standard input closes'),
+    ...processOptions(),
     new Option('--end-services', 'end the services when the runner stops, as "dev" does'),
   ]
   const command = new Command('runner').description(
@@ -69,9 +65,8 @@ function label(value: string, before: RunnerFlags['label']): RunnerFlags['label'
 }
 
 function memory(value: string): number {
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([MGT])(?:i?B?)$/i.exec(value) ?? []
-  const memoryMb = Math.round(Number(number) * 1024 ** 'MGT'.indexOf(unit.toUpperCase()))
-  if (memoryMb >= 1 && Number.isSafeInteger(memoryMb)) return memoryMb
+  const memoryMb = Math.round(bytesOf(value) / mebibyte)
+  if (memoryMb >= 1) return memoryMb
   throw new InvalidArgumentError('Expected a size such as 512M or 4G.')
 }
 

@@ -1,11 +1,13 @@
 /** `nitrostate service stream list|read|groups|retry|set` */
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { integer } from '../../arguments.ts'
+import { age, integer, size } from '../../arguments.ts'
 import { untilInterrupted, withApp } from '../../app.ts'
-import { note, type CliContext } from '../../context.ts'
+import type { CliContext } from '../../context.ts'
 import { printEach } from '../../json-output.ts'
+import { printList } from '../../listing.ts'
+import { Measure } from '../../measures.ts'
 import { announce, usesNamespace } from '../../namespace.ts'
-import { printRecord, printRows } from '../../output.ts'
+import { printRecord } from '../../output.ts'
 import type { Reading, Retention } from '../../streams.ts'
 
 const examples = `
@@ -41,10 +43,15 @@ function listCommand(context: CliContext): Command {
         const prefix = `${namespace}/`
         const rows = []
         for await (const { name, first, next, bytes, groups } of client.streams.list({ prefix, timeoutMs })) {
-          rows.push({ name: name.slice(prefix.length), events: next - first, last: next - 1, bytes, groups })
+          rows.push({
+            name: name.slice(prefix.length),
+            events: next - first,
+            last: next - 1,
+            sizeBytes: Measure.size(bytes),
+            groups,
+          })
         }
-        await printRows(context, output, rows, 'name')
-        if (rows.length === 0 && output === 'table') await note(context, `The namespace ${namespace} has no streams.`)
+        await printList(context, output, rows, { main: 'name', what: 'streams' })
       }),
     )
 }
@@ -58,7 +65,7 @@ function readCommand(context: CliContext): Command {
       ).argParser(start),
     )
     .addOption(new Option('--limit <count>', 'print at most this many events').argParser(integer(1)))
-    .option('--follow', 'wait for more events, until Ctrl-C')
+    .option('-f, --follow', 'wait for more events, until Ctrl-C')
     .action((name: string, reading: Reading, command: Command) =>
       withApp(context, command, (guest) =>
         untilInterrupted(context, async (signal) => {
@@ -74,8 +81,7 @@ function groupsCommand(context: CliContext): Command {
     (name: string, _options: unknown, command: Command) =>
       withApp(context, command, async (guest) => {
         const rows = await (await load()).groupsOf(guest, name)
-        await printRows(context, guest.output ?? 'table', rows, 'group')
-        if (rows.length === 0 && guest.output === undefined) await note(context, `${name} has no groups.`)
+        await printList(context, guest.output ?? 'table', rows, { main: 'group', what: 'groups' })
       }),
   )
 }
@@ -101,8 +107,9 @@ function setCommand(context: CliContext): Command {
     .action(async (name: string, retention: Retention, command: Command) => {
       await announce(context, command)
       await withApp(context, command, async (guest) => {
-        const settings = await (await load()).setStream(guest, name, retention)
-        await printRecord(context, guest.output ?? 'table', { ...settings }, 'retainBytes')
+        const { partitions, retainBytes, retainMs } = await (await load()).setStream(guest, name, retention)
+        const row = { partitions, retainBytes: Measure.size(retainBytes), retainMs: Measure.time(retainMs) }
+        await printRecord(context, guest.output ?? 'table', row, 'retainBytes')
       })
     })
 }
@@ -113,16 +120,3 @@ function start(value: string): Reading['from'] {
   if (/^\d{4}-\d\d-\d\d/.test(value) && Date.parse(value) >= 0) return new Date(value)
   throw new InvalidArgumentError('Expected earliest, latest, a sequence, or a time such as 2026-01-31T12:00Z.')
 }
-
-/** The unit must be given: a small number without one would drop all events. */
-const amount =
-  (units: Readonly<Record<string, number>>, example: string) =>
-  (value: string): number => {
-    const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([a-z])(?:i?b)?$/i.exec(value) ?? []
-    const whole = Math.round(Number(number) * (units[unit.toLowerCase()] ?? Number.NaN))
-    if (Number.isSafeInteger(whole) && whole >= 1) return whole
-    throw new InvalidArgumentError(`Expected ${example}.`)
-  }
-
-const size = amount({ k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }, 'a size such as 500K, 64M or 1G')
-const age = amount({ s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }, 'a time such as 30m, 12h or 7d')

@@ -3,8 +3,9 @@ import { Command } from 'commander'
 import { NitroError } from '../../../../base/index.ts'
 import type { Change } from '../../../runner/deploy/index.ts'
 import { integer } from '../../arguments.ts'
-import { note, type CliContext } from '../../context.ts'
+import type { CliContext } from '../../context.ts'
 import { announce, confirm, namespaceName, usesNamespace, yesOption } from '../../namespace.ts'
+import { printDone } from '../../output.ts'
 import { settingsOf, usesSettings } from '../../run/settings.ts'
 import type { SettingFlags } from '../../run/settings.ts'
 import { withSite } from '../../run/site.ts'
@@ -79,7 +80,7 @@ export function removeCommand(context: CliContext): Command {
         const service = { namespace: site.namespace, name }
         await remove(site, service)
         if (wait) await gone(site, service)
-        await note(context, `Removed ${name}.`)
+        await printDone(context, site.output, { removed: name }, `Removed ${name}.`)
       })
     })
 }

@@ -1,0 +1,64 @@
+/** Times and sizes as text. Flags take them, and tables show them, in one form: `90s`, `7d`, `64M`. */
+
+const timeUnits = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const
+const sizeUnits = { T: 2 ** 40, G: 2 ** 30, M: 2 ** 20, K: 2 ** 10, B: 1 } as const
+
+export const mebibyte: number = sizeUnits.M
+
+/** Reads `500ms`, `1.5m` or `7d`. NaN for anything else, and for a number without a unit. */
+export function millisecondsOf(text: string): number {
+  const [, number, unit = 'ms'] = /^(\d+(?:\.\d+)?)(ms|[smhd])$/i.exec(text.trim()) ?? []
+  return Math.round(Number(number) * timeUnits[unit.toLowerCase() as keyof typeof timeUnits])
+}
+
+/** Reads `512K` or `1.5G`, also as `GB`, `Gi` or `GiB`: all count in 1024s. NaN for anything else, and for a number without a unit. */
+export function bytesOf(text: string): number {
+  const [, number, unit = 'B'] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])i?B?|B)$/i.exec(text.trim()) ?? []
+  const bytes = Math.round(Number(number) * sizeUnits[unit.toUpperCase() as keyof typeof sizeUnits])
+  return Number.isSafeInteger(bytes) ? bytes : Number.NaN
+}
+
+/** A time that has passed, in the largest unit that fits: `4s`, `12m`, `3h`, `9d`. Clocks may differ, so nothing lies ahead. */
+export function shortTime(ms: number): string {
+  const [unit, size] = Object.entries(timeUnits).find(([, one]) => one >= 1000 && one <= ms) ?? ['s', 1000]
+  return `${Math.floor(Math.max(0, ms) / size)}${unit}`
+}
+
+/** A time that somebody has chosen, in the largest unit that loses nothing: `90m`, `7d`. */
+export function exactTime(ms: number): string {
+  const [unit, size] = Object.entries(timeUnits).find(([, one]) => one <= ms && ms % one === 0) ?? ['ms', 1]
+  return `${ms / size}${unit}`
+}
+
+/** In the largest unit that fits, with at most one decimal: `512B`, `1.4K`, `64M`. */
+export function shortSize(bytes: number): string {
+  const [unit, size] = Object.entries(sizeUnits).find(([, one]) => one <= bytes) ?? ['B', 1]
+  return `${Math.round((bytes / size) * 10) / 10}${unit}`
+}
+
+/** A field that is a plain value in JSON, and a text with its unit in tables. */
+export class Measure {
+  readonly json: number | string
+  readonly text: string
+
+  private constructor(json: number | string, text: string) {
+    this.json = json
+    this.text = text
+  }
+
+  /** For a field whose name ends with `Bytes`. */
+  static size(bytes: number): Measure {
+    return new Measure(bytes, shortSize(bytes))
+  }
+
+  /** For a field whose name ends with `Ms`. */
+  static time(ms: number): Measure {
+    return new Measure(ms, exactTime(ms))
+  }
+
+  /** A point in time: ISO 8601 in UTC, or how long ago it was. */
+  static moment(atMs: number, nowMs: number): Measure {
+    // Whoever may write a service's keys may write any number there.
+    return new Measure(new Date(atMs).toJSON() ?? '', `${shortTime(nowMs - atMs)} ago`)
+  }
+}

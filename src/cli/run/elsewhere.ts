@@ -1,0 +1,26 @@
+/** Finds services in other namespaces, for whoever has forgotten `--namespace`. */
+import { isNitroError } from '../../../base/index.ts'
+import type { Client } from '../../client/index.ts'
+import { defaultNamespace, namespacesPrefix, wantedKey, wantedPrefix } from '../../runner/codec.ts'
+
+interface Place {
+  readonly client: Client
+  readonly timeoutMs: number
+}
+
+/** The namespaces in which a service of this name is run, or any without a name. What the user may not see is left out. */
+export async function namespacesWith({ client: { store }, timeoutMs }: Place, name?: string): Promise<string[]> {
+  const options = { consistency: 'committed', timeoutMs } as const
+  const unlessRefused = (error: unknown): undefined => {
+    if (!isNitroError(error)) throw error
+  }
+  const listed = await store.range({ prefix: namespacesPrefix, keysOnly: true, ...options }).catch(unlessRefused)
+  const added = listed?.entries.map((entry) => entry.keyText().slice(namespacesPrefix.length)) ?? []
+  const all = [...new Set([defaultNamespace, ...added])]
+  const has = async (one: string): Promise<boolean> =>
+    name === undefined
+      ? (await store.range({ prefix: wantedPrefix(one), countOnly: true, ...options })).count > 0
+      : (await store.get(wantedKey({ namespace: one, name }), options)) !== undefined
+  const found = await Promise.all(all.map((one) => has(one).catch(unlessRefused)))
+  return all.filter((_one, at) => found[at] === true)
+}
