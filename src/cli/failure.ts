@@ -20,6 +20,12 @@ export function hintLine(hint: string, invocation: string): string {
   return `hint: ${asTyped(hint, invocation)}\n`
 }
 
+/** Gives the commands about services in a hint the namespace that was typed. */
+export function inNamespace(hint: string, namespace: string | undefined): string {
+  const aboutServices = /"nitrostate (?=(?:services|logs|call|service (?!host|namespace|runner))(?![^"]*--namespace))/g
+  return namespace === undefined ? hint : hint.replaceAll(aboutServices, `"nitrostate --namespace ${namespace} `)
+}
+
 /** For a command that words its failure itself: tells it, and gives what ends the command. */
 export async function failed(context: CliContext, exitCode: number, message: string, hint: string): Promise<ExitWith> {
   await note(context, `error: ${escapeText(message)}\n${hintLine(escapeText(hint), context.invocation).trimEnd()}`)
@@ -32,10 +38,16 @@ export interface Occasion {
   readonly words?: readonly string[]
   /** Advice that follows from what was typed. It comes before that of the error's code. */
   readonly hint?: string | undefined
+  /** What was typed as `--namespace`. */
+  readonly namespace?: string | undefined
 }
 
 /** The lines for an error. */
-export function errorText(error: unknown, invocation = 'nitrostate', { words = [], hint }: Occasion = {}): string {
+export function errorText(
+  error: unknown,
+  invocation = 'nitrostate',
+  { words = [], hint, namespace }: Occasion = {},
+): string {
   const general = (text: string): string => text.replace('COMMAND --help', [...words, '--help'].join(' '))
   const own = error instanceof Error ? ownHints.get(error) : undefined
   if (!isNitroError(error))
@@ -47,7 +59,7 @@ export function errorText(error: unknown, invocation = 'nitrostate', { words = [
   // Advice in the middle of a message stays there, and gets no rival.
   if (own === undefined && remedy === undefined && namesCommand(message)) return head
   const next = own ?? remedy ?? hint ?? general(adviceOf(error, words))
-  return head + hintLine(next, invocation)
+  return head + hintLine(inNamespace(next, namespace), invocation)
 }
 
 /** Messages are for programs, too, so some end with their own advice. That part, from the last `;` or `:` before a command, is the hint. */

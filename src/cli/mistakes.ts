@@ -4,7 +4,8 @@ import { isNitroError, messageOf } from '../../base/index.ts'
 import { permissionHint } from './denied.ts'
 import { errorText, hintLine } from './failure.ts'
 import { habitOf } from './habits.ts'
-import { commonOptions, wordsOf } from './help.ts'
+import { wordsOf } from './help.ts'
+import { commandOf, isShared } from './path.ts'
 import { shellLine } from './shell.ts'
 
 /** Mistakes that a habit from another program may explain. */
@@ -25,7 +26,11 @@ export function failureText(args: readonly string[], root: Command, error: unkno
   const meant = line && `${invocation} ${shellLine(line)}`
   if (!isUsage) {
     const hint = isNitroError(error, 'PermissionDenied') ? permissionHint(args, error.details) : meant
-    return errorText(error, invocation, { words, hint })
+    return errorText(error, invocation, {
+      words,
+      hint,
+      namespace: /(?:^| )--namespace[ =]([\w-]+)/.exec(args.join(' '))?.[1],
+    })
   }
   if (meant !== undefined) return `hint: ${meant}\n`
   // A group without a command has printed its help.
@@ -53,9 +58,7 @@ function withOwnVerb(args: readonly string[], root: Command): readonly string[] 
 
 /** Invites and roles name a service as `shop/bank`. Commands about services take the first part as `--namespace`. */
 function withNamespace(args: readonly string[], root: Command, error: unknown): readonly string[] | undefined {
-  const takesOne = commandOf(args, root).options.some(
-    (one) => one.long === '--namespace' && one.helpGroupHeading === commonOptions,
-  )
+  const takesOne = isShared(commandOf(args, root), '--namespace')
   const refused = /['"]([a-z][\w-]*)\/([a-z][\w-]*)['"] is (?:invalid for argument|no name of a service)/.exec(
     messageOf(error),
   )
@@ -75,13 +78,4 @@ export function withoutGuess(text: string, args: readonly string[]): string {
   return isSlip && habitOf(args) === undefined && !verbs.flat().includes(typed)
     ? text
     : text.replace(/\n\(Did you mean .*\)/, '')
-}
-
-/** The command that the arguments lead to. Each shared option before a name has a value. */
-function commandOf(args: readonly string[], root: Command): Command {
-  const [name = '', ...more] = args
-  if (root.commands.length > 0 && name.startsWith('-'))
-    return commandOf(more.slice(/^(?:-\w|--[\w-]+)$/.test(name) ? 1 : 0), root)
-  const found = root.commands.find((command) => command.name() === name)
-  return found === undefined ? root : commandOf(more, found)
 }

@@ -47,6 +47,7 @@ import { exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
 import { layOutHelp } from './help.ts'
 import { failureText, withoutGuess } from './mistakes.ts'
 import { announce } from './namespace.ts'
+import { withOptionsBehind } from './path.ts'
 import { withServices } from './service-words.ts'
 import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
 
@@ -149,7 +150,12 @@ export async function tellFailure(
 export async function runCli(given: readonly string[], context: CliContext): Promise<number> {
   const root = buildProgram(context, wordsAfterDashes(given))
   const wantsAll = ['help --all', '--help --all', '-h --all', '--all --help'].includes(given.join(' '))
-  const { args, remark = '' } = await withServices(wantsAll ? ['--help'] : withoutHelp(given, root), root, context)
+  const { args: named, remark = '' } = await withServices(
+    wantsAll ? ['--help'] : withoutHelp(given, root),
+    root,
+    context,
+  )
+  const args = withOptionsBehind(named, root)
   const pending: Promise<void>[] = []
   forEachCommand(root, (command) => {
     layOutHelp(command, wantsAll)

@@ -93,6 +93,19 @@ test('services lists what is run, with its trouble, and apps that run by themsel
   expect((await cli('services', 'nobody')).code).toBe(3)
 })
 
+test('a service whose apps are registered although no runner reports them is not just down', async () => {
+  await using app = createApp({ cluster: node, name: 'orphan' }).handle({
+    add: ({ n }: { n: unknown }) => {
+      throw new NitroError('InvalidArgument', `n: expected number, received ${typeof n}`)
+    },
+  })
+  await app.start()
+  await cli('run', folderWith({ 'app.js': '' }), '--name', 'orphan', '--no-wait')
+  expect((await cli('services')).out).toMatch(/^orphan .* 1 registered, but no runner reports them/m)
+  expect((await cli('services', 'orphan')).err).toContain('no runner reports them')
+  expect((await cli('orphan', 'add', '--n', '1')).err).toContain('hint: without a schema each flag is a text')
+})
+
 test('a release that fails is told with its last lines', () => {
   const error = new NitroError('BuildFailed', 'npm ci ended with exit code 1', {
     details: { lines: ['npm error 404'] },

@@ -3,11 +3,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { metricTable } from '../../base/index.ts'
 import { Measure, bytesOf, exactTime, millisecondsOf, shortSize } from '../../src/cli/measures.ts'
 import { verbs } from '../../src/cli/mistakes.ts'
+import { withOptionsBehind } from '../../src/cli/path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { namespacesPrefix, wantedKey } from '../../src/runner/codec.ts'
 import { findings, typescript } from '../sources.ts'
 import { runBoxed, type Outcome } from './box.ts'
-import { actions, commands } from './tree.ts'
+import { actions, commands, root } from './tree.ts'
 
 let node: Node
 beforeAll(async () => {
@@ -125,11 +126,21 @@ test('who forgets the namespace of a service hears of it', async () => {
     'bank send --namespace shop': 'options stand first: "nitrostate --namespace shop bank send"',
     'service config set bank fee 2': 'for shop/bank add --namespace shop',
     'service config set shop/bank fee 2': 'nitrostate service config set --namespace shop bank fee 2',
+    '--namespace shop service stream read nothing': 'see "nitrostate --namespace shop service stream list"',
+    '-o json --namespace=shop call bank send': 'see "nitrostate --namespace shop services bank"',
     'logs shop/bank': 'nitrostate logs --namespace shop bank',
   }
   for (const [line, hint] of Object.entries(hints))
     expect((await run(line)).err.split('\n').at(-2), line).toContain(hint)
   expect((await run('service config set bank fee 2 --namespace shop')).err).toBe('')
+})
+
+test('shared options may stand before every command that has them', () => {
+  const moved = (line: string): string => withOptionsBehind(line.split(' '), root).join(' ')
+  expect(moved('--namespace shop -o json service stop bank')).toBe('service stop --namespace shop -o json bank')
+  expect(moved('--data-dir=data lock a -- ls -l')).toBe('lock --data-dir=data a -- ls -l')
+  for (const same of ['--data-dir data server', '--namespace shop get a', '--version', '--endpoints a:1 member'])
+    expect(moved(same)).toBe(same)
 })
 
 test('a metric is named nitrostate_AREA_name_unit', () => {

@@ -7,7 +7,7 @@ import { endpointName, nearestName, serviceName } from '../../service/tools.ts'
 import { untilInterrupted, type Guest } from '../app.ts'
 import { note, type CliContext } from '../context.ts'
 import { type ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'
-import { failed, withHint } from '../failure.ts'
+import { failed, inNamespace, withHint } from '../failure.ts'
 import { printEach, printJson } from '../json-output.ts'
 import { announce } from '../namespace.ts'
 import { printRows } from '../output.ts'
@@ -23,6 +23,9 @@ export interface Asked {
   readonly flags: readonly string[]
 }
 
+/** Tells a failure, and gives what ends the command. */
+type End = (exitCode: number, message: string, hint: string) => Promise<ExitWith>
+
 /** Errors whose usual hints are about the cluster, which here is not who failed. */
 const ofService: ReadonlySet<string> = new Set([
   'Timeout',
@@ -35,19 +38,27 @@ const ofService: ReadonlySet<string> = new Set([
 /** Calls an endpoint; without one, lists them. */
 export async function callService(context: CliContext, command: Command, guest: Guest, asked: Asked): Promise<void> {
   const service = serviceName(asked.service)
+  const end: End = (exitCode, message, hint) =>
+    failed(context, exitCode, message, inNamespace(hint, command.opts<{ readonly namespace?: string }>().namespace))
   try {
     if (asked.endpoint === undefined) await listEndpoints(context, guest, service)
     else await callEndpoint(context, command, guest, { ...asked, service, endpoint: asked.endpoint })
   } catch (error) {
-    if (isNitroError(error, 'ServiceNotFound')) throw await absent(context, guest, { ...asked, service }, error)
+    if (isNitroError(error, 'ServiceNotFound')) throw await absent(end, guest, { ...asked, service }, error)
     const seeHelp = `see "nitrostate call ${service} ${asked.endpoint} --help"`
-    if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) throw withHint(error, seeHelp)
+    if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) {
+      const wantsOther = /expected (?:number|boolean|array|object), received string/.test(error.message)
+      throw withHint(
+        error,
+        wantsOther ? `without a schema each flag is a text, so give the input with --json; ${seeHelp}` : seeHelp,
+      )
+    }
     if (isNitroError(error, 'HandlerFailed')) throw withHint(error, `see why with "nitrostate logs ${service}"`)
     if (!isNitroError(error) || !ofService.has(error.code)) throw error
     const { reason = error.code } = error as Partial<ServiceError>
     const happened = error.executed === 'maybe' ? ' (the call may have run)' : ''
     const hint = error.code === 'ServiceError' ? seeHelp : `see "nitrostate services ${service}"`
-    throw await failed(context, exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
+    throw await end(exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
   }
 }
 
@@ -141,7 +152,7 @@ async function* parsed(messages: AsyncIterable<Uint8Array>): AsyncIterable<unkno
 }
 
 /** Says why a service has no instance: nobody knows it, it is down, or it is no app. */
-async function absent(context: CliContext, guest: Guest, asked: Asked, error: NitroError): Promise<ExitWith> {
+async function absent(end: End, guest: Guest, asked: Asked, error: NitroError): Promise<ExitWith> {
   const name = asked.service
   const { client, namespace, timeoutMs } = guest
   const read = <T>(key: string, as: (bytes: Uint8Array) => T): Promise<T | undefined> =>
@@ -160,14 +171,14 @@ async function absent(context: CliContext, guest: Guest, asked: Asked, error: Ni
     const line = `"nitrostate --namespace ${other} ${name} ${asked.endpoint ?? 'ENDPOINT'}"`
     const hint =
       other === undefined ? 'see "nitrostate services"' : `it is in ${other}, and options stand first: ${line}`
-    return failed(context, exitCodes.notFound, message, hint)
+    return end(exitCodes.notFound, message, hint)
   }
   if (release !== undefined && release.kind !== 'app') {
     const what = release.kind === 'port' ? `listens on PORT, and the gateway serves it below /${name}` : 'is a worker'
-    return failed(context, exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`, seeInstances)
+    return end(exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`, seeInstances)
   }
   const [state, hint] = wanted.running
     ? ['not ready', seeInstances]
     : ['stopped', `"nitrostate service start ${name}" starts it`]
-  return failed(context, exitCodes.unavailable, `Unavailable: ${name} is ${state}`, hint)
+  return end(exitCodes.unavailable, `Unavailable: ${name} is ${state}`, hint)
 }

@@ -44,7 +44,14 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
     const release =
       isTable && releases.length > 0 ? releases.join(', ') : isTable ? wanted?.release.toString() : wanted?.release
     const facts = isTable ? { hosts: hosts.join(', ') } : { hosts, good: progress?.good, ...settingsRow(wanted) }
-    return { name, state, ...counts, release, ...facts, problem: service && problemOf(service) }
+    return {
+      name,
+      state,
+      ...counts,
+      release,
+      ...facts,
+      problem: service && problemOf(service, registered.get(name)?.length),
+    }
   }
   const run = new Set(services.map(({ name }) => name))
   const rows = [
@@ -65,7 +72,10 @@ function settingsRow(wanted: Wanted | undefined): Row {
   return { single, memoryBytes: memoryMb * mebibyte, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
 }
 
-function problemOf({ progress, revision, instances }: ServiceState): string | undefined {
+/** `registered` counts the apps of its name in the registry. They outlive their runner, and its reports. */
+function problemOf({ progress, revision, instances, wanted }: ServiceState, registered = 0): string | undefined {
+  if (wanted?.running === true && instances.length === 0 && registered > 0)
+    return `${registered} registered, but no runner reports them; is one away?`
   if (progress?.revision !== revision) return 'no runner has taken up the last change yet'
   const crashing = instances.find(({ state }) => state === 'crashing' || state === 'unbuilt')
   const why = crashing?.last === undefined ? 'does not start' : `ends with ${causeOf(crashing.last)}`
@@ -99,7 +109,7 @@ export async function printInstances(context: CliContext, site: Site, name: stri
   )
   await printRows(context, output, rows, 'instance')
   if (output !== 'table' || service.revision === 0) return
-  const problem = problemOf(service)
+  const problem = problemOf(service, rows.length > 0 ? 0 : (await appsOf(site, `${name}/`)).get(name)?.length)
   if (problem === undefined && rows.length === 0) await note(context, `${name} is ${conditionOf(service)}.`)
   const lines = service.progress?.failure?.lines ?? service.instances.find((one) => one.lines !== undefined)?.lines
   if (problem !== undefined) await context.stderr.write(`${name}: ${escapeText(problem)}\n${lastLines(lines)}`)
