@@ -1,8 +1,9 @@
 /** Reference pages that describe behaviour, compared with what the code does. */
+import type { Option } from 'commander'
 import { describe, expect, test } from 'vitest'
 import { defaultLimits, knownFlags } from '../execution/index.ts'
-import { runBoxed } from './cli/box.ts'
-import { commands } from './cli/tree.ts'
+import { commonOptions } from '../src/cli/help.ts'
+import { actions, commands } from './cli/tree.ts'
 import { readSource } from './sources.ts'
 
 describe('docs/reference/limits.md', () => {
@@ -23,47 +24,49 @@ describe('docs/reference/cli.md', () => {
   const [intro = '', ...sections] = readSource('docs/reference/cli.md').text.split(/^##+ /m)
   const described = new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), section]))
 
-  /** What follows `Usage: nitrostate` in the help of a command, its own flags and its subcommands. */
-  async function help(path: string): Promise<{ usage: string; flags: string[]; commands: string[] }> {
-    const { out } = await runBoxed([...path.split(' ').filter((word) => word !== ''), '--help'])
-    const lists =
-      out
-        .split(/^(?:Examples:|\S.*step by step:)$/m)[0]
-        ?.replaceAll(/^(?:Arguments|Common options):\n(?: .*\n)*/gm, '') ?? ''
-    const flags = [...lists.matchAll(/^ {2}(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag)
-    const names = [...lists.matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name = '']) => name)
-    return {
-      usage: /^Usage: (.*)$/m.exec(out)?.[1] ?? '',
-      flags: flags.filter((flag) => flag !== '--help' && flag !== '--version').toSorted(),
-      commands: names.filter((name) => name !== 'help'),
-    }
-  }
+  /** Commands without flags of their own are rows in the section of their group: their usage, by their words. */
+  const rows = new Map(
+    sections.flatMap((section) =>
+      [
+        ...(/^\| Command \|[^]*?\n(?!\|)/m.exec(section)?.[0] ?? '').matchAll(
+          /^\| `(([a-z][a-z -]*?)(?: [<[].*?)?)` \|/gm,
+        ),
+      ].map(([, usage = '', path = '']) => [path, usage] as const),
+    ),
+  )
+  const written = (path: string): string[] =>
+    [...(described.get(path) ?? '').matchAll(/^\| `(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag)
+  const isShared = ({ long, helpGroupHeading }: Option): boolean =>
+    helpGroupHeading === commonOptions || long === '--consistency'
+  const paths = [...commands.keys()].filter((path) => path !== 'help')
 
   test('describes every command there is, and no other', () => {
-    const paths = [...commands.keys()].filter((path) => path !== 'help')
     expect(intro).toContain('# Command line')
-    expect([...described.keys()].filter((path) => path !== 'Shared flags').toSorted()).toEqual(paths.toSorted())
+    const all = [...described.keys(), ...rows.keys()].filter((path) => path !== 'Shared flags')
+    expect(all.toSorted()).toEqual(paths.toSorted())
   })
 
-  test('gives the usage and the flags of each command as its help does', async () => {
-    for (const [path, section] of described) {
-      const written = [...section.matchAll(/^\| `(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag).toSorted()
-      if (path === 'Shared flags') {
-        expect(written).toEqual([
-          '--data-dir',
-          '--endpoints',
-          '--identity',
-          '--namespace',
-          '--output',
-          '--timeout',
-          '--trust',
-          '--user',
-        ])
-        continue
-      }
-      const { usage, flags, commands: below } = await help(path)
-      expect({ path, flags: written }).toEqual({ path, flags })
-      if (below.length === 0) expect(section).toContain(`\n${usage.replace(' [options]', '')}\n`)
+  test('has the first words in the order of the help', () => {
+    const isFirst = (path: string): boolean => !path.includes(' ')
+    expect([...described.keys()].filter(isFirst)).toEqual(paths.filter(isFirst))
+  })
+
+  test('has the shared flags once', () => {
+    const shared = [...commands.values()].flatMap(({ options }) => options.filter(isShared).map(({ long }) => long))
+    expect(new Set(written('Shared flags'))).toEqual(new Set(shared))
+  })
+
+  test('gives the usage and the flags of each command as its help does', () => {
+    for (const [path, command] of actions) {
+      if (path === 'help') continue
+      const section = described.get(path) ?? ''
+      const inherited = written(/It takes the flags of \[([a-z -]+)\]/.exec(section)?.[1] ?? '')
+      const flags = command.options.filter((one) => !isShared(one)).map(({ long = '' }) => long)
+      const own = flags.filter((flag) => written(path).includes(flag) || !inherited.includes(flag))
+      expect({ path, flags: written(path).toSorted() }).toEqual({ path, flags: own.toSorted() })
+      const usage = `${path} ${command.usage()}`.replace(' [options]', '').trim()
+      if (rows.has(path)) expect(rows.get(path)).toBe(usage)
+      else if (usage !== path) expect(section).toContain(`\nnitrostate ${usage}\n`)
     }
   })
 })

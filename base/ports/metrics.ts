@@ -131,7 +131,7 @@ export const metricTable = {
   nitrostate_runner_placements_total: ['counter', 'Instances that this runner has given to hosts as the planner.'],
   nitrostate_runner_services_failed: [
     'gauge',
-    'Services that are not as they are wanted, and say why; 0 but on the planner.',
+    'Services that are not as they are wanted, and say why; 0 except on the planner.',
   ],
   nitrostate_event_loop_lateness_seconds: ['histogram', 'How late ticks ran.'],
 } as const satisfies Record<string, Row>

@@ -23,7 +23,12 @@ const setting = (kind: SettingKind, flag: string, environment: string, help: str
 
 /** Every setting of `nitrostate server`; the property name is the key in the configuration file. */
 export const settings = {
-  name: setting('text', '--name <name>', 'NITROSTATE_NAME', 'name of this node, unique in the cluster (default: n1)'),
+  name: setting(
+    'text',
+    '--name <name>',
+    'NITROSTATE_NAME',
+    'name of this node, unique in the cluster (default: n1; with --invite, the name of its host)',
+  ),
   dataDir: setting(
     'text',
     '--data-dir <dir>',
