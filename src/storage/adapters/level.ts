@@ -6,7 +6,7 @@
  */
 import { realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { ClassicLevel } from 'classic-level'
+import type { ClassicLevel } from 'classic-level'
 import type { Kv, KvChange, KvFactory, KvRange, KvRecord, KvSnapshot } from '../../../base/index.ts'
 import { NitroError, messageOf } from '../../../base/index.ts'
 import { diskError, nodeFiles } from './node-files.ts'
@@ -101,13 +101,15 @@ const inUse = new Set<string>()
 export function levelFactoryOf(pageRecords: number): KvFactory {
   return {
     async open(path, { create }) {
+      // Not before it is needed: a node in memory saves thirty files and a native library.
+      const library = await import('classic-level')
       const location = await onePathOf(path)
       if (inUse.has(location)) {
         const details = { path, errno: 'LEVEL_LOCKED' }
         throw new NitroError('DirectoryLocked', `state database ${path}: this process has it open`, { details })
       }
       inUse.add(location)
-      const level: Level = new ClassicLevel(location, { keyEncoding: 'view', valueEncoding: 'view' })
+      const level: Level = new library.ClassicLevel(location, { keyEncoding: 'view', valueEncoding: 'view' })
       try {
         await level.open({ createIfMissing: create, errorIfExists: create })
       } catch (error) {
