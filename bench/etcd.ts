@@ -131,12 +131,13 @@ function isWanted(load: RaceLoad, protocol: Protocol | undefined): boolean {
 
 async function printMemory(clusters: readonly Cluster[]): Promise<void> {
   const [ours, theirs] = await Promise.all(clusters.map(({ target }) => memoryOf(target)))
+  const goals = values.budgets ? memoryGoals.short : memoryGoals.whole
   print('\n### Memory after the loads\n')
   for (const of of ['leaderBytes', 'followerBytes'] as const) {
     const megabytes = (ours?.[of] ?? Number.NaN) / 1e6
     const remark = theirs === undefined ? '' : `etcd has ${significant(theirs[of] / 1e6)} MB`
-    const verdict = record(memoryGoals[of], [megabytes], remark)
-    print(`- ${memoryGoals[of].name}: ${significant(megabytes)} MB; ${verdict}. ${remark}`)
+    const verdict = record(goals[of], [megabytes], remark)
+    print(`- ${goals[of].name}: ${significant(megabytes)} MB; ${verdict}. ${remark}`)
   }
 }
 

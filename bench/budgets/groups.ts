@@ -4,7 +4,7 @@
  */
 import { etcdVersion } from '../cluster/etcd.ts'
 import { budgetOf, goals as valueGoals } from '../crdt/goals.ts'
-import { raceBudgets } from '../etcd/goals.ts'
+import { memoryGoals, raceBudgets } from '../etcd/goals.ts'
 import type { Budget } from '../harness/budget.ts'
 import { goals as callGoals } from '../service/goals.ts'
 import { findNats } from '../streams/jetstream.ts'
@@ -43,6 +43,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
   ],
   etcd: [
     bench('etcd --budgets --rounds 3 --seconds 0.5 --warmup 6', ...raceBudgets),
+    long(bench('etcd --rounds 3 --seconds 1 --warmup 20', ...Object.values(memoryGoals.whole))),
     apart({ command: 'npm test -- h2spec', budgets: [limits.http2Cases] }),
   ],
   encryption: [bench(`cluster --tls ${twoLoads} --idle 500`, ...Object.values(limits.encryption))],

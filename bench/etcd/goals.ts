@@ -39,15 +39,18 @@ export function goalsOf({ title }: RaceLoad, protocol: Protocol): readonly Goal[
   return protocol === 'native' ? [rate] : [rate, { figure: 'p99Ms', budget: atMost(1, 'x', `${name}: p99`, 'etcd') }]
 }
 
-/** Resident memory when the last load has ended. */
-export const memoryGoals = {
-  leaderBytes: atMost(350, 'MB', 'memory of a leader with clients, after these loads'),
-  followerBytes: atMost(250, 'MB', 'memory of a follower, after these loads'),
-}
+const memoryAfter = (what: string): Readonly<Record<'leaderBytes' | 'followerBytes', Budget>> => ({
+  leaderBytes: atMost(350, 'MB', `memory of a leader with clients, after ${what}`),
+  followerBytes: atMost(250, 'MB', `memory of a follower, after ${what}`),
+})
 
+/** Resident memory when the last load has ended. It is higher after more loads. */
+export const memoryGoals = { short: memoryAfter('these loads'), whole: memoryAfter('all loads') }
+
+/** Of `--budgets`. */
 export const raceBudgets: readonly Budget[] = [
   ...(['native', 'gRPC'] as const).flatMap((protocol) =>
     loads.flatMap((load) => goalsOf(load, protocol).map(({ budget }) => budget)),
   ),
-  ...Object.values(memoryGoals),
+  ...Object.values(memoryGoals.short),
 ]
