@@ -24,7 +24,7 @@ import { scriptArgs } from './harness/usage.ts'
 
 /** A command that takes longer hangs. */
 const patienceMs = { short: 480_000, long: 1_800_000 }
-const logs = 'build/budgets'
+const logs = 'tmp/budgets'
 const rules = `A figure is the median of its rounds, with the lowest and the highest. Loads are clients/connections.
 Against the release it is the geometric mean of pairs ± its noise (two standard errors), and over if it is beyond
 the limit by more than that noise.`
@@ -51,16 +51,20 @@ if (values.list) list()
 else await measureAll()
 
 function list(): void {
+  const lines: string[] = []
   for (const [group, steps] of chosen) {
-    print(group)
+    lines.push(group)
     for (const step of steps) {
       const skipped = whyNot(step)
-      print(`  ${skipped === undefined ? step.command : `not measured: ${skipped}`}`)
+      lines.push(`  ${skipped === undefined ? step.command : `not measured: ${skipped}`}`)
       for (const budget of step.budgets) {
-        print(`    ${budget.name}: ${limitText(budget)}${budget.peer === undefined ? '' : `, beside ${budget.peer}`}`)
+        lines.push(
+          `    ${budget.name}: ${limitText(budget)}${budget.peer === undefined ? '' : `, beside ${budget.peer}`}`,
+        )
       }
     }
   }
+  print(lines.join('\n'))
 }
 
 async function measureAll(): Promise<void> {
