@@ -11,7 +11,7 @@ export interface EntryOptions<List extends readonly Program[] = readonly Program
   ConnectOptions<List>,
   'endpoints' | 'identity' | 'encryption'
 > {
-  /** Default: those of the identity. */
+  /** Default: those of the identity; if none is given here, first those of NITROSTATE_ENDPOINTS. */
   readonly endpoints?: readonly string[] | undefined
   /** An identity, or the path of its file. Default: the file that NITROSTATE_IDENTITY names. */
   readonly identity?: Identity | string | undefined
@@ -28,7 +28,8 @@ export interface EntryOptions<List extends readonly Program[] = readonly Program
 }
 
 /**
- * Connects to a cluster through any of its nodes. Without endpoints and without options it uses NITROSTATE_IDENTITY or NITROSTATE_INVITE.
+ * Connects to a cluster through any of its nodes. Without endpoints and without options it uses NITROSTATE_IDENTITY or NITROSTATE_INVITE,
+ * and NITROSTATE_ENDPOINTS.
  * Throws `Unavailable`, which names each endpoint and its error, when no endpoint answered in time; the refusal itself when every
  * endpoint refused for good (`WrongCluster`, `UnsupportedVersion`, `EncryptionRequired`, `CertificateRevoked` ...); `InviteInvalid`;
  * `AuthFailed`, `NoPasswordUser` or `InvalidAuthToken` when the login is refused; `InvalidArgument`; or `signal.reason`.
@@ -53,23 +54,33 @@ export async function connect<const List extends readonly Program[] = readonly [
   }
   const isAsked = given !== undefined || invite !== undefined
   // Whoever names endpoints means what it says; the environment is for those who name nothing.
-  const identity = isAsked || rest.endpoints === undefined ? await identityFrom(given, invite) : undefined
-  if (identity === undefined) {
-    if (options === undefined) throw nobodyKnown()
-    return connectWith<List>(options as ConnectOptions<List>)
-  }
-  return connectWith<List>({ ...rest, endpoints: rest.endpoints ?? identity.content.endpoints, identity })
+  if (!isAsked && rest.endpoints !== undefined) return connectWith<List>(options as ConnectOptions<List>)
+  const moved = isAsked ? undefined : endpointsOfEnvironment()
+  const identity = await identityFrom(given, invite, moved)
+  const endpoints = rest.endpoints ?? moved ?? identity?.content.endpoints
+  if (endpoints !== undefined) return connectWith<List>({ ...rest, endpoints, ...(identity && { identity }) })
+  if (options === undefined) throw nobodyKnown()
+  return connectWith<List>(options as ConnectOptions<List>)
+}
+
+/** A runner sets them for its services, and people for a cluster that has moved. */
+function endpointsOfEnvironment(): readonly string[] | undefined {
+  const list = (process.env['NITROSTATE_ENDPOINTS'] ?? '').split(',').map((one) => one.trim())
+  const endpoints = list.filter((one) => one !== '')
+  return endpoints.length === 0 ? undefined : endpoints
 }
 
 function nobodyKnown(): NitroError {
   const message =
-    "set NITROSTATE_INVITE or NITROSTATE_IDENTITY, or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"
+    'set NITROSTATE_INVITE or NITROSTATE_IDENTITY (the file that "nitrostate login" has named), ' +
+    "or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"
   return new NitroError('InvalidArgument', message)
 }
 
 async function identityFrom(
   given: EntryOptions['identity'],
   invite: string | undefined,
+  moved: readonly string[] | undefined,
 ): Promise<Identity | undefined> {
   if (given instanceof Identity) return given
   const { NITROSTATE_IDENTITY: path = '', NITROSTATE_INVITE: text = '' } = process.env
@@ -80,7 +91,9 @@ async function identityFrom(
     throw new NitroError('InvalidArgument', `there is no identity file ${file}; "nitrostate login" makes one`)
   }
   const shown = invite ?? text
-  return shown === '' ? undefined : identityOf(await enter(decodeInvite(shown), nodeCertificates))
+  if (shown === '') return undefined
+  const parts = decodeInvite(shown)
+  return identityOf(await enter({ ...parts, endpoints: moved ?? parts.endpoints }, nodeCertificates))
 }
 
 function identityOf(content: IdentityFile, save?: (content: IdentityFile) => Promise<void>): Identity {

@@ -12,7 +12,8 @@ test('a text in place of options or of a list is refused with an example', async
     [
       connect,
       undefined,
-      `set NITROSTATE_INVITE or NITROSTATE_IDENTITY, or give connect endpoints: { endpoints: ['${address}'] }`,
+      `set NITROSTATE_INVITE or NITROSTATE_IDENTITY (the file that "nitrostate login" has named), ` +
+        `or give connect endpoints: { endpoints: ['${address}'] }`,
     ],
     [connect, address, `what connect is given must be an object such as { endpoints: ['${address}'] }`],
     [connect, [address], `endpoints ${list}`],
