@@ -22,6 +22,8 @@ const sessionIdContext = 'nitrostate'
 const sessionTimeout = 24 * 3_600
 /** What members offer beside HTTP/1.1. It is readable in the first packet, so a listener can let them go first. */
 const memberProtocol = 'nitrostate-member'
+/** Behind the heads of record and message, the version, and the random bytes of a hello (RFC 8446, 4.1.2). */
+const sessionIdAt = 5 + 4 + 2 + 32
 /** What TLS says of bytes that are not TLS. */
 const plainAnswer = /wrong version number|packet length too long/i
 /** Without a list, Node takes the authorities of the web, and reads them for each context. They have no say here. */
@@ -43,6 +45,16 @@ function facts(socket: TLSSocket): LinkSecurity {
   }
 }
 
+/**
+ * Whether a hello is that of Chromium or Safari, which begin their ciphers with one that does not exist (RFC 8701). Chromium gives a
+ * WebSocket up if it is asked for a certificate, and may ask its user for one otherwise.
+ */
+export function isOfBrowser(hello: Buffer): boolean {
+  const cipherAt = sessionIdAt + 1 + (hello[sessionIdAt] ?? 0) + 2
+  const [high = 0, low] = hello.subarray(cipherAt, cipherAt + 2)
+  return high === low && (high & 0x0f) === 0x0a
+}
+
 export interface TlsListenerOptions {
   readonly encryption: Encryption
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -55,9 +67,9 @@ export interface TlsListenerOptions {
 /** The server side. It does not listen itself: it gets connections whose first byte says TLS, with that byte still in them. */
 export class TlsListener {
   private readonly options: TlsListenerOptions
-  private readonly server: Server
+  /** By whether they ask for a certificate, each with what it shows. */
+  private readonly servers = new Map<boolean, { readonly server: Server; shown?: ListenerCredentials }>()
   private readonly turns: HandshakeTurns
-  private shown: ListenerCredentials | undefined
   private readonly contexts = new WeakMap<ListenerCredentials, SecureContext>()
   /** How many handshakes are done. */
   done = 0
@@ -65,21 +77,25 @@ export class TlsListener {
   constructor(options: TlsListenerOptions) {
     this.options = options
     this.turns = new HandshakeTurns(options)
-    const { named, isPublic = false } = options.encryption
-    this.server = createServer({
-      ...{ minVersion, requestCert: !isPublic, rejectUnauthorized: false, sessionIdContext, ...noAuthorities },
+  }
+
+  private makeServer(requestCert: boolean): Server {
+    const { options } = this
+    const { named } = options.encryption
+    const server = createServer({
+      ...{ minVersion, requestCert, rejectUnauthorized: false, sessionIdContext, ...noAuthorities },
       handshakeTimeout: options.timeoutMs,
       // Clients of gRPC offer `h2` alone or beside names of their own; curl and browsers offer HTTP/1.1 too, which knows all our routes.
       ALPNCallback: ({ protocols }) => ['http/1.1', 'h2'].find((one) => protocols.includes(one)),
       SNICallback: named === undefined ? undefined : (host, done) => done(null, this.contextOf(named(host))),
     })
-    this.server.on('secureConnection', (socket) => {
+    server.on('secureConnection', (socket) => {
       this.done++
       noteSecurity(socket, facts(socket))
       options.secured(socket)
     })
     // Whoever it was gave up, speaks no TLS 1.3, or has not said enough in time: Node leaves the connection open then.
-    this.server.on('tlsClientError', (_error, socket) => socket.destroy())
+    return server.on('tlsClientError', (_error, socket) => socket.destroy())
   }
 
   /** How many connections wait for their handshake. */
@@ -105,22 +121,26 @@ export class TlsListener {
     this.turns.take(() => {
       if (socket.destroyed) return false
       socket.off('readable', read).off('error', destroy).off('end', destroy)
-      socket.unshift(Buffer.concat(held))
-      this.refresh()
-      this.server.emit('connection', socket)
+      const hello = Buffer.concat(held)
+      socket.unshift(hello)
+      this.serverFor(this.options.encryption.isPublic !== true && !isOfBrowser(hello)).emit('connection', socket)
       return true
     }, first.includes(memberProtocol))
   }
 
-  private refresh(): void {
+  /** The server, with the credentials of this moment. */
+  private serverFor(requestCert: boolean): Server {
+    const kept = this.servers.get(requestCert) ?? { server: this.makeServer(requestCert) }
+    this.servers.set(requestCert, kept)
     const shown = this.options.encryption.listener?.()
-    if (shown === undefined || shown === this.shown) return
-    this.shown = shown
+    if (shown === undefined || shown === kept.shown) return kept.server
+    kept.shown = shown
     const { ticketKeys } = shown
-    this.server.setSecureContext({
+    kept.server.setSecureContext({
       ...contextOptions(shown),
       ...(ticketKeys === undefined ? {} : { ticketKeys: Buffer.from(ticketKeys) }),
     })
+    return kept.server
   }
 
   /** The context of credentials that only some are shown. Tickets are always those of the server itself. */

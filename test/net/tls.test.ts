@@ -9,7 +9,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
 import { parseAddress, securityOf, wsTransport } from '../../net/node.ts'
 import type { Link, Listener, PlainText, Transport } from '../../net/index.ts'
-import { TlsDialer } from '../../net/sockets/tls.ts'
+import { TlsDialer, isOfBrowser } from '../../net/sockets/tls.ts'
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
 import { dialing, listening, secured, shown } from './secured.ts'
@@ -98,6 +98,17 @@ describe('a port that also takes plain text', () => {
     const encrypted = await link(secured(dialing('never')), listener.address)
     expect([plain.security, encrypted.security?.binding.length]).toEqual([undefined, 32])
     expect(links.map(({ security }) => security !== undefined)).toEqual([false, true])
+  })
+
+  test('tells the hello of a browser, which is asked for no certificate, by its first cipher', async () => {
+    const { listener } = await open('also')
+    const sent: Buffer[] = []
+    await shake(await between(listener.address, (bytes, to) => void (sent.push(Buffer.from(bytes)), to.write(bytes))))
+    const hello = Buffer.concat(sent)
+    expect([isOfBrowser(hello), isOfBrowser(hello.subarray(0, 20))]).toEqual([false, false])
+    // Node's first cipher is TLS_AES_256_GCM_SHA384, followed by another one of TLS 1.3.
+    hello.set([0x7a, 0x7a], hello.indexOf(Uint8Array.of(0x13, 0x02, 0x13)))
+    expect(isOfBrowser(hello)).toBe(true)
   })
 
   test('understands a hello as large as with keys against quantum computers, byte by byte', async () => {
