@@ -4,7 +4,10 @@ import { wsTransport } from '../../net/node.ts'
 import { createStreams } from '../store/streams.ts'
 import { scheduleOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
+import { started } from './client.ts'
 import type { Client } from './client.ts'
+import { LearningClient } from './members.ts'
+import { checkOptions } from './options.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
 import { connectOn } from './whole-client.ts'
@@ -23,9 +26,12 @@ export const nodePlatform: Platform = {
  * endpoint refused for good (`WrongCluster`, `UnsupportedVersion` ...); `AuthFailed`, `NoPasswordUser` or `InvalidAuthToken` when the
  * login is refused; `InvalidArgument`; or `signal.reason`.
  */
-export function connect<const List extends readonly Program[] = readonly []>(
+export async function connect<const List extends readonly Program[] = readonly []>(
   options: ConnectOptions<List>,
 ): Promise<Client<List>> {
   useMsgpackr()
-  return connectOn(nodePlatform, options)
+  const { identity, followLeader, agree } = Object(options) as ConnectOptions<List>
+  if (identity === undefined || followLeader === false || agree === true) return connectOn(nodePlatform, options)
+  const settings = checkOptions(options, nodePlatform)
+  return started(new LearningClient(settings, nodePlatform, options.programs), settings)
 }

@@ -123,7 +123,7 @@ export interface ClientSettings {
   readonly ports: ClientPorts
 }
 
-const endpointsMax = 64
+export const endpointsMax = 64
 /** A node that hangs on an open connection is given up after three of these intervals, well before a request's deadline. */
 const clientKeepaliveMs = 1_000
 const nameMax = 128

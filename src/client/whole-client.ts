@@ -22,7 +22,7 @@ export async function connectOn<const List extends readonly Program[] = readonly
   return started(new WholeClient<List>(settings, platform, options.programs, agreement), settings, agreement)
 }
 
-class WholeClient<List extends readonly Program[]> extends RemoteClient implements Client<List> {
+export class WholeClient<List extends readonly Program[]> extends RemoteClient implements Client<List> {
   readonly streams: EventStreams
   readonly session: OpenSession
   readonly sync: EngineSync

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../base/index.ts'
+import { withMembers } from '../../client/index.ts'
 import type { Client } from '../../client/index.ts'
 import { connect, keepIdentity } from '../../entry/index.ts'
 import { createApp } from '../../service/index.ts'
@@ -15,12 +16,14 @@ const askMs = 2_000
 
 export class Credentials {
   private readonly client: Client
-  private readonly endpoints: readonly string[]
+  private readonly given: readonly string[]
+  private endpoints: readonly string[]
   private readonly directory: string
   private readonly turns = new Turns(1)
 
   constructor(client: Client, endpoints: readonly string[], directory: string) {
     this.client = client
+    this.given = endpoints
     this.endpoints = endpoints
     this.directory = directory
   }
@@ -28,7 +31,7 @@ export class Credentials {
   /** The variables of a release, and those by which apps, `connect` and the command line find the cluster. */
   async variablesOf(preparation: Preparation): Promise<Readonly<Record<string, string>>> {
     const { namespace, name } = preparation.place
-    const identity = await this.identityOf(preparation)
+    const [identity] = await Promise.all([this.identityOf(preparation), this.learnMembers(preparation)])
     const endpoints = this.endpoints.join(',')
     return {
       ...(await this.filledIn(preparation, identity)),
@@ -36,6 +39,12 @@ export class Credentials {
       ...{ NITROSTATE_APP_ENDPOINTS: endpoints, NITROSTATE_ENDPOINTS: endpoints },
       ...(identity === undefined ? {} : { NITROSTATE_APP_IDENTITY: identity, NITROSTATE_IDENTITY: identity }),
     }
+  }
+
+  /** The cluster may have grown since the runner began. While it is away, what is known stays. */
+  private async learnMembers({ signal }: Preparation): Promise<void> {
+    const members = await this.client.admin.members({ signal, timeoutMs: askMs }).catch(() => [])
+    this.endpoints = withMembers(this.given, this.endpoints, members)
   }
 
   /** The instances of a service share one file. Undefined on a cluster without an authority. */

@@ -62,6 +62,13 @@ describe('a release', () => {
     })
   })
 
+  test('is told of members that have come since the runner began', async () => {
+    const preparer = preparerIn(folderWith())
+    const learner = await world.node({ name: 'n2', invite: (await node.trust.invite({ learner: true })).invite })
+    const { environment } = await preparer.prepare(await released(1, { 'app.js': '1' }))
+    expect(environment['NITROSTATE_ENDPOINTS']).toBe(`${node.address},${learner.address}`)
+  })
+
   test('is built again after the directory was deleted', async () => {
     const home = folderWith()
     const [preparer, preparation] = [preparerIn(home), await released(1, { 'app.js': '1' })]

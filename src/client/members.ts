@@ -1,0 +1,55 @@
+/**
+ * Clients with an identity learn the members. Their addresses come from an invite or a file, which may be from the time when the cluster
+ * had one member, and nobody gives them new ones.
+ */
+import type { Timer } from '../../base/index.ts'
+import type { Program } from '../../execution/index.ts'
+import type { MemberInfo } from '../api/index.ts'
+import { endpointsMax } from './options.ts'
+import type { ClientSettings } from './options.ts'
+import type { Platform } from './platform.ts'
+import { WholeClient } from './whole-client.ts'
+
+/** The pause between two questions doubles. Most commands of the command line have ended before the first. */
+const pauseMinMs = 500
+const pauseMaxMs = 30_000
+
+/**
+ * The given addresses and those of the members. If none of the `known` ones is a member's, they lead through a tunnel or to a name, and
+ * those of the members may lead nowhere from here: then the known ones stay.
+ */
+export function withMembers(
+  given: readonly string[],
+  known: readonly string[],
+  members: readonly MemberInfo[],
+): readonly string[] {
+  const addresses = members.filter(({ incarnation }) => incarnation !== '').map(({ address }) => address)
+  if (!addresses.some((address) => known.includes(address))) return known
+  return [...new Set([...given, ...addresses])].slice(0, endpointsMax)
+}
+
+export class LearningClient<List extends readonly Program[]> extends WholeClient<List> {
+  /** Undefined once the client is closed. */
+  private asking: Timer | undefined
+
+  constructor(settings: ClientSettings, platform: Platform, programs: List | undefined) {
+    // The connector reads this list at each round of dialing.
+    const known = [...settings.endpoints]
+    super({ ...settings, endpoints: known }, platform, programs)
+    const ask = async (pauseMs: number): Promise<void> => {
+      const members = await this.admin.members().catch(() => [])
+      known.splice(0, known.length, ...withMembers(settings.endpoints, known, members))
+      if (this.asking !== undefined) askLater(Math.min(2 * pauseMs, pauseMaxMs))
+    }
+    const askLater = (pauseMs: number): void => {
+      this.asking = settings.ports.scheduler.after(pauseMs, () => void ask(pauseMs))
+    }
+    askLater(pauseMinMs)
+  }
+
+  protected override closeParts(): void {
+    this.asking?.cancel()
+    this.asking = undefined
+    super.closeParts()
+  }
+}
