@@ -161,7 +161,9 @@ export class Answering {
     }
     const { version, startId } = settings
     const id = `${startId === undefined ? '' : `${startId}-`}${hex(ports.random.bytes(idBytes))}`
-    const instances = this.serving.services.map((service): Instance => ({
+    // An app that answers nothing is known as a subscriber to no topic, so that no call finds it.
+    const { services } = this.serving
+    const instances = (services.length > 0 ? services : [topicsService]).map((service): Instance => ({
       id,
       service,
       address,

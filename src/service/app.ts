@@ -279,7 +279,9 @@ class ServiceApp implements App {
     const { plugins } = this.options
     try {
       const ground = await this.reached(() => this.standing())
-      if (this.given.length + this.subscriptions.length > 0) {
+      // A runner takes an app for ready when it has registered, also one that only consumes.
+      const isAwaited = this.options.startId !== undefined && this.options.listen !== undefined
+      if (isAwaited || this.given.length + this.subscriptions.length > 0) {
         this.answering = new Answering({
           ...{ settings: this.options, ports: this.ports, ground },
           ...{ handlers: this.given, subscriptions: this.subscriptions },

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import { silentLogger, utf8 } from '../../base/index.ts'
 import { openNode } from '../../src/index.ts'
+import { servicesPrefix } from '../../src/service/codec.ts'
 import { hostsIn } from '../../src/service/listening.ts'
 import { ServiceError, createApp, env, file, fixed, stored } from '../../src/service/index.ts'
 import type { App, AppOptions, Config, Plugin } from '../../src/service/index.ts'
@@ -87,6 +88,22 @@ describe('options', () => {
     await app.start()
     const address = app.address?.replace('127.0.0.1', 'localhost')
     expect((await app.instances('app')).instances).toMatchObject([{ id: expect.stringMatching(/^0abc-/), address }])
+  })
+
+  test('of a runner make an app without handlers register, too, where no call or broadcast finds it', async () => {
+    const node = await openNode()
+    opens(node)
+    const host = new TestHost()
+    Object.assign(host.environment, {
+      NITROSTATE_APP_INSTANCE: 'a1/default/app/1/0abc',
+      NITROSTATE_APP_LISTEN: '127.0.0.1:0',
+    })
+    await appOf({ cluster: node }, host).start()
+    const { entries } = await node.store.range({ prefix: servicesPrefix('default') })
+    expect(entries.map((entry) => entry.keyText())).toEqual([expect.stringMatching(/\/topics\/0abc-/)])
+    const other = appOf({ cluster: node })
+    expect((await other.services()).map(({ name }) => name)).not.toContain('app')
+    expect(await other.broadcast('news', 1)).toEqual({ delivered: 0, failed: 0 })
   })
 
   test('a variable that was likely mistyped is named, others are not', () => {
