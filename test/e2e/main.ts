@@ -34,6 +34,7 @@ const scripts: Readonly<Record<string, string>> = {
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
   run: 'services under runners and behind the gateway, while any of them is killed',
   dashboard: 'the pages of the dashboard in a browser; needs chromium',
+  day: 'one day with all parts, by the lines of the installed manual; needs chromium and etcdctl',
 }
 
 /** About how many minutes a script took on two busy cores. */

@@ -15,25 +15,27 @@ interface Answer {
 
 /** Starts a browser of its own profile, that is a person with a device. */
 export class Browser {
+  readonly [Symbol.dispose]: () => void
   private readonly address: string
 
-  private constructor(address: string) {
+  private constructor(address: string, end: () => void) {
     this.address = address
+    this[Symbol.dispose] = end
   }
 
-  static async start(directory: string, name: string): Promise<Browser> {
+  static async start(directory: string, name: string, more: readonly string[] = []): Promise<Browser> {
     const profile = join(directory, name)
-    const flags = [...browserFlags, `--user-data-dir=${profile}`, '--remote-debugging-port=0', 'about:blank']
+    const flags = [...browserFlags, ...more, `--user-data-dir=${profile}`, '--remote-debugging-port=0', 'about:blank']
     const browser = spawn('chromium', flags, { stdio: 'ignore', detached: true })
     browser.once('error', () => undefined)
-    atExit(() => {
+    const end = atExit(() => {
       if (browser.pid !== undefined && browser.exitCode === null) process.kill(-browser.pid, 'SIGKILL')
     })
     // Chromium writes there which free port it took.
     const file = join(profile, 'DevToolsActivePort')
     const port = (): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8').split('\n')[0] : undefined)
     await until('the browser to listen', () => port() !== undefined && port() !== '')
-    return new Browser(`127.0.0.1:${port()}`)
+    return new Browser(`127.0.0.1:${port()}`, end)
   }
 
   async open(url: string): Promise<Tab> {

@@ -1,0 +1,74 @@
+/**
+ * A stranger's day with the packed package, in empty folders. Its commands and programs are taken from the installed manual, and what they
+ * print is compared with what the manual shows; `day/places.ts` has all that differs. It ends with what each step took the machine, and how
+ * many lines a person typed or pasted. Needs chromium, etcdctl, curl, openssl, and npm's registry.
+ *
+ * Parts: dev, document, money, settings, kill, replace, restore, upgrade. Name some to run only those.
+ *
+ * NODES names the Node binaries that each have a day, with colons between them. Default: the one that runs this.
+ * NITROSTATE_RELEASES names the folder with the packed release to upgrade from.
+ * With KEEP set, the folders stay, and in each a transcript. SHELF names the `shelf` among them, to use what is installed there.
+ */
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { packedRelease } from '../compat/builds.ts'
+import { company, type Company } from './day/company.ts'
+import { Day, type Effort } from './day/day.ts'
+import { effortTable } from './day/efforts.ts'
+import { install, pack } from './day/install.ts'
+import { morning } from './day/morning.ts'
+import { note } from './day/note.ts'
+import { Places } from './day/places.ts'
+import { money, settings } from './day/services.ts'
+import { killed, replaced, restored } from './day/trouble.ts'
+import { upgrade } from './day/upgrade.ts'
+import { chosenParts, Failed, main } from './harness/index.ts'
+
+const inCompany = new Map<string, (day: Day, company: Company) => Promise<void>>(
+  Object.entries({ document: note, money, settings, kill: killed, replace: replaced, restore: restored }),
+)
+const parts = Object.fromEntries(['dev', ...inCompany.keys(), 'upgrade'].map((name) => [name, name]))
+const chosen = chosenParts('day', parts).chosen.map(([name]) => name)
+
+function earlierRelease(): string | undefined {
+  try {
+    return packedRelease()
+  } catch (error) {
+    if (error instanceof Failed) return undefined
+    throw error
+  }
+}
+
+await main('day', async ({ report, directory }) => {
+  const release = chosen.includes('upgrade') ? earlierRelease() : undefined
+  const shelf = process.env['SHELF'] ?? join(directory, 'shelf')
+  const efforts = new Map<string, readonly Effort[]>()
+  if (process.env['SHELF'] === undefined) {
+    const day = new Day({ report, shelf, directory: shelf, node: process.execPath, places: await Places.find() })
+    pack(shelf)
+    await day.chapter(() => install(day, release))
+    if (day.efforts.length === 0) return
+    efforts.set('once', day.efforts)
+  }
+
+  for (const node of (process.env['NODES'] ?? process.execPath).split(':')) {
+    const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()
+    report.section(`a day on Node ${version}`)
+    const day = new Day({ report, shelf, directory: join(directory, version), node, places: await Places.find() })
+    if (chosen.includes('dev')) await day.chapter(() => morning(day))
+    const steps = chosen.flatMap((name) => inCompany.get(name) ?? [])
+    if (steps.length > 0) {
+      await day.chapter(async () => {
+        const made = await company(day)
+        for (const step of steps) await step(day, made)
+      })
+    }
+    if (release !== undefined) await day.chapter(() => upgrade(day))
+    else if (chosen.includes('upgrade'))
+      report.note('the upgrade is left out: NITROSTATE_RELEASES has no packed release')
+    efforts.set(version, day.efforts)
+  }
+
+  report.section('lines that a person typed, and seconds that the machine took')
+  for (const row of effortTable(efforts)) report.note(row)
+})

@@ -1,0 +1,134 @@
+/** One day on one release of Node: its machines, its manual, and what each step took. */
+import { existsSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { atExit, type Report } from '../harness/index.ts'
+import { Section } from './manual.ts'
+import type { Places, Variables } from './places.ts'
+import { Terminal, type Desk } from './terminal.ts'
+
+/** What a step took the machine, and a person. */
+export interface Effort {
+  readonly step: string
+  readonly ms: number
+  readonly lines: number
+}
+
+export interface Setting {
+  readonly report: Report
+  /** Has the packed package, and all that was installed from it. */
+  readonly shelf: string
+  /** An empty folder. */
+  readonly directory: string
+  /** The binary of Node. */
+  readonly node: string
+  readonly places: Places
+}
+
+/** Later steps build on earlier ones, so a chapter ends at its first failure. */
+export class Stumbled extends Error {}
+
+export class Day implements Desk {
+  readonly places: Places
+  readonly transcript: string
+  readonly shelf: string
+  readonly directory: string
+  readonly efforts: Effort[] = []
+  private readonly report: Report
+  private readonly node: string
+  private readonly terminals: Terminal[] = []
+  private lines = 0
+
+  constructor({ report, shelf, directory, node, places }: Setting) {
+    this.report = report
+    this.shelf = shelf
+    this.directory = directory
+    this.node = node
+    this.places = places
+    this.transcript = join(directory, 'transcript.log')
+    mkdirSync(directory, { recursive: true })
+    atExit(() => this.endServices())
+  }
+
+  typed(): void {
+    this.lines++
+  }
+
+  /** A section of the installed manual, as `PAGE#Heading`. */
+  read(place: string): Section {
+    return new Section(join(this.shelf, 'project/node_modules/nitrostate'), place)
+  }
+
+  /** A terminal in the home of a machine, on which the command of this release is installed. */
+  machine(name: string, variables: Variables = {}): Terminal {
+    const home = join(this.directory, name)
+    if (mkdirSync(home, { recursive: true }) !== undefined) {
+      // npm keeps its registry and its cache.
+      for (const file of ['.npmrc', '.npm'].filter((one) => existsSync(join(homedir(), one)))) {
+        symlinkSync(join(homedir(), file), join(home, file))
+      }
+    }
+    const isOurs = /^(?:npm_|NITROSTATE_|ETCDCTL_|XDG_|NODE_OPTIONS$|INIT_CWD$)/
+    const terminal = new Terminal(this, home, {
+      ...Object.fromEntries(Object.entries(process.env).filter(([variable]) => !isOurs.test(variable))),
+      HOME: home,
+      PATH: this.path('global'),
+      NITROSTATE_ENDPOINTS: this.places.nowhere,
+      // npx must never fetch a package of this name.
+      ...{ npm_config_yes: 'false', npm_config_audit: 'false', npm_config_fund: 'false' },
+      ...variables,
+    })
+    this.terminals.push(terminal)
+    return terminal
+  }
+
+  /** The same with the project of the quickstart in its home. */
+  laptop(name: string, variables: Variables = {}): Terminal {
+    const terminal = this.machine(name, variables)
+    for (const file of ['node_modules', 'package.json']) {
+      symlinkSync(join(this.shelf, 'project', file), join(terminal.folder, file))
+    }
+    return terminal
+  }
+
+  /** PATH with this Node, the command that `npm install -g` has put below `prefix`, and nothing of the checkout. */
+  path(prefix?: string): string {
+    const usual = (process.env['PATH'] ?? '').split(delimiter).filter((one) => !one.endsWith('node_modules/.bin'))
+    const installed = prefix === undefined ? [] : [join(this.shelf, prefix, 'bin')]
+    return [dirname(this.node), ...installed, ...usual].join(delimiter)
+  }
+
+  /** Checks and measures a step. Throws `Stumbled` if it fails. */
+  async step<T>(step: string, run: () => Promise<T>): Promise<T> {
+    const [startedMs, lines] = [performance.now(), this.lines]
+    const results: T[] = []
+    if (!(await this.report.check(step, async () => void results.push(await run())))) throw new Stumbled()
+    this.efforts.push({ step, ms: performance.now() - startedMs, lines: this.lines - lines })
+    return results[0] as T
+  }
+
+  /** Services outlive their servers. They are known by their folders, which lie in the data directories of this day. */
+  endServices(): void {
+    for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+      try {
+        const folder = readlinkSync(`/proc/${pid}/cwd`)
+        if (folder.startsWith(`${this.directory}/`) && folder.includes('/services/'))
+          process.kill(Number(pid), 'SIGKILL')
+      } catch {
+        // It has ended, or is somebody else's.
+      }
+    }
+  }
+
+  /** Runs steps that belong together, and ends all that they have started. */
+  async chapter(run: () => Promise<void>): Promise<void> {
+    try {
+      await run()
+    } catch (error) {
+      if (!(error instanceof Stumbled)) throw error
+    } finally {
+      await Promise.all(this.terminals.splice(0).flatMap(({ started }) => started.map((one) => one.stop())))
+      this.endServices()
+    }
+  }
+}

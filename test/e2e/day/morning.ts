@@ -1,0 +1,78 @@
+/** The quickstart, on a laptop with `nitrostate dev`. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../harness/index.ts'
+import type { Day } from './day.ts'
+import type { Line } from './manual.ts'
+import { pasted, reworded, withFlags, type Terminal } from './terminal.ts'
+
+const page = 'docs/coding/quickstart.md'
+
+export async function morning(day: Day): Promise<void> {
+  const laptop = day.laptop('first-laptop', { PATH: day.path() })
+  const dev = await day.step('npx nitrostate dev', async () => {
+    const line = day.read(`${page}#Quickstart`).line('nitrostate dev')
+    const started = laptop.start(withFlags(line, day.places.devFlags))
+    await started.prints(/Services answer at.*readyz/s)
+    await laptop.type(pasted(started.printed, 'export NITROSTATE_ENDPOINTS'))
+    return started
+  })
+  await day.step('a first key, watch, lock and election', () => firstWords(day, laptop))
+  await day.step('a client, a lock in a program, an embedded node', () => programs(day, laptop))
+  await day.step('new, run, a call, and an update', () => service(day, laptop))
+  await day.step('Ctrl-C ends dev', async () => {
+    await dev.stop()
+    await laptop.refused(day.read(`${page}#A key, a watch, a lock, an election`).line(' get '), /Unavailable/)
+  })
+}
+
+async function firstWords(day: Day, laptop: Terminal): Promise<void> {
+  const section = day.read(`${page}#A key, a watch, a lock, an election`)
+  await laptop.type(section.line(' put '))
+  const lasting = [' watch ', ' observe '].map((word) => laptop.start(section.line(word)))
+  const leader = laptop.start(section.line(' elect '))
+  await laptop.type(section.line(' get '))
+  await laptop.type(section.line(' lock '))
+  for (const command of lasting) await command.prints()
+  const next = laptop.start(reworded(section.line(' elect '), 'ada', 'bob'))
+  await leader.stop()
+  await lasting[1]?.prints(/^bob /m)
+  await Promise.all([next, ...lasting].map((command) => command.stop()))
+}
+
+async function programs(day: Day, laptop: Terminal): Promise<void> {
+  const section = day.read(`${page}#A client`)
+  await runProgram(laptop, section.program('connect('), section.line('node hello.js'))
+
+  const hasTypes = (await laptop.type({ text: 'node -p process.features.typescript', from: 'the day' })) === 'strip\n'
+  const locks = day.read('docs/coding/sync.md#Locks and elections').program('sync.lock(')
+  await runProgram(laptop, locks, section.line(hasTypes ? 'node hello.ts' : 'npx tsx'))
+  const get = day.read(`${page}#A key, a watch, a lock, an election`).line(' get ')
+  await laptop.type({ ...reworded(get, 'greeting', 'report'), shown: 'done' })
+
+  const readme = day.read('README.md#NitroState')
+  await runProgram(laptop, readme.program('openNode('), readme.line('node hello.mjs'))
+}
+
+async function service(day: Day, laptop: Terminal): Promise<void> {
+  const section = day.read(`${page}#A service`)
+  for (const words of [' new ', ' run ', ' call ', 'curl']) await laptop.type(section.line(words))
+  const file = join(laptop.folder, sourceOf(laptop, section.line('service.ts')))
+  writeFileSync(file, readFileSync(file, 'utf8').replace('Hello', 'Welcome'))
+  const { text, from } = section.line(' run ')
+  await laptop.type({ text, from })
+  await laptop.type({ ...section.line('curl'), shown: '{"msg":"Welcome Jane"}' })
+}
+
+/** Saves a program under the name that `line` ends with, and types the line. */
+export function runProgram(terminal: Terminal, program: Line, line: Line): Promise<string> {
+  terminal.save(line.text.split(' ').at(-1) ?? '', program)
+  return terminal.type({ ...program, text: line.text })
+}
+
+/** A file that `new` has written: in JavaScript where Node runs no TypeScript. */
+export function sourceOf({ folder }: Terminal, { text, from }: Line): string {
+  const file = [text, text.replace(/\.ts$/, '.js')].find((one) => existsSync(join(folder, one)))
+  expect(file !== undefined, `${from}: there is no ${text}`)
+  return file
+}

@@ -1,0 +1,67 @@
+/** Services that the encrypted cluster runs: one moves money by a stream, the other follows its settings. */
+import type { Company } from './company.ts'
+import type { Day } from './day.ts'
+import type { Line, Section } from './manual.ts'
+import { sourceOf } from './morning.ts'
+import { reworded } from './terminal.ts'
+
+async function deploy(company: Company, section: Section): Promise<void> {
+  const { admin } = company
+  company.services++
+  await admin.type(section.line('nitrostate new'))
+  admin.save(sourceOf(admin, section.line('src/main.ts')), section.program('createApp('))
+  await admin.type(section.line('nitrostate run'))
+}
+
+export function money(day: Day, company: Company): Promise<void> {
+  const { admin, kept } = company
+  return day.step('a stream moves money between accounts', async () => {
+    const section = day.read('docs/coding/streams.md#Streams')
+    const [transfer, get] = [section.line('bank transfer'), section.line(' get ')]
+    await deploy(company, section)
+    await admin.type(transfer)
+    await admin.repeat(get)
+
+    let transfers = 1
+    const balance = (name: string, sign: number): Line => ({
+      ...reworded(get, 'bob', name),
+      shown: String(sign * transfers * Number(get.shown)),
+    })
+    // One more each time: a transfer that was lost or booked twice would stay in the balances.
+    kept.push(async () => {
+      await admin.type({ ...transfer, shown: `{ "sequence": ${++transfers} }` })
+      await admin.repeat(balance('bob', 1))
+      await admin.type(balance('ada', -1))
+    })
+  })
+}
+
+export function settings(day: Day, company: Company): Promise<void> {
+  const { admin, kept } = company
+  return day.step('a setting changes in all instances', async () => {
+    const section = day.read('docs/coding/config.md#Configuration')
+    const [set, logs] = [section.line('config set'), section.line(' logs ')]
+    await deploy(company, section)
+    await admin.repeat({ ...logs, shown: 'pool of 10\npool of 10' })
+    await admin.type(set)
+    await admin.repeat(logs)
+
+    const secret = day.read('docs/coding/running-services.md#Secrets').line('--secret')
+    await admin.type(secret)
+    const get = (path: string, shown: string): Line => ({
+      text: `nitrostate service config get shop ${path}`,
+      from: 'the day',
+      shown,
+    })
+    const [, path = '', value = ''] = /shop (\S+) (\S+)/.exec(secret.text) ?? []
+    kept.push(() => admin.type(get(path, value)))
+
+    let size = 20
+    company.whenWhole.push(async () => {
+      await admin.type(get('db.poolSize', String(size)))
+      await admin.type(reworded(set, '20', String(++size)))
+      const all = reworded(logs, '--tail 1', '--tail 5')
+      await admin.repeat(all, (printed) => printed.split('\n').filter((one) => one === `pool of ${size}`).length >= 2)
+    })
+  })
+}
