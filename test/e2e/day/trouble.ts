@@ -59,8 +59,9 @@ export function restored(day: Day, company: Company): Promise<void> {
     await isReady(servers.values())
     for (const terminal of [ada, admin, billing]) await terminal.type(section.line('export NITROSTATE_ENDPOINTS'))
     await admin.type(section.line('host resume'))
+    if (company.services > 0) await admin.type(section.line('host drain'))
     const { text, from, shown = '' } = day.read('docs/coding/running-services.md#What runs').line('nitrostate services')
-    const isRunning = (row: string): boolean => / running +2 of 2 /.test(row)
+    const isRunning = (row: string): boolean => / running +2 of 2 +1 +n1 +-/.test(row)
     const list = { text, from, shown: shown.split('\n')[0] ?? '' }
     if (company.services > 0)
       await admin.repeat(list, (printed) => printed.split('\n').filter(isRunning).length === company.services)
