@@ -5,6 +5,11 @@ import type { ErrorCode } from '../../base/index.ts'
 export const seeHelp = 'see "nitrostate COMMAND --help"'
 /** The advice if no node can be reached. */
 export const nobodyThere = 'is the cluster running at --endpoints? "nitrostate dev" starts one on this machine'
+/** The same, if the addresses are those of an identity file. */
+export const hasMoved =
+  'these addresses are those of your identity, see "nitrostate env list"; if the cluster has moved, set NITROSTATE_ENDPOINTS'
+export const restoredBackup =
+  'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 
 const seeStatus = 'see "nitrostate status"'
 const tryAgain = `try again, or ${seeStatus}`

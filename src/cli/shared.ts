@@ -1,6 +1,6 @@
 /** The options that all commands for a cluster share, and the connections that are made from them. */
 import { type Command, Option } from 'commander'
-import { NitroError } from '../../base/index.ts'
+import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Consistency } from '../api/index.ts'
 import { encryptionByName } from '../client/index.ts'
 import type { Client, ConnectOptions, Identity } from '../client/index.ts'
@@ -8,9 +8,11 @@ import { nodeCertificates } from '../identity/index.ts'
 import { ownerOf } from '../node/index.ts'
 import type { DirectoryOwner } from '../node/index.ts'
 import { homePath } from '../server/index.ts'
+import { hasMoved } from './advice.ts'
 import { defaultEndpoints, duration, endpointList, environmentEndpoints, oneOf } from './arguments.ts'
 import type { CliContext } from './context.ts'
 import type { Environment } from './environments.ts'
+import { withHint } from './failure.ts'
 import { commonOptions } from './help.ts'
 import { identityFileFor, identityOf, keptToken } from './identity.ts'
 import { outputFormats, type OutputFormat } from './output.ts'
@@ -217,11 +219,16 @@ export async function withNode<T>(
 
 /** Opens an additional connection. The caller must close it. */
 export function openClient(context: CliContext, shared: SharedOptions, endpoints: readonly string[]): Promise<Client> {
-  return context.connect({
+  const { login, timeoutMs } = shared
+  const opening = context.connect({
     endpoints,
-    ...shared.login,
-    timeoutMs: shared.timeoutMs,
-    connectTimeoutMs: Math.min(shared.timeoutMs, connectTimeoutMs),
+    ...login,
+    timeoutMs,
+    connectTimeoutMs: Math.min(timeoutMs, connectTimeoutMs),
+  })
+  return opening.catch((error: unknown) => {
+    const areRemembered = endpoints === login?.identity?.content.endpoints
+    throw areRemembered && isNitroError(error, 'Unavailable') ? withHint(error, hasMoved) : error
   })
 }
 

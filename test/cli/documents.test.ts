@@ -154,7 +154,7 @@ test('a command line that says no document, or two, is refused', async () => {
 test('a refusal names the permission of the key with the same name', () => {
   // What is refused is a range of records, which nobody has typed.
   const details = { user: 'ada', access: 'read', key: Uint8Array.of(0, 100, 97) }
-  const hint = (line: string): string => permissionHint(line.split(' '), details, 'nitrostate')
+  const hint = (line: string): string | undefined => permissionHint(line.split(' '), details)
   expect(hint('doc watch notes/7')).toContain('grant-permission ROLE read notes/7 &&')
   expect(hint('doc watch --prefix notes/ -o json')).toContain('read notes/ --prefix &&')
   expect(hint('doc list notes/')).toContain('read notes/ --prefix &&')

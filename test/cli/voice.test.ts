@@ -5,7 +5,7 @@ import { Measure, bytesOf, exactTime, millisecondsOf, shortSize } from '../../sr
 import { verbs } from '../../src/cli/mistakes.ts'
 import { withOptionsBehind } from '../../src/cli/path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { namespacesPrefix, wantedKey } from '../../src/runner/codec.ts'
+import { namespacesPrefix, runsInKey, wantedKey } from '../../src/runner/codec.ts'
 import { findings, typescript } from '../sources.ts'
 import { runBoxed, type Outcome } from './box.ts'
 import { actions, commands, root } from './tree.ts'
@@ -19,6 +19,7 @@ afterAll(() => node.close())
 
 const run = (line: string): Promise<Outcome> =>
   runBoxed(line.split(' '), { node, admin: { status: () => node.admin.status() } })
+const wanted = { release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
 const options = [...actions].flatMap(([path, command]) => command.options.map((option) => ({ path, option })))
 
 test('a group has at most one word for one thing, and never its abbreviation', () => {
@@ -118,7 +119,6 @@ test('a command that tells in a sentence what it has done prints a record if it 
 })
 
 test('who forgets the namespace of a service hears of it', async () => {
-  const wanted = { release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
   await node.store.put(`${namespacesPrefix}shop`, '')
   await node.store.put(wantedKey({ namespace: 'shop', name: 'bank' }), JSON.stringify(wanted))
   const hints = {
@@ -133,6 +133,15 @@ test('who forgets the namespace of a service hears of it', async () => {
   for (const [line, hint] of Object.entries(hints))
     expect((await run(line)).err.split('\n').at(-2), line).toContain(hint)
   expect((await run('service config set bank fee 2 --namespace shop')).err).toBe('')
+})
+
+test('the list of services says that a restored backup starts nothing', async () => {
+  await node.store.put(wantedKey({ namespace: 'tea', name: 'pot' }), JSON.stringify(wanted))
+  await node.store.put(runsInKey, (await node.admin.status()).clusterId)
+  expect((await run('services pot --namespace tea')).err).not.toContain('restored')
+  await node.store.put(runsInKey, 'another cluster')
+  for (const line of ['services --namespace tea', 'services pot --namespace tea', 'service host list'])
+    expect((await run(line)).err, line).toMatch(/^hint: .* restored backup.*"nitrostate service host resume"$/m)
 })
 
 test('shared options may stand before every command that has them', () => {

@@ -92,6 +92,12 @@ export function devCommand(context: CliContext): Command {
       if (given.consensus === 'bft' && given.tls === true) {
         throw new NitroError('InvalidArgument', 'a cluster that runs BFT has no encryption: leave --tls out')
       }
+      if (given.tls === true && given.allowOrigin !== undefined) {
+        await note(
+          context,
+          "warning: browsers do not know this cluster's certificates; pages need dev without --tls, or a server with --cert-file",
+        )
+      }
       const isBft = given.consensus === 'bft'
       const options = { ...given, nodes: given.nodes ?? (isBft ? 4 : 3), services: given.services && !isBft }
       await assertPortsFree(host, clusterPorts(options.nodes, options.port))

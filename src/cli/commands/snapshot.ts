@@ -132,7 +132,8 @@ function startNote({ invocation }: CliContext, { name, dataDir, listen, peers }:
   const list = Object.entries(peers ?? {}).map(([peer, address]) => `${peer}=${address}`)
   const own = ['--name', name, '--data-dir', dataDir, '--listen', listen]
   const others = list.length === 0 ? [] : ['--peers', list.join(',')]
-  return `Now start the node:\n  ${invocation} ${shellLine(['server', ...own, ...others])}`
+  const line = shellLine(['server', ...own, ...others])
+  return `Add --tls on and --services if the old servers had them. Now start the node:\n  ${invocation} ${line}`
 }
 
 function peerList(value: string): Readonly<Record<string, string>> {

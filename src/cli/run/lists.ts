@@ -1,6 +1,6 @@
 /** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
 import { isNitroError } from '../../../base/index.ts'
-import type { Wanted } from '../../runner/codec.ts'
+import { mayRunIn, runsInKey, type Wanted } from '../../runner/codec.ts'
 import {
   causeOf,
   conditionOf,
@@ -13,6 +13,7 @@ import {
 } from '../../runner/deploy/index.ts'
 import type { ServiceState } from '../../runner/deploy/index.ts'
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
+import { restoredBackup } from '../advice.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { hintLine, lastLines } from '../failure.ts'
@@ -58,12 +59,23 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
     ...services.map((one) => rowOf(one.name, conditionOf(one), readyOf(one), one)),
     ...[...registered].filter(([name]) => !run.has(name)).map(([name, all]) => rowOf(name, 'registered', all.length)),
   ].sort((a, b) => (String(a['name']) < String(b['name']) ? -1 : 1))
+  if (isTable) await noteStandstill(context, site, services)
   const others = isTable ? (await namespacesWith(site)).filter((one) => one !== namespace) : []
   const first = others.length === 0 ? { hint: '"nitrostate run" starts one' } : {}
   await printList(context, output, rows, { main: 'name', what: 'services', ...first })
   if (others.length === 0) return
   const hint = `other namespaces have services: ${others.join(', ')}; see "nitrostate services --namespace ${others[0]}"`
   await context.stderr.write(hintLine(escapeText(hint), context.invocation))
+}
+
+/** No runner says why nothing runs in a restored backup, so the list does. */
+async function noteStandstill(context: CliContext, { client }: Site, services: readonly ServiceState[]): Promise<void> {
+  if (!services.some(({ wanted, instances }) => wanted?.running === true && instances.length === 0)) return
+  const runsIn = await client.store.get(runsInKey, reading).catch((error: unknown) => {
+    if (!isNitroError(error, 'PermissionDenied')) throw error
+  })
+  if (runsIn === undefined || mayRunIn((await client.admin.status()).clusterId, runsIn.text())) return
+  await context.stderr.write(hintLine(restoredBackup, context.invocation))
 }
 
 function settingsRow(wanted: Wanted | undefined): Row {
@@ -109,6 +121,7 @@ export async function printInstances(context: CliContext, site: Site, name: stri
   )
   await printRows(context, output, rows, 'instance')
   if (output !== 'table' || service.revision === 0) return
+  await noteStandstill(context, site, [service])
   const problem = problemOf(service, rows.length > 0 ? 0 : (await appsOf(site, `${name}/`)).get(name)?.length)
   if (problem === undefined && rows.length === 0) await note(context, `${name} is ${conditionOf(service)}.`)
   const lines = service.progress?.failure?.lines ?? service.instances.find((one) => one.lines !== undefined)?.lines

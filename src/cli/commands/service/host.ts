@@ -1,7 +1,9 @@
 /** `nitrostate service host list | drain | resume` */
 import { Command } from 'commander'
+import { restoredBackup } from '../../advice.ts'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
+import { hintLine } from '../../failure.ts'
 import { printList } from '../../listing.ts'
 import { Measure, mebibyte } from '../../measures.ts'
 import { announce } from '../../namespace.ts'
@@ -38,13 +40,7 @@ function listCommand(context: CliContext): Command {
         })
         const hint = '"nitrostate service runner" makes this machine one'
         await printList(context, output, rows, { main: 'name', what: 'hosts', hint })
-        const { invocation } = context
-        if (await standsStill(site)) {
-          await note(
-            context,
-            `This cluster is a restored backup, and starts nothing until "${invocation} service host resume".`,
-          )
-        }
+        if (await standsStill(site)) await context.stderr.write(hintLine(restoredBackup, context.invocation))
       }),
     )
 }
