@@ -98,7 +98,7 @@ function restoreCommand(context: CliContext): Command {
         const names = inviteAnew.map(escapeText).join(', ')
         const condition =
           Object.keys(flags.peers ?? {}).length > 1 ? 'Unless another member gets --keys' : 'Without --keys'
-        await note(context, `${condition}, these must be invited anew: ${names}`)
+        await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
       await note(context, startNote(context, flags))
     })
