@@ -9,7 +9,7 @@
  * command has failed.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { messageOf } from '../base/index.ts'
 import { runCommand } from './budgets/command.ts'
 import { groups, lackOf } from './budgets/groups.ts'
@@ -19,6 +19,7 @@ import type { Outcome, Row } from './budgets/judge.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import { limitText } from './harness/budget.ts'
 import type { Budget } from './harness/budget.ts'
+import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
 import { scriptArgs } from './harness/usage.ts'
 
@@ -125,14 +126,19 @@ async function outcomeOf({ command = '', budgets, how }: Step, name: string): Pr
 
 async function run(command: string, name: string, ms = patienceMs.short): ReturnType<typeof runCommand> {
   process.stderr.write(`${command}\n`)
-  // The benchmarks are compiled already.
-  const [, benchmark] = command.split('npm run bench -- ')
-  const words =
-    benchmark === undefined ? command.split(' ') : [process.execPath, 'build/bench/main.js', ...benchmark.split(' ')]
   const late = new AbortController()
   const timer = setTimeout(() => late.abort(), ms)
   const signal = AbortSignal.any([interrupt.signal, late.signal])
-  return runCommand(words, { path: resolve(join(logs, name)), signal }).finally(() => clearTimeout(timer))
+  const options = { path: resolve(logs, name), signal }
+  const [, benchmark] = command.split('npm run bench -- ')
+  try {
+    if (benchmark === undefined) return await runCommand(command.split(' '), options)
+    // The benchmarks are compiled already. One that is cut off does not remove its data.
+    const words = [process.execPath, 'build/bench/main.js', ...benchmark.split(' ')]
+    return await withDirectory((directory) => runCommand(words, { ...options, environment: { TMPDIR: directory } }))
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 function print(text: string): void {

@@ -14,6 +14,7 @@ const graceMs = 12_000
 export interface CommandOptions {
   /** Files with this path and the endings `.log` and `.readings` are made. */
   readonly path: string
+  readonly environment?: NodeJS.ProcessEnv
   /** Ends the command. */
   readonly signal: AbortSignal
 }
@@ -21,12 +22,12 @@ export interface CommandOptions {
 /** Resolves with what it has recorded and how long it took. Its output goes to the log. */
 export async function runCommand(
   [program = '', ...args]: readonly string[],
-  { path, signal }: CommandOptions,
+  { path, signal, environment }: CommandOptions,
 ): Promise<Outcome & { readonly seconds: number }> {
   const [logPath, readingsPath] = [`${path}.log`, `${path}.readings`]
   writeFileSync(readingsPath, '')
   const log = openSync(logPath, 'w')
-  const env = { ...process.env, [readingsVariable]: readingsPath, SKIP_BUILD: '1' }
+  const env = { ...process.env, ...environment, [readingsVariable]: readingsPath, SKIP_BUILD: '1' }
   const startMs = performance.now()
   const child = spawn(program, args, { env, stdio: ['ignore', log, log], detached: true })
   closeSync(log)
