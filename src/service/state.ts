@@ -26,20 +26,23 @@ export async function openState(settings: AppSettings, environment: Environment)
   const { cluster, identity, logger } = settings
   if (cluster !== undefined && !isList(cluster)) return { value: cluster, close: () => Promise.resolve() }
   if (!hasCluster(settings, environment)) return owned(await memoryNode())
-  if (cluster !== undefined && identity === undefined) return owned(await connectPlainly(cluster, logger))
+  if (cluster !== undefined && identity === undefined) return owned(await connectPlainly(cluster, environment, logger))
   // Whoever has no identity need not load what reads certificates.
   const entry = await import('../entry/index.ts')
   return owned(await entry.connect({ identity, endpoints: cluster, logger }))
 }
 
 /** Whoever names nothing but addresses means a cluster in plain text, whatever identity the environment has. */
-async function connectPlainly(endpoints: readonly string[], logger: Logger): Promise<Client> {
+async function connectPlainly(endpoints: readonly string[], environment: Environment, logger: Logger): Promise<Client> {
   try {
     return await connect({ endpoints, logger })
   } catch (error) {
     if (!isNitroError(error, 'EncryptionRequired')) throw error
+    const set = ['NITROSTATE_IDENTITY', 'NITROSTATE_INVITE'].find((name) => (environment[name] ?? '') !== '')
     const remedy =
-      'set the variable that "nitrostate invite --service NAMESPACE/NAME" prints on a member, and leave out the option cluster'
+      set === undefined
+        ? 'set the variable that "nitrostate invite --service NAMESPACE/NAME" prints on a member, and leave out the option cluster'
+        : `${set} is set, but is used only if you leave out the option cluster`
     throw new NitroError('EncryptionRequired', `${error.message}: ${remedy}`, { details: error.details, cause: error })
   }
 }

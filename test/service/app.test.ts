@@ -246,6 +246,9 @@ describe('apps of one cluster', () => {
       code: 'EncryptionRequired',
       message: expect.stringMatching(/invite --service .* leave out the option cluster$/) as string,
     })
+    const host = new TestHost()
+    Object.assign(host.environment, { NITROSTATE_INVITE: 'nsi1.any' })
+    await expect(appOf({ cluster: [node.address] }, host).start()).rejects.toThrow('NITROSTATE_INVITE is set, but')
   })
 
   test('a call from a handler has no more time than its caller', async () => {
