@@ -97,9 +97,12 @@ async function people(day: Day, { owner, ada, admin, kept }: Company): Promise<v
   await Promise.all([logIn(ada, '--user ada'), logIn(admin, '--role root')])
   await isWhole(day, admin)
   await ada.type(put)
-  await ada.refused(reworded(put, 'app/', 'other/'), /PermissionDenied/)
+
   const stranger = day.machine('stranger', { NITROSTATE_ENDPOINTS: day.places.here('10.0.0.1:7401') })
-  await stranger.refused(put, /EncryptionRequired/)
+  await day.verify(
+    () => ada.refused(reworded(put, 'app/', 'other/'), /PermissionDenied/),
+    () => stranger.refused(put, /EncryptionRequired/),
+  )
 
   const etcd = day.read('docs/coding/etcd-clients.md#Certificates')
   await ada.type(etcd.line('login --etcd'))

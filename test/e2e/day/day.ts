@@ -1,4 +1,5 @@
 /** One day on one release of Node: its machines, its manual, and what each step took. */
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
@@ -50,8 +51,20 @@ export class Day implements Desk {
     atExit(() => this.endServices())
   }
 
+  /** Whether this Node runs TypeScript and knows `await using`. */
+  get runsTypes(): boolean {
+    return Number.parseInt(execFileSync(this.node, ['--version'], { encoding: 'utf8' }).slice(1), 10) >= 24
+  }
+
   typed(): void {
     this.lines++
+  }
+
+  /** Runs checks of the day's own, side by side. Their lines are none that a person needs. */
+  async verify(...checks: readonly (() => Promise<unknown>)[]): Promise<void> {
+    const { lines } = this
+    await Promise.all(checks.map((check) => check()))
+    this.lines = lines
   }
 
   /** A section of the installed manual, as `PAGE#Heading`. */

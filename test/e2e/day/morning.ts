@@ -7,6 +7,7 @@ import type { Line } from './manual.ts'
 import { pasted, reworded, withFlags, type Terminal } from './terminal.ts'
 
 const page = 'docs/coding/quickstart.md'
+const firstHeading = 'A key, a watch, a lock, an election'
 
 export async function morning(day: Day): Promise<void> {
   const laptop = day.laptop('first-laptop', { PATH: day.path() })
@@ -18,16 +19,16 @@ export async function morning(day: Day): Promise<void> {
     return started
   })
   await day.step('a first key, watch, lock and election', () => firstWords(day, laptop))
-  await day.step('a client, a lock in a program, an embedded node', () => programs(day, laptop))
+  await day.step('a client, a lock in a program, embedded nodes', () => programs(day, laptop))
   await day.step('new, run, a call, and an update', () => service(day, laptop))
   await day.step('Ctrl-C ends dev', async () => {
     await dev.stop()
-    await laptop.refused(day.read(`${page}#A key, a watch, a lock, an election`).line(' get '), /Unavailable/)
+    await day.verify(() => laptop.refused(day.read(`${page}#${firstHeading}`).line(' get '), /Unavailable/))
   })
 }
 
 async function firstWords(day: Day, laptop: Terminal): Promise<void> {
-  const section = day.read(`${page}#A key, a watch, a lock, an election`)
+  const section = day.read(`${page}#${firstHeading}`)
   await laptop.type(section.line(' put '))
   const lasting = [' watch ', ' observe '].map((word) => laptop.start(section.line(word)))
   const leader = laptop.start(section.line(' elect '))
@@ -44,14 +45,15 @@ async function programs(day: Day, laptop: Terminal): Promise<void> {
   const section = day.read(`${page}#A client`)
   await runProgram(laptop, section.program('connect('), section.line('node hello.js'))
 
-  const hasTypes = (await laptop.type({ text: 'node -p process.features.typescript', from: 'the day' })) === 'strip\n'
   const locks = day.read('docs/coding/sync.md#Locks and elections').program('sync.lock(')
-  await runProgram(laptop, locks, section.line(hasTypes ? 'node hello.ts' : 'npx tsx'))
-  const get = day.read(`${page}#A key, a watch, a lock, an election`).line(' get ')
-  await laptop.type({ ...reworded(get, 'greeting', 'report'), shown: 'done' })
+  await runProgram(laptop, locks, section.line(day.runsTypes ? 'node hello.ts' : 'npx tsx'))
+  const get = day.read(`${page}#${firstHeading}`).line(' get ')
+  await day.verify(() => laptop.type({ ...reworded(get, 'greeting', 'report'), shown: 'done' }))
 
   const readme = day.read('README.md#NitroState')
   await runProgram(laptop, readme.program('openNode('), readme.line('node hello.mjs'))
+  const examples = day.read('examples/README.md#Examples')
+  for (const words of ['cp -r', 'embedded.ts']) await laptop.type(examples.line(words))
 }
 
 async function service(day: Day, laptop: Terminal): Promise<void> {

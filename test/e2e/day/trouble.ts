@@ -6,10 +6,6 @@ import { isReady, isWhole, startServer, type Company, type Server } from './comp
 import type { Day } from './day.ts'
 import { pasted } from './terminal.ts'
 
-async function hold(...checks: readonly (() => Promise<unknown>)[]): Promise<void> {
-  await Promise.all(checks.map((check) => check()))
-}
-
 function serverOf({ servers }: Company, name: string): Server {
   const server = servers.get(name)
   expect(server !== undefined, `there is no server ${name}`)
@@ -20,10 +16,10 @@ export function killed(day: Day, company: Company): Promise<void> {
   return day.step('the leader is killed, and comes back', async () => {
     const server = serverOf(company, await isWhole(day, company.admin))
     await server.command.stop('SIGKILL')
-    await hold(...company.kept)
+    await day.verify(...company.kept)
     server.command = server.terminal.start(server.line)
     await isWhole(day, company.admin)
-    await hold(...company.whenWhole)
+    await day.verify(...company.whenWhole)
   })
 }
 
@@ -36,7 +32,7 @@ export function replaced(day: Day, company: Company): Promise<void> {
     const line = pasted(await company.admin.type(replace), ' server ')
     company.servers.set('n3', await startServer(day, 'n3', '10.0.0.4', line, 'successor'))
     await isWhole(day, company.admin)
-    await hold(...company.kept)
+    await day.verify(...company.kept)
   })
 }
 
@@ -65,6 +61,6 @@ export function restored(day: Day, company: Company): Promise<void> {
     const list = { text, from, shown: shown.split('\n')[0] ?? '' }
     if (company.services > 0)
       await admin.repeat(list, (printed) => printed.split('\n').filter(isRunning).length === company.services)
-    await hold(...company.kept, ...company.whenWhole)
+    await day.verify(...company.kept, ...company.whenWhole)
   })
 }
