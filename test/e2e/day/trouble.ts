@@ -56,6 +56,8 @@ export function restored(day: Day, company: Company): Promise<void> {
     for (const terminal of [ada, admin, billing]) await terminal.type(section.line('export NITROSTATE_ENDPOINTS'))
     await admin.type(section.line('host resume'))
     if (company.services > 0) await admin.type(section.line('host drain'))
+    // Until then, the lists are those of the backup.
+    await serverOf(company, 'n1').command.prints(/the runner is ready/)
     const { text, from, shown = '' } = day.read('docs/coding/running-services.md#What runs').line('nitrostate services')
     const isRunning = (row: string): boolean => / running +2 of 2 +1 +n1 +-/.test(row)
     const list = { text, from, shown: shown.split('\n')[0] ?? '' }

@@ -15,12 +15,16 @@ interface Answer {
 
 /** Starts a browser of its own profile, that is a person with a device. */
 export class Browser {
-  readonly [Symbol.dispose]: () => void
   private readonly address: string
+  private readonly end: () => void
 
   private constructor(address: string, end: () => void) {
     this.address = address
-    this[Symbol.dispose] = end
+    this.end = end
+  }
+
+  [Symbol.dispose](): void {
+    this.end()
   }
 
   static async start(directory: string, name: string, more: readonly string[] = []): Promise<Browser> {
