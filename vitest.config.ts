@@ -4,12 +4,32 @@ import { defineConfig } from 'vitest/config'
 /** The engines are held to more than the rest: a wrong branch there is a wrong answer everywhere. */
 const engine = { lines: 95, branches: 90 }
 
+/** `npm run test:long`: whole simulated runs, clusters that sign every message, and programs in processes of their own. */
+const long = [
+  'test/sim/{cluster,activation,liars}.test.ts',
+  'test/replica/watch/guarantees.test.ts',
+  'test/node/bft*.test.ts',
+  'test/examples/recipes.test.ts',
+  'test/cli/dev.test.ts',
+  'test/compat/stored.test.ts',
+]
+
+/** Sources run as Node's own modules, which is quicker. Coverage is measured through Vite. */
+const native = {
+  execArgv: ['--conditions=source', '--import', new URL('test/support/loader/index.js', import.meta.url).href],
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+}
+
+const all = ['test/**/*.test.ts', 'examples/**/*.test.ts']
+const part = process.env['NITROSTATE_TESTS']
+
 export default defineConfig({
   resolve: { conditions: ['source'] },
   ssr: { resolve: { conditions: ['source'] } },
   test: {
-    include: ['test/**/*.test.ts', 'examples/**/*.test.ts'],
-    exclude: ['test/e2e/**'],
+    include: part === 'long' ? long : all,
+    exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
+    ...(process.argv.includes('--coverage') ? {} : native),
     testTimeout: 30_000,
     // Threads start faster than processes, and there is one start for each file: a third less time in all.
     pool: 'threads',

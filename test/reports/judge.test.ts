@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { root } from '../sources.ts'
 import { judge as judgeWith } from './judge.ts'
 import type { TestReport, Verdict } from './judge.ts'
 
@@ -32,6 +33,12 @@ test('a run is bad when another test fails, or one that is known to fail passes 
   expect(judge(reportOf('failed', 'failed'), '/clone', release, false).problems).toContain('failed: a.test.ts: a')
   expect(judge(reportOf('passed', 'passed'), '/clone', release, false).failed).toBe(titles.length)
   expect(judge({ testResults: [] }, '/clone', release, false).failed).toBe(titles.length)
+})
+
+test('what is known to fail in a file of the other half of the tests is not missed', () => {
+  const { testResults } = reportOf('failed', 'passed')
+  const failures = { [release]: ['test/tidy.test.ts: one'] }
+  expect(judgeWith({ testResults: testResults.slice(-1) }, root, release, false, failures).problems).toEqual([])
 })
 
 test('a test may be skipped only where its data is missing', () => {

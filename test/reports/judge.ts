@@ -1,5 +1,6 @@
 /** Whether a run of the tests on some release of Node is as it should be, by vitest's JSON report. */
-import { relative } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { knownFailures } from './known-failures.ts'
 
 /** What is read of a report. */
@@ -30,7 +31,10 @@ export function judge(
   maySkip: boolean,
   failures: typeof knownFailures = knownFailures,
 ): Verdict {
-  const known = new Set(failures[release] ?? [])
+  // The quick tests and the long ones have a report each.
+  const files = new Set(report.testResults.map(({ name }) => relative(root, name)))
+  const isElsewhere = (file = ''): boolean => !files.has(file) && existsSync(join(root, file))
+  const known = new Set(failures[release]?.filter((title) => !isElsewhere(title.split(': ')[0])))
   const problems: string[] = []
   const count = { passed: 0, failed: 0, skipped: 0, known: 0 }
   const fails = (problem: string): void => {

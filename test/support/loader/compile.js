@@ -1,0 +1,36 @@
+/** Compiles a TypeScript file for Node, and keeps the result for the next process that loads the same text. */
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { threadId } from 'node:worker_threads'
+import { transformSync, version } from 'esbuild'
+
+/** @type {import('esbuild').TransformOptions} */
+const settings = {
+  ...{ format: 'esm', target: 'node20', sourcemap: 'inline', sourcesContent: false },
+  ...{ jsx: 'automatic', jsxImportSource: 'preact', tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } } },
+}
+const recipe = JSON.stringify([version, settings])
+
+export const cache = fileURLToPath(new URL('../../../node_modules/.cache/nitrostate-tests', import.meta.url))
+mkdirSync(cache, { recursive: true })
+
+/** @param {string} path */
+function compiled(path) {
+  const text = readFileSync(path, 'utf8')
+  const kept = join(cache, createHash('sha1').update(`${recipe}\0${path}\0${text}`).digest('hex'))
+  if (existsSync(kept)) return readFileSync(kept, 'utf8')
+  const { code } = transformSync(text, { ...settings, loader: path.endsWith('.tsx') ? 'tsx' : 'ts', sourcefile: path })
+  // Other processes read the cache meanwhile.
+  const part = `${kept}.${process.pid}.${threadId}`
+  writeFileSync(part, code)
+  renameSync(part, kept)
+  return code
+}
+
+/** @type {import('node:module').LoadHookSync} */
+export const load = (url, context, next) => {
+  if (!/^file:[^?]*\.tsx?(?:\?|$)/.test(url)) return next(url, context)
+  return { format: 'module', source: compiled(fileURLToPath(url)), shortCircuit: true }
+}
