@@ -13,7 +13,7 @@ const settings = {
 }
 const recipe = JSON.stringify([version, settings])
 
-export const cache = fileURLToPath(new URL('../../../node_modules/.cache/nitrostate-tests', import.meta.url))
+const cache = fileURLToPath(new URL('../../../node_modules/.cache/nitrostate-tests', import.meta.url))
 mkdirSync(cache, { recursive: true })
 
 /** @param {string} path */
@@ -29,7 +29,7 @@ function compiled(path) {
   return code
 }
 
-/** @type {import('node:module').LoadHookSync} */
+/** @type {import('node:module').LoadHook} */
 export const load = (url, context, next) => {
   if (!/^file:[^?]*\.tsx?(?:\?|$)/.test(url)) return next(url, context)
   return { format: 'module', source: compiled(fileURLToPath(url)), shortCircuit: true }
