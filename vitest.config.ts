@@ -7,6 +7,7 @@ const engine = { lines: 95, branches: 90 }
 /** `npm run test:long`: whole simulated runs, clusters that sign every message, and programs in processes of their own. */
 const long = [
   'test/sim/{cluster,activation,liars}.test.ts',
+  'test/consensus/simplex/simplex.test.ts',
   'test/replica/watch/guarantees.test.ts',
   'test/node/bft*.test.ts',
   'test/examples/recipes.test.ts',

@@ -8,7 +8,7 @@ const refusal = new NitroError('AuthFailed', 'who are you')
 
 const scheduler: Scheduler = {
   after(_delayMs, run) {
-    run()
+    queueMicrotask(run)
     return { cancel: () => undefined }
   },
   endOfTurn: (run) => run(),

@@ -1,7 +1,7 @@
 /** The operator's certificate and authorities on a node, with real sockets. */
 import { connect as connectTls } from 'node:tls'
 import type { ConnectionOptions } from 'node:tls'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { replaceFile, silentLogger, utf8 } from '../../../base/index.ts'
 import type { Files, LogFields, Logger } from '../../../base/index.ts'
 import { openNode } from '../../../src/node/index.ts'
@@ -49,18 +49,27 @@ describe('the files', () => {
 
   const shown = () => operator.pair?.certificates.trim()
 
+  /** Reading a certificate takes real time, which virtual time has to wait for. */
+  async function pass(ms: number): Promise<void> {
+    const reads = vi.spyOn(operator, 'read').mock.results
+    for (let passed = 0; passed < ms; passed += 1_000) {
+      await time.pass(1_000)
+      await reads.at(-1)?.value
+    }
+  }
+
   test('are read again every 10 s', async () => {
     const first = await renew()
     await operator.read()
     expect(shown()).toBe(first.trim())
     const second = await renew()
-    await time.pass(9_000)
+    await pass(9_000)
     expect(shown()).toBe(first.trim())
-    await time.pass(2_000)
+    await pass(2_000)
     expect(shown()).toBe(second.trim())
     await renew()
     end()
-    await time.pass(20_000)
+    await pass(20_000)
     expect(shown()).toBe(second.trim())
   })
 
@@ -69,17 +78,17 @@ describe('the files', () => {
     await operator.read()
     lines = []
     await write('tls.key', 'oops')
-    await time.pass(35_000)
+    await pass(35_000)
     expect(lines).toEqual([expect.stringMatching(/^did not take .* stays: there is no private key/)])
     await files.remove('tls/tls.crt')
-    await time.pass(25_000)
+    await pass(25_000)
     expect(lines.slice(1)).toEqual([expect.stringMatching(/: there is no file tls\/tls.crt$/)])
     await renew({ endMs: startMs - 1_000, startMs: startMs - 2_000 })
-    await time.pass(25_000)
+    await pass(25_000)
     expect(lines.slice(2)).toEqual([expect.stringMatching(/: the certificate ended at /)])
     expect(shown()).toBe(good.trim())
     const next = await renew()
-    await time.pass(10_000)
+    await pass(10_000)
     expect(shown()).toBe(next.trim())
   })
 
@@ -88,11 +97,11 @@ describe('the files', () => {
     await operator.read()
     expect(shown()).toBe(undefined)
     wallMs = startMs + 60_000
-    await time.pass(10_000)
+    await pass(10_000)
     expect(shown()).toBeDefined()
     lines = []
     wallMs = startMs + 121_000
-    await time.pass(30_000)
+    await pass(30_000)
     expect(lines).toEqual([expect.stringMatching(/: the certificate ended at /)])
     expect(shown()).toBeDefined()
   })
@@ -108,10 +117,10 @@ describe('the files', () => {
     await operator.read()
     expect(operator.authorities).toHaveLength(1)
     await write('ca.crt', authority.certificate + (await TestAuthority.found()).certificate)
-    await time.pass(10_000)
+    await pass(10_000)
     expect(operator.authorities).toHaveLength(2)
     await write('ca.crt', authority.certificate)
-    await time.pass(10_000)
+    await pass(10_000)
     expect(operator.authorities).toHaveLength(1)
   })
 })

@@ -46,7 +46,7 @@ beforeEach(() => {
   cluster = new Cluster()
   const clock = { monotonicMs: () => cluster.nowMs }
   warnings = []
-  const logger = { ...silentLogger, warn: ({ error }: LogFields) => void warnings.push(String(error)) }
+  const logger = { ...silentLogger, warn: ({ reason }: LogFields) => void warnings.push(String(reason)) }
   rights = createRights({ auth: cluster.auth, clock, logger, namespace: 'shop', user: 'shop/billing', answersMax: 10 })
 })
 
