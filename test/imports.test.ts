@@ -76,6 +76,8 @@ const besides = new Set([
   ],
   ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['src/client/bare.ts', 'src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
+  // What a runner shares with clients, and users do not get.
+  'src/client/members.ts',
   ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
   ...[
     'crdt/document.ts',

@@ -1,7 +1,6 @@
 /// <reference types="node" preserve="true" />
 /** The client library in Node. */
 export { connect } from './node-client.ts'
-export { withMembers } from './members.ts'
 export type { Client } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'
 export type { DeviceKey, DeviceKeys } from '../../base/index.ts'

@@ -5,7 +5,8 @@ import type { Scheduler } from '../../../base/index.ts'
 import type { Link, Transport } from '../../../net/index.ts'
 import { wsTransport } from '../../../net/node.ts'
 import type { MemberInfo } from '../../../src/api/index.ts'
-import { connect, withMembers } from '../../../src/client/index.ts'
+import { connect } from '../../../src/client/index.ts'
+import { withMembers } from '../../../src/client/members.ts'
 
 import { TrustWorld, until } from './world.ts'
 
