@@ -1,6 +1,6 @@
 /**
- * Clients with an identity learn the members. Their addresses come from an invite or a file, which may be from the time when the cluster
- * had one member, and nobody gives them new ones.
+ * Clients with an identity learn the members. Their addresses come from an invite or a file, which may be from the time
+ * when the cluster had one member, and nobody gives them new ones.
  */
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -15,8 +15,8 @@ const pauseMinMs = 500
 const pauseMaxMs = 30_000
 
 /**
- * The given addresses and those of the members. If none of the `known` ones is a member's, they lead through a tunnel or to a name, and
- * those of the members may lead nowhere from here: then the known ones stay.
+ * The given addresses and those of the members. If none of the `known` ones is a member's, they lead through a tunnel
+ * or to a name, and those of the members may lead nowhere from here: then the known ones stay.
  */
 export function withMembers(
   given: readonly string[],

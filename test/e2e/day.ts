@@ -1,13 +1,14 @@
 /**
- * A stranger's day with the packed package, in empty folders. Its commands and programs are taken from the installed manual, and what they
- * print is compared with what the manual shows; `day/places.ts` has all that differs. It ends with what each step took the machine, and how
- * many lines a person typed or pasted. Needs chromium, etcdctl, curl, openssl, and npm's registry.
+ * A stranger's day with the packed package, in empty folders. Its commands and programs are taken from the installed
+ * manual, and what they print is compared with what the manual shows; `day/places.ts` has all that differs. It ends
+ * with what each step took the machine, and how many lines a person typed or pasted. Needs chromium, etcdctl, curl,
+ * openssl, and npm's registry.
  *
  * Parts: dev, document, money, settings, kill, replace, restore, upgrade. Name some to run only those.
  *
  * NODES names the Node binaries that each have a day, with colons between them. Default: the one that runs this.
- * NITROSTATE_RELEASES names the folder with the packed release to upgrade from.
- * With KEEP set, the folders stay, and in each a transcript. SHELF names the `shelf` among them, to use what is installed there.
+ * NITROSTATE_RELEASES names the folder with the packed release to upgrade from. With KEEP set, the folders stay, and in
+ * each a transcript. SHELF names the `shelf` among them, to use what is installed there.
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

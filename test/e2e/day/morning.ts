@@ -23,7 +23,8 @@ export async function morning(day: Day): Promise<void> {
   await day.step('new, run, a call, and an update', () => service(day, laptop))
   await day.step('Ctrl-C ends dev', async () => {
     await dev.stop()
-    await day.verify(() => laptop.refused(day.read(`${page}#${firstHeading}`).line(' get '), /Unavailable/))
+    const curls = [day.read(`${page}#A service`).line('curl'), pasted(dev.printed, 'readyz')]
+    await day.verify(...curls.map((line) => () => laptop.refused(line, /Failed to connect/)))
   })
 }
 

@@ -1,4 +1,4 @@
-/** All that differs from the manual because the whole day takes place on one machine, beside whatever else runs there. */
+/** All that differs from the manual because the day takes place on one machine, beside other things. */
 import { join } from 'node:path'
 import { expect, freePorts, freePortsInRow, root } from '../harness/index.ts'
 

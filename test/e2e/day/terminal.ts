@@ -70,7 +70,8 @@ export class Command {
   }
 
   told(what: string): string {
-    return `${this.line.from}: \`${this.line.text}\` ${what}\n${this.printed.trimEnd().split('\n').slice(-25).join('\n')}`
+    const last = this.printed.trimEnd().split('\n').slice(-25).join('\n')
+    return `${this.line.from}: \`${this.line.text}\` ${what}\n${last}`
   }
 
   private waits(what: string, look: () => boolean): Promise<boolean> {
