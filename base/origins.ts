@@ -8,7 +8,7 @@ const usualPorts: Readonly<Record<string, string>> = { http: '80', https: '443' 
  * Reads what a person typed as an origin, and returns it as browsers send it: `HTTPS://App.Example:443/` is `https://app.example`. Throws
  * `InvalidArgument`.
  */
-export function readOrigin(typed: string, from = 'allowOrigins'): string {
+export function readOrigin(typed: string, from = 'allowOrigin'): string {
   const refuse = (why: string): NitroError => {
     const message = `${from}: "${typed}" ${why}; an origin is a scheme, a host and maybe a port, like https://app.example`
     return new NitroError('InvalidArgument', message)

@@ -22,7 +22,7 @@ const node = await openNode({
   name: 'notes',
   dataDir: process.env['DATA_DIR'] ?? 'data/notes',
   listen: `127.0.0.1:${port}`,
-  allowOrigins: [`http://127.0.0.1:${port}`, `http://localhost:${port}`],
+  allowOrigin: [`http://127.0.0.1:${port}`, `http://localhost:${port}`],
   http(request, response) {
     const [type, content] = files.get(request.url) ?? []
     if (type === undefined) return void response.writeHead(404).end()

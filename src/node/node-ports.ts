@@ -56,7 +56,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   const memory = options.dataDir === undefined
   const given = options.ports ?? {}
   const { insecure, http, http2, webSocket } = options
-  const allowOrigins = new Set(options.allowOrigins?.map((one) => readOrigin(one)))
+  const allowOrigins = new Set(options.allowOrigin?.map((one) => readOrigin(one)))
   const taken = { http, http2, webSocket, allowOrigins, linksPages: true }
   const memoryFiles = new MemoryFiles({ mayCrash: false })
   const logger = options.logger ?? given.logger ?? silentLogger

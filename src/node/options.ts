@@ -88,7 +88,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    * Origins of web pages that may connect as clients and open these WebSockets, such as `https://app.example`. Requests of pages reach
    * `http` in any case, which has to refuse them by their `Origin` header. Default: none.
    */
-  readonly allowOrigins?: readonly string[] | undefined
+  readonly allowOrigin?: readonly string[] | undefined
   /** A company's login service (OpenID Connect), whose tokens count, too. Needs the package `jose`. Default: none. */
   readonly companyLogins?: CompanyService | undefined
   /** Takes HTTP/2 connections on the same port. The connections end with the node. */
@@ -122,7 +122,7 @@ const optionNames: Readonly<Record<keyof NodeOptions, true>> = {
   },
   ...{ webSocket: true, tls: true, foundingSecret: true, invite: true, certificateTtlMs: true },
   ...{ certFile: true, keyFile: true, trustedCaFile: true },
-  ...{ allowOrigins: true, companyLogins: true },
+  ...{ allowOrigin: true, companyLogins: true },
   ...{
     tickMs: true,
     electionTimeoutMs: true,
@@ -151,7 +151,7 @@ export function checkOptions(options: NodeOptions): void {
   if (options.consensus !== undefined && !protocols.includes(options.consensus)) {
     throw new NitroError('InvalidArgument', `consensus is ${JSON.stringify(options.consensus)}; it must be raft or bft`)
   }
-  if (options.allowOrigins !== undefined) checkList(options.allowOrigins, 'allowOrigins', "['https://app.example']")
+  if (options.allowOrigin !== undefined) checkList(options.allowOrigin, 'allowOrigin', "['https://app.example']")
   if (programs !== undefined) checkList(programs, 'programs', '[defineProgram(...)]')
   checkTokenTtl(options.authTokenTtlMs)
   checkFlagsUpTo(options.flagsUpTo)

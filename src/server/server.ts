@@ -112,16 +112,7 @@ function nodeOptionsOf(
 ): NodeOptions {
   const { name, dataDir, listen, advertise, peers, join, learner, insecure, flagsUpTo, tickMs, electionTimeoutMs } =
     options
-  const {
-    tls,
-    invite,
-    foundingSecret,
-    certificateTtlMs,
-    certFile,
-    keyFile,
-    trustedCaFile,
-    allowOrigin: allowOrigins,
-  } = options
+  const { tls, invite, foundingSecret, certificateTtlMs, certFile, keyFile, trustedCaFile, allowOrigin } = options
   const { consensus, operator, oidcIssuer: issuer, oidcAudience: audience } = options
   return {
     name,
@@ -130,7 +121,7 @@ function nodeOptionsOf(
     learner,
     insecure,
     ...{ tls, invite, foundingSecret, certificateTtlMs, certFile, keyFile, trustedCaFile },
-    ...(allowOrigins.length === 0 ? {} : { allowOrigins }),
+    ...(allowOrigin.length === 0 ? {} : { allowOrigin }),
     ...(issuer === undefined || audience === undefined
       ? {}
       : { companyLogins: { issuer, audience, user: options.oidcUser, roles: options.oidcRoles } }),

@@ -16,7 +16,7 @@ const transport = webTransport({ scheduler, WebSocket: socketOf(page) })
 let node: Node
 
 beforeAll(async () => {
-  node = await openNode({ name: 'n1', dataDir, listen: '127.0.0.1:0', allowOrigins: [page] })
+  node = await openNode({ name: 'n1', dataDir, listen: '127.0.0.1:0', allowOrigin: [page] })
   await node.ready()
 })
 afterAll(async () => {

@@ -29,7 +29,7 @@ export async function serve(...origins: string[]): Promise<Served> {
   const ports = { clock: systemClock, scheduler: systemScheduler, crypto: nodeCrypto, logger: silentLogger }
   const etcd = etcdGateway({ ...ports, node: opened, http: http2Routes(sources), allowOrigins })
   node = await openNode({
-    ...{ listen: '127.0.0.1:0', http: httpRoutes(sources), webSocket: etcd.webSocket, allowOrigins: origins },
+    ...{ listen: '127.0.0.1:0', http: httpRoutes(sources), webSocket: etcd.webSocket, allowOrigin: origins },
     http2: (socket) => etcd.connection(socket),
   })
   await node.ready()
