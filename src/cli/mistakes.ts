@@ -1,11 +1,11 @@
 /** Advice after the message about an invalid or refused command line: the intended command, where to find it, or who can allow it. */
 import { type Command, CommanderError } from 'commander'
-import { isNitroError, messageOf } from '../../base/index.ts'
+import { isNitroError } from '../../base/index.ts'
 import { permissionHint } from './denied.ts'
 import { errorText, hintLine } from './failure.ts'
 import { habitOf } from './habits.ts'
 import { wordsOf } from './help.ts'
-import { commandOf, isShared } from './path.ts'
+import { commandOf } from './path.ts'
 import { shellLine } from './shell.ts'
 
 /** Mistakes that a habit from another program may explain. */
@@ -16,20 +16,19 @@ const unknownWords: ReadonlySet<string> = new Set([
 
 /** What standard error gets for a command line that has failed. Commander has written its own messages already. */
 export function failureText(args: readonly string[], root: Command, error: unknown, invocation: string): string {
-  const words = wordsOf(commandOf(args, root))
+  const command = commandOf(args, root)
+  const words = wordsOf(command)
   const isUsage = error instanceof CommanderError
   const habit =
     (isUsage && unknownWords.has(error.code)) || isNitroError(error, 'InvalidArgument') ? habitOf(args) : undefined
-  const line =
-    habit ??
-    (isUsage && error.code === 'commander.unknownCommand' ? withOwnVerb(args, root) : withNamespace(args, root, error))
+  const line = habit ?? (isUsage && error.code === 'commander.unknownCommand' ? withOwnVerb(args, root) : undefined)
   const meant = line && `${invocation} ${shellLine(line)}`
   if (!isUsage) {
     const hint = isNitroError(error, 'PermissionDenied') ? permissionHint(args, error.details) : meant
     return errorText(error, invocation, {
       words,
       hint,
-      namespace: /(?:^| )--namespace[ =]([\w-]+)/.exec(args.join(' '))?.[1],
+      namespace: command.opts<{ readonly namespace?: string }>().namespace,
     })
   }
   if (meant !== undefined) return `hint: ${meant}\n`
@@ -54,18 +53,6 @@ function withOwnVerb(args: readonly string[], root: Command): readonly string[] 
   const same = verbs.find((words) => words.includes(args[at] ?? ''))
   const verb = group.commands.find((one) => same?.includes(one.name()))
   return group === root || verb === undefined ? undefined : args.with(at, verb.name())
-}
-
-/** Invites and roles name a service as `shop/bank`. Commands about services take the first part as `--namespace`. */
-function withNamespace(args: readonly string[], root: Command, error: unknown): readonly string[] | undefined {
-  const takesOne = isShared(commandOf(args, root), '--namespace')
-  const refused = /['"]([a-z][\w-]*)\/([a-z][\w-]*)['"] is (?:invalid for argument|no name of a service)/.exec(
-    messageOf(error),
-  )
-  if (!takesOne || refused === null) return undefined
-  const [, namespace = '', name = ''] = refused
-  const at = args.indexOf(`${namespace}/${name}`)
-  return at < 0 ? undefined : args.toSpliced(at, 1, '--namespace', namespace, name)
 }
 
 /**

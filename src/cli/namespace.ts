@@ -14,13 +14,47 @@ export function namespaceName(value: string): string {
   throw new InvalidArgumentError('Expected up to 63 letters, digits and dashes that begin with a letter.')
 }
 
+/** The namespaces that stood before the name of a service. */
+const withNames = new WeakMap<Command, string>()
+
+/** Splits `shop/bank`, as invites and roles name a service. Undefined for every other word. */
+export function splitService(word: string): readonly [namespace: string, name: string] | undefined {
+  const [, namespace, name] = /^([a-z][\w-]*)\/([a-z][\w-]*)$/i.exec(word) ?? []
+  return namespace === undefined || name === undefined ? undefined : [namespace, name]
+}
+
+/** Reads NAME or NAMESPACE/NAME, whose first part counts as `--namespace`. `readName` gets the name. */
+export function serviceIn(command: Command, readName = namespaceName): (value: string) => string {
+  return (value) => {
+    const [first, name] = splitService(value) ?? [undefined, value]
+    if (first !== undefined) {
+      const namespace = sameAs(command.opts<{ readonly namespace?: string }>().namespace, first)
+      withNames.set(command, namespace)
+      command.setOptionValue('namespace', namespace)
+    }
+    return readName(name)
+  }
+}
+
+function sameAs(earlier: string | undefined, value: string): string {
+  const namespace = namespaceName(value)
+  if (earlier === undefined || earlier === namespace) return namespace
+  throw new InvalidArgumentError(`The namespace ${earlier} is given, too: leave one out.`)
+}
+
+/** Adds the argument that names a service. */
+export function usesService(command: Command, usage: string, readName?: (name: string) => string): Command {
+  return command.argument(usage, 'name of the service, or NAMESPACE/NAME', serviceIn(command, readName))
+}
+
 /** Adds all shared options to a command, and `--namespace`. */
 export function usesNamespace(command: Command): Command {
   const option = new Option(
     '--namespace <name>',
     'namespace of services (default: that of the environment or the identity, else "default")',
   )
-  return usesCluster(command).addOption(option.argParser(namespaceName).helpGroup(commonOptions))
+  option.argParser((value) => sameAs(withNames.get(command), value))
+  return usesCluster(command).addOption(option.helpGroup(commonOptions))
 }
 
 /** `--namespace`, else that of the environment, else that of a service's identity, else `default`. */

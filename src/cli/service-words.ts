@@ -9,7 +9,7 @@ import type { CliContext } from './context.ts'
 import { exitCodeFor, exitCodes } from './exit-codes.ts'
 import { isHabit } from './habits.ts'
 import { withoutGuess } from './mistakes.ts'
-import { namespaceOf, usesNamespace } from './namespace.ts'
+import { namespaceOf, splitService, usesNamespace } from './namespace.ts'
 import { readProof, sharedOptions } from './shared.ts'
 
 type Words = readonly string[]
@@ -54,10 +54,18 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
   }
   const first = nextWord()
   const isExplicit = first === 'call'
-  if (first === undefined || (!isExplicit && (isOwnWord(first, root) || !/^[a-z][\w-]*$/i.test(first))))
+  if (
+    first === undefined ||
+    (!isExplicit && (isOwnWord(first, root) || !/^[a-z][\w-]*$/i.test(splitService(first)?.[1] ?? first)))
+  )
     return undefined
   const service = isExplicit ? nextWord() : first
-  return service === undefined ? undefined : { isExplicit, service, endpoint: nextWord(), ours, theirs: left }
+  if (service === undefined) return undefined
+  const words = { isExplicit, service, endpoint: nextWord(), ours, theirs: left }
+  const place = splitService(service)
+  // With both, `call` sees whether they agree.
+  if (place === undefined || ours.some((word) => /^--namespace(?:=|$)/.test(word))) return words
+  return { ...words, service: place[1], ours: [...ours, '--namespace', place[0]] }
 }
 
 /** The command line to parse, and a line to print at the end if it names nothing that was found. */

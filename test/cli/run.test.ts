@@ -125,3 +125,9 @@ test('the hint about a failed release names the service', async () => {
   const { err } = await cli('service', 'update', 'broken', '--instances', '2')
   expect(err).toContain('hint: the whole output is in "nitrostate logs broken"')
 })
+
+test('the name that run is given may have its namespace', async () => {
+  await cli('service', 'namespace', 'add', 'firm')
+  await cli('run', folderWith({ 'app.js': '' }), '--name', 'firm/till', '--no-wait')
+  expect(await node.store.get(wantedKey({ namespace: 'firm', name: 'till' }))).toBeDefined()
+})

@@ -57,6 +57,13 @@ describe('service config', () => {
     expect(entries.filter(({ value }) => Buffer.from(value).includes('12345678'))).toEqual([])
   })
 
+  test('says what to do about a secret whose key is gone', async () => {
+    await run('config set lost db.password 1 --secret')
+    const auth = { namespaceKey: async () => new Uint8Array(32).fill(8) } as unknown as Node['auth']
+    const { err } = await run('config get lost db.password', { node: { ...cluster, auth } })
+    expect(err).toContain('hint: this cluster lacks its key; write it anew')
+  })
+
   test('deletes, lists versions, and goes back', async () => {
     await run('config set past a 1')
     expect(await json('config delete past a')).toEqual({ version: 2 })

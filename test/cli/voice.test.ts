@@ -125,10 +125,10 @@ test('who forgets the namespace of a service hears of it', async () => {
     services: 'see "nitrostate services --namespace shop"',
     'bank send --namespace shop': 'options stand first: "nitrostate --namespace shop bank send"',
     'service config set bank fee 2': 'for shop/bank add --namespace shop',
-    'service config set shop/bank fee 2': 'nitrostate service config set --namespace shop bank fee 2',
     '--namespace shop service stream read nothing': 'see "nitrostate --namespace shop service stream list"',
     '-o json --namespace=shop call bank send': 'see "nitrostate --namespace shop services bank"',
-    'logs shop/bank': 'nitrostate logs --namespace shop bank',
+    'shop/bank send': 'see "nitrostate --namespace shop services bank"',
+    'logs shop/none': 'see "nitrostate --namespace shop services"',
   }
   for (const [line, hint] of Object.entries(hints))
     expect((await run(line)).err.split('\n').at(-2), line).toContain(hint)
@@ -169,4 +169,22 @@ test('a log line has its cause as `reason`, and a message that begins with a sma
   expect(
     findings(product, new RegExp(String.raw`${call}(?:\{[^}]*\}|\w+),\s*'(?:[A-Z][a-z]|[^']*\.')`), 'write a phrase'),
   ).toEqual([])
+})
+
+test('NAMESPACE/NAME is the name with --namespace, wherever a service is named', async () => {
+  await node.store.put(wantedKey({ namespace: 'firm', name: 'till' }), JSON.stringify(wanted))
+  expect((await run('service config set firm/till fee 4')).code).toBe(0)
+  expect((await run('service config get till fee --namespace firm')).out).toBe('4\n')
+  const lines = ['services _', 'logs _', 'call _ send', '_ send', 'service config get _', 'service start _ --no-wait']
+  for (const line of lines) {
+    const { code, out, err } = await run(`--namespace firm ${line.replace('_', 'till')}`)
+    expect(await run(line.replace('_', 'firm/till')), line).toMatchObject({ code, out, err })
+    expect(await run(line.replace('_', 'till')), line).not.toMatchObject({ code, out, err })
+  }
+})
+
+test('two namespaces for one service are refused, in either order', async () => {
+  const lines = ['logs a/till --namespace b', '--namespace b a/till send', 'run --name a/till --namespace b']
+  for (const line of lines)
+    expect(await run(line), line).toMatchObject({ code: 2, err: expect.stringContaining('is given, too') })
 })

@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { withApp } from '../app.ts'
 import type { CliContext } from '../context.ts'
+import { usesService } from '../namespace.ts'
 import { usesCall } from '../service-words.ts'
 
 const examples = `
@@ -18,9 +19,8 @@ Examples:
 
 /** Calls an endpoint, with flags that its schema gives. */
 export function callCommand(context: CliContext): Command {
-  return usesCall(new Command('call'))
+  return usesService(usesCall(new Command('call')), '<service>', String)
     .description('call an endpoint of a service; prints its answer')
-    .argument('<service>', 'name of the service')
     .argument('[endpoint]', 'name of the endpoint; without it, they are listed')
     .argument('[flags...]', 'fields of the input, such as --name Jane')
     .addHelpText('after', examples)

@@ -11,7 +11,7 @@ import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { failed } from '../failure.ts'
 import { millisecondsOf } from '../measures.ts'
-import { namespaceName, namespaceOf, usesNamespace } from '../namespace.ts'
+import { namespaceOf, usesNamespace, usesService } from '../namespace.ts'
 import { writeText, type OutputFormat } from '../output.ts'
 import { withSite } from '../run/site.ts'
 import { withRunners } from '../runner/asker.ts'
@@ -38,9 +38,8 @@ Examples:
 
 /** Prints the output of a service. */
 export function logsCommand(context: CliContext): Command {
-  return usesNamespace(new Command('logs'))
+  return usesService(usesNamespace(new Command('logs')), '<name>')
     .description('print what the instances of a service have written, on all hosts')
-    .argument('<name>', 'name of the service', namespaceName)
     .option('-f, --follow', 'go on with new lines, until Ctrl-C')
     .addOption(
       new Option(

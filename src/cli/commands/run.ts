@@ -5,7 +5,7 @@ import { homePath } from '../../server/index.ts'
 import { splitOperands } from '../child.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
-import { announce, namespaceName, usesNamespace } from '../namespace.ts'
+import { announce, serviceIn, usesNamespace } from '../namespace.ts'
 import { usesSettings } from '../run/settings.ts'
 import type { SettingFlags } from '../run/settings.ts'
 import { withSite } from '../run/site.ts'
@@ -35,7 +35,11 @@ export function runCommand(context: CliContext, childWords: number): Command {
     .usage('[options] [source] [-- command...]')
     .argument('[source]', 'a folder, a git repository as URL#TAG, or npm:PACKAGE@VERSION (default: this folder)')
     .argument('[command...]', 'after --: what starts it (default: the "start" script, or a file such as service.ts)')
-    .option('--name <name>', 'name of the service (default: that in package.json, or of the folder)', namespaceName)
+  command.option(
+    '--name <name>',
+    'name of the service (default: that in package.json, or of the folder)',
+    serviceIn(command),
+  )
   return usesNamespace(usesSettings(command))
     .option('--no-command', 'forget the command of earlier releases')
     .option('--watch', 'make a release at each save, until Ctrl-C')

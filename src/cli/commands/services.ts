@@ -1,14 +1,13 @@
 /** `nitrostate services [NAME]` */
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
-import { namespaceName, usesNamespace } from '../namespace.ts'
+import { usesNamespace, usesService } from '../namespace.ts'
 import { withSite } from '../run/site.ts'
 
 /** Lists services, or the instances of one. */
 export function servicesCommand(context: CliContext): Command {
-  return usesNamespace(new Command('services'))
+  return usesService(usesNamespace(new Command('services')), '[name]')
     .description('list the services, or the instances of one')
-    .argument('[name]', 'name of a service', namespaceName)
     .option('--releases', 'list the releases of this service that are kept')
     .action(async (name: string | undefined, { releases }: { readonly releases?: true }, command: Command) => {
       if (name === undefined && releases === true) command.error('error: --releases needs the name of a service')

@@ -8,7 +8,7 @@ import { note, readText, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
 import { printJson } from '../../json-output.ts'
 import { Measure } from '../../measures.ts'
-import { announce, usesNamespace } from '../../namespace.ts'
+import { announce, usesNamespace, usesService } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
 import { readPassword } from '../../password.ts'
 import { namespacesWith } from '../../run/elsewhere.ts'
@@ -40,7 +40,7 @@ export function configCommand(context: CliContext): Command {
 }
 
 const about = (name: string, description: string): Command =>
-  usesNamespace(new Command(name)).description(description).argument('<service>', 'name of the service')
+  usesService(usesNamespace(new Command(name)), '<service>', String).description(description)
 
 function getCommand(context: CliContext): Command {
   return about('get', 'print a setting, or all; exit code 3 if there is none')
@@ -66,7 +66,13 @@ async function shown(
 ): Promise<unknown> {
   const { withoutSecrets } = await import('../../../service/tools.ts')
   const found = await withoutSecrets(client.store, { namespace, service, path }, { timeoutMs })
-  return found.isSecret ? app.settings(service).get(path, { timeoutMs }) : found.value
+  return found.isSecret ? app.settings(service).get(path, { timeoutMs }).catch(lostSecret) : found.value
+}
+
+/** As after a restore without keys. The usual advice for this code is about disks. */
+function lostSecret(error: unknown): never {
+  if (!isNitroError(error, 'DataCorrupt')) throw error
+  throw withHint(error, 'this cluster lacks its key; write it anew with "nitrostate service config set --secret"')
 }
 
 function missing({ namespace }: Guest, service: string, path: string | undefined): NitroError {

@@ -4,7 +4,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Change } from '../../../runner/deploy/index.ts'
 import { integer } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
-import { announce, confirm, namespaceName, usesNamespace, yesOption } from '../../namespace.ts'
+import { announce, confirm, usesNamespace, usesService, yesOption } from '../../namespace.ts'
 import { printDone } from '../../output.ts'
 import { settingsOf, usesSettings } from '../../run/settings.ts'
 import type { SettingFlags } from '../../run/settings.ts'
@@ -24,9 +24,7 @@ Examples:
   nitrostate service update shop --restart     # after a setting has changed`
 
 function named(name: string, description: string): Command {
-  return usesNamespace(new Command(name))
-    .description(description)
-    .argument('<name>', 'name of the service', namespaceName)
+  return usesService(usesNamespace(new Command(name)), '<name>').description(description)
 }
 
 async function change(context: CliContext, command: Command, name: string, wish: Change): Promise<void> {
