@@ -8,7 +8,7 @@ import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Session } from '../../api/index.ts'
 import { Bell, pause } from '../../waiting/index.ts'
 import { valueOf } from '../deploy/reading.ts'
-import { hostsPrefix } from '../state/keys.ts'
+import { hostsPrefix, mayRunIn, runsInKey } from '../state/keys.ts'
 import type { Host, Report } from '../state/model.ts'
 import { bytesOf, readHost } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
@@ -119,7 +119,7 @@ export class Presence {
     const found = await client.store.get(key, { signal })
     // What can't be read is no runner's.
     const holder = valueOf(readHost, found)
-    if (holder !== undefined) this.checkOurs(holder)
+    if (holder !== undefined && !this.isOurs(holder)) throw await this.refusal(holder)
     const session = await client.session({ ttl: hostTtlMs })
     try {
       signal.throwIfAborted()
@@ -140,14 +140,30 @@ export class Presence {
     named(true)
   }
 
-  private checkOurs({ runner, address }: Host): void {
-    const { machine, clock } = this.ports
-    if (runner === machine.id || (runner !== undefined && runner === machine.formerId && !this.hasEntered)) return
+  private isOurs({ runner }: Host): boolean {
+    const { machine } = this.ports
+    return runner === machine.id || (runner !== undefined && runner === machine.formerId && !this.hasEntered)
+  }
+
+  private async refusal({ address }: Host): Promise<NitroError> {
+    const { clock, logger } = this.ports
     const { name, named } = this.options
+    if (this.takenSinceMs === undefined && !this.hasEntered && (await this.isRestored())) {
+      // Its lease ends by itself. If it does not, the runner is alive, and `keep` gives up.
+      this.isOut = true
+      logger.info({ name }, 'the backup has a runner of this name; waiting until its lease has ended')
+    }
     this.takenSinceMs ??= clock.monotonicMs()
     if (this.hasEntered) named(false)
     const message = `the runner at ${address} is the host ${name}: give this one another --name, or stop that one`
-    throw new NitroError('DuplicateName', message, { details: { name } })
+    return new NitroError('DuplicateName', message, { details: { name } })
+  }
+
+  private async isRestored(): Promise<boolean> {
+    const { admin, store } = this.ports.client
+    const { signal } = this.stop
+    const [{ clusterId }, runsIn] = await Promise.all([admin.status({ signal }), store.get(runsInKey, { signal })])
+    return !mayRunIn(clusterId, runsIn?.text())
   }
 
   /** Is called when the host's key has changed: somebody may have deleted it, or taken it over. */

@@ -44,11 +44,11 @@ async function stage(release: Partial<Release> = {}) {
       await one.run(50)
     },
     report: async () => (await one.answer(store.get(run.reportKey(place))))?.json<Report>(),
-    async runner(on = machine) {
+    async runner(on = machine, logger = silentLogger) {
       const process = one.mortalClient(`runner${++runners}`, [], { followLeader: true })
       const client = await one.answer(process.connect())
       const host = run.startHost({
-        ...{ ...process.life, client, machine: on, preparer, random, logger: silentLogger, metrics: silentMetrics },
+        ...{ ...process.life, client, machine: on, preparer, random, logger, metrics: silentMetrics },
         ...{ name: 'm1', host: { memoryMb: 1000, labels: {}, node: '24', address: `${on.id}:1` } },
         apps: { listen: '0.0.0.0', advertise: '10.0.0.5' },
       })
@@ -348,6 +348,25 @@ describe('the name of a host', () => {
       message: /the runner at a1:1/,
     })
     expect(other.started).toEqual([])
+  })
+
+  test('is waited for without a warning if a runner of the backup has it', async () => {
+    const { one, runner, put } = await stage()
+    const { name } = await runner()
+    one.isolate(name, 'cut')
+    const warningsOf = async (id: string) => {
+      const warnings: string[] = []
+      const logger = { ...silentLogger, warn: (fields: object) => void warnings.push(JSON.stringify(fields)) }
+      const started = await runner(Object.assign(new FakeMachine(), { id }), logger)
+      return { ...started, told: () => warnings.filter((line) => line.includes('another --name')).length }
+    }
+    const twin = await warningsOf('b1')
+    expect(twin.told()).toBe(1)
+    await twin.leave()
+    await put(run.runsInKey, 'the id of the old cluster')
+    const heir = await warningsOf('c1')
+    await one.answer(heir.host.entered)
+    expect(heir.told()).toBe(0)
   })
 
   test('is taken from a key that cannot be read', async () => {
