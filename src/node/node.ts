@@ -53,6 +53,7 @@ import type { NodeOptions } from './options.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
 import { localTrust } from './trust/local-trust.ts'
+import { warnOfShutOutPages } from './trust/pages.ts'
 
 /** A running node. */
 export interface Node<List extends readonly Program[] = readonly []> extends AsyncDisposable {
@@ -290,6 +291,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     })
     door.attend((link) => this.clients.accept(link))
     void this.followLeader()
+    const warn = (): void => warnOfShutOutPages(options, encryption, ports.logger)
+    if (options.allowOrigin !== undefined) this.ready().then(warn, () => undefined)
   }
 
   as(principal: Principal): NodeFor<List> {

@@ -1,11 +1,13 @@
 /** A development cluster as a person meets it: real processes, and the lines that it prints, pasted into another shell. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { connect } from 'node:tls'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { TestAuthority, pkcs8 } from '../identity/issued.ts'
 import { root } from '../sources.ts'
 
 const directory = join(root, 'tmp/dev-test')
@@ -88,4 +90,28 @@ test('a server that was started again by its printed line ends with the cluster,
   expect(await ended).toEqual([0, null])
   expect(await serverEnded).toEqual([0, null])
   expect(existsSync(data)).toBe(false)
+}, 100_000)
+
+test('an encrypted cluster with listed pages warns, unless it has a certificate to show them', async () => {
+  const { certificate, key } = await (await TestAuthority.found()).issue({ hosts: ['localhost'] })
+  writeFileSync(join(directory, 'tls.pem'), certificate + pkcs8(key))
+  const tried = async (...flags: string[]): Promise<readonly boolean[]> => {
+    const port = await freePorts()
+    const common = `dev --nodes 1 --no-services --port ${port} --allow-origin http://localhost:5173`.split(' ')
+    const dev = spawn(process.execPath, [main, ...common, ...flags], { cwd: directory })
+    const ended = once(dev, 'close')
+    try {
+      const [log] = await printed(dev, /[^]*export NITROSTATE_IDENTITY/)
+      const socket = connect({ host: '127.0.0.1', port, servername: 'localhost', rejectUnauthorized: false })
+      await once(socket, 'secureConnect')
+      const shown = socket.getPeerX509Certificate()?.toString().trim()
+      socket.destroy()
+      return [log.includes('Give --cert-file'), shown === certificate.trim()]
+    } finally {
+      dev.kill('SIGINT')
+      await ended
+    }
+  }
+  expect(await tried('--tls')).toEqual([true, false])
+  expect(await tried('--cert-file', 'tls.pem')).toEqual([false, true])
 }, 100_000)

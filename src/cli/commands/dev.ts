@@ -23,6 +23,8 @@ interface DevOptions {
   readonly programs?: string
   readonly allowOrigin?: string
   readonly tls?: true
+  readonly certFile?: string
+  readonly keyFile?: string
   readonly services: boolean
   readonly servicesPort: number
   readonly dashboard: boolean
@@ -74,6 +76,14 @@ export function devCommand(context: CliContext): Command {
     .option('--programs <file.js,...>', 'modules with programs (state code of your own) that every node loads')
     .option('--allow-origin <url,...>', 'web pages that may connect, by their origins (default: none)')
     .option('--tls', 'encrypt everything, and print the identity to use')
+    .addOption(
+      new Option('--cert-file <file>', 'as --tls, with a certificate that browsers know, PEM').implies({ tls: true }),
+    )
+    .addOption(
+      new Option('--key-file <file>', 'its private key, PEM (default: it stands in the same file)').implies({
+        tls: true,
+      }),
+    )
     .option('--no-services', 'start no runner and no gateway, as with --consensus bft')
     .addOption(
       new Option('--services-port <port>', 'port of the gateway; a free one if it is in use, or 0')
@@ -91,12 +101,6 @@ export function devCommand(context: CliContext): Command {
     .action(async (given: GivenOptions) => {
       if (given.consensus === 'bft' && given.tls === true) {
         throw new NitroError('InvalidArgument', 'a cluster that runs BFT has no encryption: leave --tls out')
-      }
-      if (given.tls === true && given.allowOrigin !== undefined) {
-        await note(
-          context,
-          "warning: browsers do not know this cluster's certificates; pages need dev without --tls, or a server with --cert-file",
-        )
       }
       const isBft = given.consensus === 'bft'
       const options = { ...given, nodes: given.nodes ?? (isBft ? 4 : 3), services: given.services && !isBft }
@@ -127,7 +131,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
   const lifelines: Lifeline[] = []
   const isEncrypted = options.tls === true
   const encrypted = isEncrypted ? await import('../dev/encrypted.ts') : undefined
-  const encryption = (await encrypted?.encryptedSettings(directory.path)) ?? []
+  const encryption = (await encrypted?.encryptedSettings(directory.path, options)) ?? []
   const { allowOrigin, consensus, programs } = options
   const operator = consensus === 'bft' ? await operatorOf(directory.path) : undefined
   const settings = {

@@ -1,23 +1,29 @@
 /** What an encrypted development cluster needs beside its servers: a secret for its founding, and an identity for whoever tries it. */
 import { randomBytes } from 'node:crypto'
 import { access, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { enter } from '../../client/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
 import { ownerOf } from '../../node/index.ts'
+import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 
 const secretBytes = 32
 
 /** Settings of the servers. The secret is made with the directory, and counts until the cluster has formed. */
-export async function encryptedSettings(directory: string): Promise<readonly string[]> {
+export async function encryptedSettings(
+  directory: string,
+  { certFile, keyFile }: { readonly certFile?: string; readonly keyFile?: string },
+): Promise<readonly string[]> {
   const file = join(directory, 'founding-secret')
   const isThere = await access(file).then(
     () => true,
     () => false,
   )
   if (!isThere) await writeFile(file, randomBytes(secretBytes).toString('hex'), { mode: 0o600 })
-  return ['--tls', 'on', '--founding-secret', file]
+  // The line that starts a server again may be pasted in any folder.
+  const named = (flag: string, path?: string): string[] => (path === undefined ? [] : [flag, resolve(homePath(path))])
+  return ['--tls', 'on', '--founding-secret', file, ...named('--cert-file', certFile), ...named('--key-file', keyFile)]
 }
 
 /** The path of an identity file for root, which is made if the directory has none. */

@@ -157,7 +157,9 @@ export class Links {
           if (permanent) this.events.refused(peer.name, error)
         } else if (error.code !== told) {
           told = error.code
-          logger.warn({ peer: peer.name, code: error.code, reason: error.message }, 'refused a peer')
+          // A newcomer listens before it has claimed its place.
+          const level = error.details['isAwaited'] === true ? 'debug' : 'warn'
+          logger[level]({ peer: peer.name, code: error.code, reason: error.message }, 'refused a peer')
         }
       },
     })

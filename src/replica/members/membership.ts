@@ -238,7 +238,9 @@ export function judgeMember(
   if (equalBytes(member.incarnation, incarnation)) return hasOtherKeys ? identityLost(name) : undefined
   return isClaimed(member)
     ? identityLost(name)
-    : new NitroError('MemberUnknown', `${name} has not joined yet: use --join or --invite`)
+    : new NitroError('MemberUnknown', `${name} has not joined yet: use --join or --invite`, {
+        details: { isAwaited: true },
+      })
 }
 
 /** The error for a process that the cluster has taken out. A link that closes tells only code and message, so the message says it all. */
