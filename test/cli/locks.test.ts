@@ -1,4 +1,5 @@
 /** Commands over locks and elections, on a real node under virtual time. */
+import { hostname } from 'node:os'
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
@@ -104,7 +105,7 @@ describe('nitrostate lock', () => {
     for (const args of [
       'lock',
       'lock a b',
-      'elect a',
+      'elect a b c',
       'lock a --wait soon',
       'lock a --ttl 500ms',
       'locks --kind toy',
@@ -112,9 +113,6 @@ describe('nitrostate lock', () => {
     ]) {
       expect((await run(args)).code, args).toBe(2)
     }
-    expect((await run('elect a -- date')).err).toBe(
-      'error: InvalidArgument: <value> is missing before "--"\nhint: see "nitrostate elect --help"\n',
-    )
     expect((await run('lock -- date')).err).toBe(
       'error: InvalidArgument: <name> is missing before "--"\nhint: see "nitrostate lock --help"\n',
     )
@@ -122,6 +120,16 @@ describe('nitrostate lock', () => {
 })
 
 describe('nitrostate elect, observe and locks', () => {
+  test('a leader without a value has the name of its host', async () => {
+    let seen = ''
+    const runChild = async (): Promise<number> => {
+      seen = (await run('observe plain --once -o value')).out
+      return 0
+    }
+    expect((await run('elect plain -- date', { runChild })).code).toBe(0)
+    expect(seen).toBe(`${hostname()}\n`)
+  })
+
   test('who leads is printed, and each that follows', async () => {
     let interrupt: () => void = () => {}
     const observing = run('observe scheduler', { onInterrupt: (call) => (interrupt = call) })

@@ -1,4 +1,5 @@
-/** `nitrostate lock NAME [-- COMMAND...]` and `nitrostate elect NAME VALUE [-- COMMAND...]` */
+/** `nitrostate lock NAME [-- COMMAND...]` and `nitrostate elect NAME [VALUE] [-- COMMAND...]` */
+import { hostname } from 'node:os'
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { AcquireOptions } from '../../api/index.ts'
@@ -45,7 +46,7 @@ export function lockCommand(context: CliContext, childWords: number): Command {
     .addHelpText('after', lockExamples)
     .action((_name: string, _command: readonly string[], options: Options, self: Command) => {
       const [own, child] = splitOperands(self, childWords)
-      const [name = ''] = operands(own, ['name'])
+      const [name = ''] = operands(own, 1)
       return withClient(context, self, ({ sync }, shared) =>
         holdFor(context, shared, {
           ...{ name, child, graceMs: options.grace },
@@ -59,14 +60,14 @@ export function lockCommand(context: CliContext, childWords: number): Command {
 export function electCommand(context: CliContext, childWords: number): Command {
   return holdOptions(usesCluster(new Command('elect')))
     .description('run a command while leading an election, or lead until Ctrl-C')
-    .usage('[options] <name> <value> [-- command...]')
+    .usage('[options] <name> [value] [-- command...]')
     .argument('<name>', 'name of the election')
-    .argument('<value>', 'text that "nitrostate observe" prints for this leader, such as its host')
+    .argument('[value]', `text that "nitrostate observe" prints for this leader (default: the host's name)`)
     .argument('[command...]', 'command to run; without it, this process leads until Ctrl-C')
     .addHelpText('after', electExamples)
-    .action((_name: string, _value: string, _command: readonly string[], options: Options, self: Command) => {
+    .action((_name: string, _value: unknown, _command: readonly string[], options: Options, self: Command) => {
       const [own, child] = splitOperands(self, childWords)
-      const [name = '', value = ''] = operands(own, ['name', 'value'])
+      const [name = '', value = hostname()] = operands(own, 2)
       return withClient(context, self, ({ sync }, shared) =>
         holdFor(context, shared, {
           ...{ name, child, graceMs: options.grace },
@@ -112,9 +113,8 @@ function acquireOptions({ ttl, wait, maxHold, label, namespace }: Options): Acqu
   return { ttl, wait, maxHold, label, namespace }
 }
 
-function operands(own: readonly string[], names: readonly string[]): readonly string[] {
-  const missing = names[own.length]
-  if (missing !== undefined) throw new NitroError('InvalidArgument', `<${missing}> is missing before "--"`)
-  if (own.length === names.length) return own
+function operands(own: readonly string[], countMax: number): readonly string[] {
+  if (own.length === 0) throw new NitroError('InvalidArgument', '<name> is missing before "--"')
+  if (own.length <= countMax) return own
   throw new NitroError('InvalidArgument', 'too many arguments; put "--" before a command to run')
 }
