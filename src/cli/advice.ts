@@ -7,7 +7,7 @@ export const seeHelp = 'see "nitrostate COMMAND --help"'
 export const nobodyThere = 'is the cluster running at --endpoints? "nitrostate dev" starts one on this machine'
 /** The same, if the addresses are those of an identity file. */
 export const hasMoved =
-  'these addresses are those of your identity, see "nitrostate env list"; if the cluster has moved, set NITROSTATE_ENDPOINTS'
+  'these addresses are those of your identity, see "nitrostate env list"; if the cluster has moved, give --endpoints once'
 export const restoredBackup =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 

@@ -15,6 +15,7 @@ import type { Environment } from './environments.ts'
 import { withHint } from './failure.ts'
 import { commonOptions } from './help.ts'
 import { identityFileFor, identityOf, keptToken } from './identity.ts'
+import { followMove } from './moved.ts'
 import { outputFormats, type OutputFormat } from './output.ts'
 
 const defaultTimeoutMs = 10_000
@@ -190,6 +191,7 @@ export async function withClient<T>(
   const shared = sharedOptions(context, command)
   const client = await openClient(context, shared, shared.endpoints)
   try {
+    await followMove(context, command, client, shared.login?.identity)
     return await run(client, shared)
   } finally {
     await client.close()
