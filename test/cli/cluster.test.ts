@@ -57,6 +57,20 @@ test('status shows the flags that are not in force: offered by a node, or held b
   expect(out).toMatch(/UPTIME {2}FLAGS\n.* 1m {6}flag 2 offered, flag 3 held back\n/)
 })
 
+test('status names many flags in few words, and says how an upgrade ends', async () => {
+  const many = ['flag 2', 'flag 3', 'flag 4']
+  const shown = (flags: object): ReturnType<typeof runBoxed> =>
+    runBoxed(['status', ...endpoints], { admin: { status: async () => nodeStatus(flags) } })
+  expect(await shown({ heldBack: many })).toMatchObject({
+    out: expect.stringContaining('  flags above 1 held back\n'),
+    err: 'To finish the upgrade, restart the members one by one without --flags-up-to.\n',
+  })
+  expect(await shown({ offered: many })).toMatchObject({
+    out: expect.stringContaining('  flags 2, 3, 4 offered\n'),
+    err: '',
+  })
+})
+
 test('status names members that are proven to lie, each once', async () => {
   const evidence = [
     { member: 'n4', view: 812, votes: ['finalize', 'nullify'] },
@@ -171,7 +185,7 @@ test('member changes pass their arguments on and say what comes next', async () 
   )
   await run('member', 'remove', 'n4')
   const replaced = await run('member', 'replace', 'n4')
-  expect(replaced.err).toContain('--data-dir data/n4-1 --listen f:6 --join a:1')
+  expect(replaced.err).toContain('--data-dir DIR --listen f:6 --join a:1')
   await run('member', 'replace', 'n4', 'e:5')
   expect((await run('transfer', '-o', 'value')).out).toBe('n2\n')
   expect(calls).toEqual([
@@ -198,7 +212,7 @@ test('a person needs --force to replace a member that is connected, a script doe
   expect(await replace({})).toMatch(/^2 error: InvalidArgument: n2 is running at b:2 and connected .*--force/)
   expect(replaced).toEqual([])
   // It has stopped; its place was reserved and nobody has claimed it yet; the operator means it.
-  const next = '0 Now start the node with an empty data directory:'
+  const next = '0 Now start the node; DIR is its usual data directory, which must be empty:'
   expect(await replace({ connected: false })).toBe(next)
   expect(await replace({ incarnation: '' })).toBe(next)
   expect(await replace({}, ['--force'])).toBe(next)

@@ -182,10 +182,8 @@ function replaceCommand(context: CliContext): Command {
         if (isTyped && force !== true) refuseConnected(name, await admin.members(options))
         await admin.replaceMember(name, address, options)
         const successor = (await admin.members(options)).find((member) => member.name === name)
-        // Only the member's own machine knows where its data directory was. An id is never given twice, so this directory is a new one.
-        const directory = `data/${name}-${successor?.id ?? 'new'}`
         const invite = await inviteFor(trust, options)
-        return joinNote(context, { name, address: successor?.address ?? 'HOST:PORT', directory, invite }, endpoints)
+        return joinNote(context, { name, address: successor?.address ?? 'HOST:PORT', invite }, endpoints)
       }),
     )
 }
@@ -229,7 +227,8 @@ async function inviteFor(trust: Trust, options: RequestOptions): Promise<string 
 interface NewNode {
   readonly name: string
   readonly address: string
-  readonly directory: string
+  /** Left out for a successor: only its own machine knows where the directory was. */
+  readonly directory?: string
   readonly invite: string | undefined
 }
 
@@ -238,7 +237,9 @@ function joinNote(
   { name, address, directory, invite }: NewNode,
   endpoints: readonly string[],
 ): string {
-  const own = ['--name', name, '--data-dir', directory, '--listen', address]
+  const own = ['--name', name, '--data-dir', directory ?? 'DIR', '--listen', address]
   const way = invite === undefined ? ['--join', endpoints.join(',')] : ['--invite', invite]
-  return `Now start the node with an empty data directory:\n  ${invocation} ${shellLine(['server', ...own, ...way])}`
+  const where =
+    directory === undefined ? '; DIR is its usual data directory, which must be empty' : ' with an empty data directory'
+  return `Now start the node${where}:\n  ${invocation} ${shellLine(['server', ...own, ...way])}`
 }

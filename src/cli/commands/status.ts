@@ -4,11 +4,13 @@ import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { shortTime } from '../measures.ts'
+import { followMove } from '../moved.ts'
 import { printRows, type Row } from '../output.ts'
 import { sharedOptions, usesCluster } from '../shared.ts'
 import { noteIfNobody, probe, probedEndpoints, type Probe } from './node-probe.ts'
 
 const examples = `
+KEYS and REVISION include the product's own keys, which "range" hides.
 The exit code is 5 if no node answers.
 
 Examples:
@@ -33,7 +35,9 @@ export function statusCommand(context: CliContext): Command {
       const shared = sharedOptions(context, command)
       const endpoints = await probedEndpoints(context, command, cluster === true)
       let members: readonly MemberInfo[] = []
-      const probes = await probe(context, shared, endpoints, async ({ admin }, timeoutMs) => {
+      const probes = await probe(context, shared, endpoints, async (client, timeoutMs) => {
+        const { admin } = client
+        await followMove(context, command, client, shared.login?.identity)
         const status = await admin.status({ timeoutMs })
         // Members are listed only to name nodes that don't answer. A user who may not list members gets everything else.
         if (members.length === 0) members = await membersOf(admin, timeoutMs)
@@ -47,6 +51,8 @@ export function statusCommand(context: CliContext): Command {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
       for (const line of liesOf(probes)) await note(context, line)
+      if (output === 'table' && probes.some(({ answer }) => (answer?.heldBack ?? []).length > 0))
+        await note(context, 'To finish the upgrade, restart the members one by one without --flags-up-to.')
       await noteIfNobody(context, probes)
       const others = members.filter(({ address }) => !endpoints.includes(address)).map(({ name }) => name)
       if (others.length > 0 && members.length > others.length)
@@ -91,7 +97,14 @@ function programsOf(names: readonly string[]): readonly string[] {
  */
 function flagsOf({ active, offered, heldBack = [] }: Pick<NodeStatus, 'active' | 'offered' | 'heldBack'>): string {
   const waiting = offered.filter((name) => name.startsWith('flag ') && !active.includes(name))
-  return [...waiting.map((name) => `${name} offered`), ...heldBack.map((name) => `${name} held back`)].join(', ')
+  const [first = 0] = numbersOf(heldBack)
+  const offers = waiting.length > 1 ? [`flags ${numbersOf(waiting).join(', ')}`] : waiting
+  const held = heldBack.length > 1 ? [`flags above ${first - 1}`] : heldBack
+  return [...offers.map((names) => `${names} offered`), ...held.map((names) => `${names} held back`)].join(', ')
+}
+
+function numbersOf(flags: readonly string[]): readonly number[] {
+  return flags.map((name) => Number(name.slice('flag '.length))).toSorted((a, b) => a - b)
 }
 
 /** The rows of the table. They have columns for programs, versions and flags only if there is something to show. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import { isReady, isWhole, startServer, type Company, type Server } from './company.ts'
 import type { Day } from './day.ts'
-import { pasted } from './terminal.ts'
+import { pasted, reworded } from './terminal.ts'
 
 function serverOf({ servers }: Company, name: string): Server {
   const server = servers.get(name)
@@ -29,7 +29,7 @@ export function replaced(day: Day, company: Company): Promise<void> {
     await command.stop('SIGKILL')
     rmSync(terminal.folder, { recursive: true })
     const replace = day.read('docs/operating/membership.md#Replace a lost member').line('member replace')
-    const line = pasted(await company.admin.type(replace), ' server ')
+    const line = reworded(pasted(await company.admin.type(replace), ' server '), '--data-dir DIR', '--data-dir data')
     company.servers.set('n3', await startServer(day, 'n3', '10.0.0.4', line, 'successor'))
     await isWhole(day, company.admin)
     await day.verify(...company.kept)
