@@ -10,12 +10,12 @@ import {
   MemoryFiles,
   MemoryKvFactory,
   diskError,
-  jsCrypto,
   levelFactory,
   nodeCrypto,
   nodeFiles,
 } from '../../src/storage/index.ts'
 import { levelFactoryOf } from '../../src/storage/adapters/level.ts'
+import { jsCrypto } from '../../src/storage/memory/crypto.ts'
 import { testFiles } from '../compliance/files.ts'
 import { testKv } from '../compliance/kv.ts'
 
