@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 const unwanted = {
   guests: /^dist\/src\/(?:service|runner|gateway|dashboard|server|cli|testing)\//,
   certificates:
-    /^dist\/(?:net\/(?:tls|handshake-turns)|src\/identity\/issuing)\.js$|node_modules\/(?:@peculiar|jose)\//,
+    /^dist\/(?:net\/sockets\/(?:tls|handshake-turns)|src\/identity\/issuing)\.js$|node_modules\/(?:@peculiar|jose)\//,
   bft: /^dist\/(?:consensus|src\/replica)\/simplex\//,
 }
 
