@@ -15,16 +15,17 @@ const pauseMinMs = 500
 const pauseMaxMs = 30_000
 
 /**
- * The given addresses and those of the members. If none of the `known` ones is a member's, they lead through a tunnel
- * or to a name, and those of the members may lead nowhere from here: then the known ones stay.
+ * The given addresses and those of the members. If neither a `known` one nor the one `inUse` is a member's, they lead
+ * through a tunnel or to a name, and those of the members may lead nowhere from here: then the known ones stay.
  */
 export function withMembers(
   given: readonly string[],
   known: readonly string[],
   members: readonly MemberInfo[],
+  inUse: string,
 ): readonly string[] {
   const addresses = members.filter(({ incarnation }) => incarnation !== '').map(({ address }) => address)
-  if (!addresses.some((address) => known.includes(address))) return known
+  if (!addresses.some((address) => address === inUse || known.includes(address))) return known
   return [...new Set([...given, ...addresses])].slice(0, endpointsMax)
 }
 
@@ -38,7 +39,7 @@ export class LearningClient<List extends readonly Program[]> extends WholeClient
     super({ ...settings, endpoints: known }, platform, programs)
     const ask = async (pauseMs: number): Promise<void> => {
       const members = await this.admin.members().catch(() => [])
-      known.splice(0, known.length, ...withMembers(settings.endpoints, known, members))
+      known.splice(0, known.length, ...withMembers(settings.endpoints, known, members, this.endpoint))
       if (this.asking !== undefined) askLater(Math.min(2 * pauseMs, pauseMaxMs))
     }
     const askLater = (pauseMs: number): void => {

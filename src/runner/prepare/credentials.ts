@@ -44,7 +44,7 @@ export class Credentials {
   /** The cluster may have grown since the runner began. While it is away, what is known stays. */
   private async learnMembers({ signal }: Preparation): Promise<void> {
     const members = await this.client.admin.members({ signal, timeoutMs: askMs }).catch(() => [])
-    this.endpoints = withMembers(this.given, this.endpoints, members)
+    this.endpoints = withMembers(this.given, this.endpoints, members, this.client.endpoint)
   }
 
   /** The instances of a service share one file. Undefined on a cluster without an authority. */

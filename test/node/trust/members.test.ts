@@ -59,7 +59,9 @@ test('addresses of members are taken only where a known one is among them, and t
       ...{ name: address, id, address, incarnation: address === 'reserved:1' ? '' : '1' },
       ...{ role: 'voter', connected: true, leader: false, match: undefined },
     }))
-  expect(withMembers(['a:1'], ['a:1'], members('a:1', 'b:1', 'reserved:1'))).toEqual(['a:1', 'b:1'])
-  expect(withMembers(['a:1'], ['a:1', 'b:1', 'c:1'], members('c:1', 'd:1'))).toEqual(['a:1', 'c:1', 'd:1'])
-  expect(withMembers(['tunnel:1'], ['tunnel:1'], members('a:1'))).toEqual(['tunnel:1'])
+  expect(withMembers(['a:1'], ['a:1'], members('a:1', 'b:1', 'reserved:1'), 'a:1')).toEqual(['a:1', 'b:1'])
+  expect(withMembers(['a:1'], ['a:1', 'b:1', 'c:1'], members('c:1', 'd:1'), '')).toEqual(['a:1', 'c:1', 'd:1'])
+  expect(withMembers(['tunnel:1'], ['tunnel:1'], members('a:1'), 'tunnel:1')).toEqual(['tunnel:1'])
+  // All known members were removed between two questions, and the client has followed the leader.
+  expect(withMembers(['a:1'], ['a:1'], members('b:1', 'c:1'), 'b:1')).toEqual(['a:1', 'b:1', 'c:1'])
 })
