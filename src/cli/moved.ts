@@ -1,8 +1,8 @@
 /** An identity file learns the addresses of a cluster that has moved, as after a restore elsewhere. */
 import type { Command } from 'commander'
-import { isNitroError } from '../../base/index.ts'
+import { equalBytes, isNitroError } from '../../base/index.ts'
 import type { Client, Identity } from '../client/index.ts'
-import { nodeCertificates, writeIdentityFile } from '../identity/index.ts'
+import { nodeCertificates, readIdentityFile, writeIdentityFile } from '../identity/index.ts'
 import { note, type CliContext } from './context.ts'
 import { identityFileFor } from './identity.ts'
 
@@ -24,10 +24,13 @@ export async function followMove(
     const file = await identityFileFor(context, given.identity)
     const endpoints = await newAddresses(context, client, identity)
     if (file === undefined || endpoints === undefined) return
-    await writeIdentityFile(file.path, { ...identity.content, endpoints })
+    // The question took its time, in which another command may have renewed the identity, or logged in elsewhere.
+    const kept = await readIdentityFile(file.path)
+    if (kept === undefined || !equalBytes(kept.authority, identity.content.authority)) return
+    await writeIdentityFile(file.path, { ...kept, endpoints })
     await note(context, `Nobody answers at the addresses of your identity, so it has new ones: ${endpoints.join(',')}`)
   } catch {
-    // The file may be read-only. Then --endpoints is needed again, and the hint of the next command says so.
+    // Its directory may be read-only. Then --endpoints is needed again, and the hint of the next command says so.
   }
 }
 

@@ -1,5 +1,5 @@
 /** An encrypted cluster is restored elsewhere, on real nodes: what `restore` says, and what identity files learn. */
-import { mkdtemp, rm } from 'node:fs/promises'
+import { copyFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -8,7 +8,7 @@ import { connect } from '../../src/client/index.ts'
 import { readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { freePorts } from '../e2e/harness/index.ts'
-import { TrustWorld } from '../node/trust/world.ts'
+import { TrustWorld, until } from '../node/trust/world.ts'
 import { box, type Outcome } from './box.ts'
 
 const world = new TrustWorld()
@@ -48,13 +48,26 @@ test('an identity learns new addresses from --endpoints, but only of its own clu
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`
   const before = [old.address]
   expect((await restore('new', listen, '--keys', at('old'))).err).not.toContain('are lost')
-  await world.node({ dataDir: at('new'), listen, sizes })
+  const restored = await world.node({ dataDir: at('new'), listen, sizes })
+  // It has a certificate of the cluster only once the restored secret is in its log.
+  await until(restored, async () => !(await run('get', 'a', '--endpoints', listen)).err.includes('CertificateInvalid'))
   const stranger = await world.bareNode()
   expect(await run('get', 'a', '--endpoints', listen)).toMatchObject({ code: 0, err: '' })
   await old.close()
   expect(await run('put', 'b', '1', '--endpoints', stranger.address)).toMatchObject({ code: 0, err: '' })
   expect(await remembered()).toEqual(before)
   expect((await run('get', 'a', '--timeout', '200ms')).err).toContain('if the cluster has moved, give --endpoints once')
+
+  // Another command logs in elsewhere while this one asks at the old addresses.
+  const other = (await world.identity(await world.node(), { user: 'bob' })).content
+  await copyFile(at('ada.json'), at('both.json'))
+  const meanwhile: typeof connect = async (options) => {
+    if (options.failFast === true) await writeIdentityFile(at('both.json'), other)
+    return connect(options)
+  }
+  const args = ['get', 'a', '--identity', at('both.json'), '--endpoints', listen]
+  expect(await runCli(args, { ...box().context, connect: meanwhile })).toBe(0)
+  expect((await readIdentityFile(at('both.json')))?.endpoints).toEqual(other.endpoints)
 
   expect((await run('get', 'a', '--endpoints', listen)).err).toContain(`it has new ones: ${listen}`)
   expect(await remembered()).toEqual([listen])
