@@ -10,6 +10,7 @@ import { systemScheduler } from '../../base/index.ts'
 import { parseAddress, securityOf, wsTransport } from '../../net/node.ts'
 import type { Link, Listener, PlainText, Transport } from '../../net/index.ts'
 import { TlsDialer, isOfBrowser } from '../../net/sockets/tls.ts'
+import type { Secured } from '../../net/sockets/tls.ts'
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
 import { dialing, listening, secured, shown } from './secured.ts'
@@ -235,6 +236,22 @@ describe('a session', () => {
     expect(members[0]?.length).toBeGreaterThan(100)
     expect(members).toEqual([members[0], members[0], members[0]])
   })
+})
+
+test('a session that began where no certificate is asked for shows none where one is', async () => {
+  const encryption = await listening('never', new Uint8Array(48).fill(7))
+  const dialer = TlsDialer.of(dialing('never', (await shown()).user))
+  const seen: unknown[] = []
+  for (const isPublic of [true, false]) {
+    const { listener } = await open('never', {
+      encryption: { ...encryption, isPublic },
+      http: ({ socket }, response) => response.end(`shown ${securityOf(socket)?.certificates.length}`),
+    })
+    const { socket } = (await dialer.dial(listener.address, { timeoutMs }, systemScheduler)) as Secured
+    ends.push(() => socket.destroy())
+    seen.push((await answerTo(socket, http1)).slice(-7), socket.isSessionReused())
+  }
+  expect(seen).toEqual(['shown 0', false, 'shown 0', true])
 })
 
 describe('the binding', () => {
