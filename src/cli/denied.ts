@@ -1,7 +1,7 @@
 /** Finds the command with which root can allow a refused request. */
 import type { ErrorDetails } from '../../base/index.ts'
+import { shellLine } from '../server/process.ts'
 import { textOf } from './bytes-text.ts'
-import { shellLine } from './shell.ts'
 
 /** Commands that read all keys with a given prefix. */
 const byPrefix: ReadonlySet<string | undefined> = new Set(['range', 'export', 'list'])

@@ -40,31 +40,34 @@ export interface Occasion {
   readonly hint?: string | undefined
   /** What was typed as `--namespace`. */
   readonly namespace?: string | undefined
+  /** The whole command line. Messages repeat its words, which must not pass for advice. */
+  readonly args?: readonly string[]
 }
 
 /** The lines for an error. */
 export function errorText(
   error: unknown,
   invocation = 'nitrostate',
-  { words = [], hint, namespace }: Occasion = {},
+  { words = [], hint, namespace, args = [] }: Occasion = {},
 ): string {
   const general = (text: string): string => text.replace('COMMAND --help', [...words, '--help'].join(' '))
   const own = error instanceof Error ? ownHints.get(error) : undefined
   if (!isNitroError(error))
     return `error: ${escapeText(messageOf(error))}\n${hintLine(own ?? general(seeHelp), invocation)}`
-  const [message, remedy] = withoutRemedy(error)
+  const whole = escapeText(withName(error) ?? shortMessage(error))
+  const isQuoting = args.some((word) => word.includes('nitrostate '))
+  const [message, remedy] = isQuoting ? [whole] : withoutRemedy(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
   const lines = error.code === 'BuildFailed' || error.code === 'ReleaseFailed' ? lastLines(error.details['lines']) : ''
-  const head = `error: ${error.code}: ${asTyped(message, invocation)}${happened}\n${lines}`
+  const head = `error: ${error.code}: ${isQuoting ? message : asTyped(message, invocation)}${happened}\n${lines}`
   // Advice in the middle of a message stays there, and gets no rival.
-  if (own === undefined && remedy === undefined && namesCommand(message)) return head
+  if (own === undefined && remedy === undefined && !isQuoting && namesCommand(message)) return head
   const next = own ?? remedy ?? hint ?? general(adviceOf(error, words))
   return head + hintLine(inNamespace(next, namespace), invocation)
 }
 
 /** Messages are for programs, too, so some end with their own advice. That part, from the last `;` or `:` before a command, is the hint. */
-function withoutRemedy(error: NitroError): readonly [message: string, remedy?: string] {
-  const message = escapeText(withName(error) ?? shortMessage(error))
+function withoutRemedy(message: string, error: NitroError): readonly [message: string, remedy?: string] {
   const at = message.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
   // With many endpoints, each has a reason of its own.
   if (at < 0 || !namesCommand(message) || Array.isArray(error.details['endpoints'])) return [message]

@@ -1,12 +1,12 @@
 /** Advice after the message about an invalid or refused command line: the intended command, where to find it, or who can allow it. */
 import { type Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
+import { shellLine } from '../server/process.ts'
 import { permissionHint } from './denied.ts'
 import { errorText, hintLine } from './failure.ts'
 import { habitOf } from './habits.ts'
 import { wordsOf } from './help.ts'
 import { commandOf } from './path.ts'
-import { shellLine } from './shell.ts'
 
 /** Mistakes that a habit from another program may explain. */
 const unknownWords: ReadonlySet<string> = new Set([
@@ -26,6 +26,7 @@ export function failureText(args: readonly string[], root: Command, error: unkno
   if (!isUsage) {
     const hint = isNitroError(error, 'PermissionDenied') ? permissionHint(args, error.details) : meant
     return errorText(error, invocation, {
+      args,
       words,
       hint,
       namespace: command.opts<{ readonly namespace?: string }>().namespace,

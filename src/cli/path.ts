@@ -5,7 +5,7 @@ import { commonOptions, wordsOf } from './help.ts'
 type Words = readonly string[]
 
 /** The options before the first word, each with its value. All shared options have one. */
-function leadingOptions(args: Words): Words[] {
+export function leadingOptions(args: Words): Words[] {
   const [first = ''] = args
   if (!first.startsWith('-')) return []
   const length = /^(?:-\w|--[\w-]+)$/.test(first) ? 2 : 1

@@ -1,6 +1,7 @@
 /** The command tree. Only this file turns thrown errors into a message and an exit code. */
 import { Command, CommanderError } from 'commander'
 import { version } from '../server/index.ts'
+import { escapeText } from './bytes-text.ts'
 import { isChanging } from './changing.ts'
 import { wordsAfterDashes } from './child.ts'
 import { authCommand } from './commands/auth.ts'
@@ -47,7 +48,7 @@ import { exitCodeFor, exitCodes, ExitWith } from './exit-codes.ts'
 import { layOutHelp } from './help.ts'
 import { failureText, withoutGuess } from './mistakes.ts'
 import { announce } from './namespace.ts'
-import { withOptionsBehind } from './path.ts'
+import { commandOf, leadingOptions, withOptionsBehind } from './path.ts'
 import { withServices } from './service-words.ts'
 import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
 
@@ -147,8 +148,10 @@ export async function tellFailure(
 }
 
 /** Runs one command line and resolves with the exit code; never rejects. */
-export async function runCli(given: readonly string[], context: CliContext): Promise<number> {
-  const root = buildProgram(context, wordsAfterDashes(given))
+export async function runCli(typed: readonly string[], context: CliContext): Promise<number> {
+  const root = buildProgram(context, wordsAfterDashes(typed))
+  // An alias may put shared options before every command, and help has no use for them.
+  const given = commandOf(typed, root).name() === 'help' ? typed.slice(leadingOptions(typed).flat().length) : typed
   const wantsAll = ['help --all', '--help --all', '-h --all', '--all --help'].includes(given.join(' '))
   const { args: named, remark = '' } = await withServices(
     wantsAll ? ['--help'] : withoutHelp(given, root),
@@ -165,7 +168,7 @@ export async function runCli(given: readonly string[], context: CliContext): Pro
       .configureOutput({
         writeOut: (text) => void pending.push(context.stdout.write(text)),
         writeErr: (text) => void pending.push(context.stderr.write(text)),
-        outputError: (text, write) => write(withoutGuess(text, args)),
+        outputError: (text, write) => write(withoutGuess(text, args).split('\n').map(escapeText).join('\n')),
         getOutHasColors: () => false,
         getErrHasColors: () => false,
       })

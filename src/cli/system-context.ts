@@ -3,10 +3,10 @@ import { existsSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import picocolors from 'picocolors'
 import { systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
+import { shellLine } from '../server/process.ts'
 import type { CliContext, InputStream, OutputStream } from './context.ts'
 import { runChild } from './run-child.ts'
 import { obstacleOf } from './runnable.ts'
-import { shellLine } from './shell.ts'
 
 /** The context of this process; `mainPath` is the script that runs. */
 export function systemContext(mainPath: string): CliContext {

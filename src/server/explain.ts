@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { isNitroError, messageOf, stackOf, type ErrorCode, type NitroError } from '../../base/index.ts'
 import { asTyped } from './invocation.ts'
 import type { ServerOptions } from './options.ts'
+import { shellLine } from './shell.ts'
 
 /** Exit codes of the daemon. Codes that the CLI also uses mean the same there. `final`: a restart without a change would fail again. */
 export const serverExit = { ok: 0, error: 1, usage: 2, unavailable: 5, final: 6 } as const
@@ -33,9 +34,9 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
     `Another process uses ${options.dataDir}. Stop it, or give this node a directory of its own with --data-dir.`,
   DirectoryUnusable: (options) =>
     'See what is in the way and who may write there, or, for a new node, choose another directory with --data-dir:\n' +
-    `  ls -ld ${dirname(options.dataDir)} ${options.dataDir} && ls -l ${options.dataDir}`,
+    `  ls -ld ${shellLine([dirname(options.dataDir), options.dataDir])} && ls -l ${directory(options)}`,
   DiskFull: (options) =>
-    `Free space on the disk of ${options.dataDir}, then start the node again; nothing acknowledged is lost:\n  df -h ${options.dataDir}`,
+    `Free space on the disk of ${options.dataDir}, then start the node again; nothing acknowledged is lost:\n  df -h ${directory(options)}`,
   DiskFailed: (options) =>
     `The disk under ${options.dataDir} refused a write, so what it holds is not certain. Check the disk ` +
     '(dmesg, SMART), then start the node again: it verifies its log and says whether it can go on.',
@@ -104,7 +105,7 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
       'Delete it once `nitrostate member list` shows that the successor has caught up.'
     )
   }
-  const aside = `  mv ${dataDir} ${dataDir}.removed\n`
+  const aside = moveAside(options, 'removed')
   if (message.includes(' was replaced, ')) {
     return `Its place waits for a new process with an empty directory:\n${aside}  ${startCommand(options)}`
   }
@@ -117,11 +118,11 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
 
 /** The directory has only the name that was refused. */
 function takenAdvice(options: ServerOptions): string {
-  const { name, dataDir } = options
+  const { name } = options
   return (
     `Start this machine under a name of its own, with the same invite. Only if it is to take the place of a lost ${name}, ` +
     `use the line that "nitrostate member replace ${name}" prints.\n` +
-    `  mv ${dataDir} ${dataDir}.unused\n  ${startCommand({ ...options, name: `${name}-2` })}`
+    `${moveAside(options, 'unused')}  ${startCommand({ ...options, name: `${name}-2` })}`
   )
 }
 
@@ -130,11 +131,11 @@ function silentAdvice(options: ServerOptions): string {
 }
 
 function replaceAdvice(options: ServerOptions): string {
-  const { name, dataDir, listen, peers, join } = options
+  const { name, listen, peers, join } = options
   if (peers !== undefined && Object.keys(peers).length < 2 && join === undefined) {
     return (
       'There is no other member to rebuild from. Restore the last snapshot into an empty directory:\n' +
-      `  nitrostate snapshot restore SNAPSHOT --name ${name} --data-dir ${dataDir}.restored --listen ${listen}`
+      `  nitrostate snapshot restore SNAPSHOT --name ${name} --data-dir ${directory(options, '.restored')} --listen ${listen}`
     )
   }
   return replaceCommands(
@@ -147,7 +148,7 @@ function replaceAdvice(options: ServerOptions): string {
 function replaceCommands(options: ServerOptions, lead: string): string {
   return (
     `${lead}\n` +
-    `  mv ${options.dataDir} ${options.dataDir}.lost\n` +
+    moveAside(options, 'lost') +
     `  nitrostate member replace ${options.name} --endpoints ${others(options)}\n` +
     `  ${startCommand(options)}`
   )
@@ -155,7 +156,16 @@ function replaceCommands(options: ServerOptions, lead: string): string {
 
 function startCommand(options: ServerOptions, isInvited = options.invite !== undefined): string {
   const way = isInvited ? '--invite INVITE' : `--join ${others(options)}`
-  return `nitrostate server --name ${options.name} --data-dir ${options.dataDir} --listen ${options.listen} ${way}`
+  return `nitrostate server --name ${options.name} --data-dir ${directory(options)} --listen ${options.listen} ${way}`
+}
+
+function moveAside(options: ServerOptions, ending: string): string {
+  return `  mv ${directory(options)} ${directory(options, `.${ending}`)}\n`
+}
+
+/** The data directory as a word of a command line. */
+function directory({ dataDir }: ServerOptions, ending = ''): string {
+  return shellLine([dataDir + ending])
 }
 
 function address(options: ServerOptions): string {

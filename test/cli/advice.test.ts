@@ -64,6 +64,12 @@ test.each([
   expect((await runBoxed(line.split(' '))).err.split('\n').slice(1)).toEqual([`hint: ${hint}`, ''])
 })
 
+test('help is given behind shared options, too', async () => {
+  for (const words of [['help'], ['help', 'get'], ['help', '--all']]) {
+    expect((await runBoxed(['-o', 'json', ...words])).out).toBe((await runBoxed(words)).out)
+  }
+})
+
 test('advice at the end of a message becomes the hint', () => {
   const said = (message: string): string => errorText(new NitroError('NotFound', message), 'npx nitrostate')
   expect(said('no service: shop; "nitrostate services" lists them')).toBe(

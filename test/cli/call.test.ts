@@ -69,6 +69,10 @@ const answer = async (line: string, options?: BoxOptions): Promise<unknown> => {
 }
 
 describe('a call', () => {
+  test('of what is no name of an endpoint does not repeat that in its hint', async () => {
+    expect((await run('call shop $(id)')).err).toContain('hint: see "nitrostate call shop ENDPOINT --help"')
+  })
+
   test('works with and without the word call, and leaves no connection open', async () => {
     for (const line of [
       'shop call --name Jane',

@@ -102,6 +102,14 @@ test('an invited machine whose name is taken is told to take another, and keeps 
   ])
 })
 
+test('a directory with a space is one word in the commands of advice', async () => {
+  const host = new FakeHost()
+  const options = { ...resolveServerOptions({ flags }), dataDir: 'my data' }
+  await runServer(options, host, { open: () => Promise.reject(new NitroError('IdentityLost', 'no')) })
+  expect(host.written).toContain("  mv 'my data' 'my data.lost'\n")
+  expect(host.written).toContain(" --data-dir 'my data' ")
+})
+
 test('errors while opening end with the code of their kind', async () => {
   const expected = {
     ...{ AddressInUse: 1, DataCorrupt: 1, InsecureAddress: 2, Unavailable: 5, NotBootstrapped: 5 },

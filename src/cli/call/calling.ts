@@ -45,7 +45,8 @@ export async function callService(context: CliContext, command: Command, guest: 
     else await callEndpoint(context, command, guest, { ...asked, service, endpoint: asked.endpoint })
   } catch (error) {
     if (isNitroError(error, 'ServiceNotFound')) throw await absent(end, guest, { ...asked, service }, error)
-    const seeHelp = `see "nitrostate call ${service} ${asked.endpoint} --help"`
+    const endpoint = /^[\w.-]+$/.test(asked.endpoint ?? '') ? asked.endpoint : 'ENDPOINT'
+    const seeHelp = `see "nitrostate call ${service} ${endpoint} --help"`
     if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) {
       const wantsOther = /expected (?:number|boolean|array|object), received string/.test(error.message)
       throw withHint(

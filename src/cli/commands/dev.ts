@@ -4,7 +4,7 @@ import { Command, Option } from 'commander'
 import picocolors from 'picocolors'
 import { NitroError } from '../../../base/index.ts'
 import { protocols } from '../../replica/ports/protocols.ts'
-import { homePath } from '../../server/process.ts'
+import { homePath, shellLine } from '../../server/process.ts'
 import { integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
@@ -13,7 +13,6 @@ import { openDevDirectory, type DevDirectory } from '../dev/directory.ts'
 import { arePortsFree, assertPortsFree, untilPortsFree } from '../dev/ports.ts'
 import type { DevServices } from '../dev/services.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
-import { shellLine } from '../shell.ts'
 
 interface DevOptions {
   readonly nodes: number

@@ -2,11 +2,11 @@
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
+import { shellLine } from '../../server/process.ts'
 import { duration, integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { exactTime } from '../measures.ts'
 import { printRecord, writeText } from '../output.ts'
-import { shellLine } from '../shell.ts'
 import { usesCluster, withClient } from '../shared.ts'
 
 const examples = `

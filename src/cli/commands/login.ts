@@ -14,10 +14,10 @@ import {
   writeTokenFile,
 } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
+import { shellLine } from '../../server/process.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { identityFileFor, identityOf, inviteText } from '../identity.ts'
 import { writeText } from '../output.ts'
-import { shellLine } from '../shell.ts'
 
 const examples = `
 The identity is kept in a file that only you can read, and renewed by itself. Give the invite as

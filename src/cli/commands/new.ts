@@ -3,10 +3,10 @@ import { basename, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
+import { shellLine } from '../../server/process.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { isOwnWord } from '../service-words.ts'
-import { shellLine } from '../shell.ts'
 
 interface Options {
   readonly template: 'app' | 'http' | 'worker'

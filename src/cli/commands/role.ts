@@ -4,12 +4,12 @@ import { NitroError, fromLatin1, latin1, prefixEnd, utf8 } from '../../../base/i
 import { programPermissionKey } from '../../../execution/codec.ts'
 import type { Access, Permission } from '../../api/index.ts'
 import { allowCalls, calledBy, forbidCalls, withoutFinding } from '../../service/codec.ts'
+import { shellLine } from '../../server/process.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import type { Row } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
-import { shellLine } from '../shell.ts'
 import { change } from './user.ts'
 
 const examples = `

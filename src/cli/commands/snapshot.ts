@@ -5,12 +5,12 @@ import { Command, Option } from 'commander'
 import { NitroError, hex, isNitroError } from '../../../base/index.ts'
 import { homePath, readPeers } from '../../server/index.ts'
 import type { SnapshotFileInfo } from '../../storage/index.ts'
+import { shellLine } from '../../server/process.ts'
 import { endpoint } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, type Row } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { shellLine } from '../shell.ts'
 import { sharedOptions, usesCluster, withClient } from '../shared.ts'
 
 interface RestoreFlags {

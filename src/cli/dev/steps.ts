@@ -1,8 +1,8 @@
 /** What `dev` tells a new user to type. */
+import { shellLine } from '../../server/process.ts'
 import { defaultEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import { environmentInUse, localName } from '../environments.ts'
-import { shellLine } from '../shell.ts'
 
 interface Running {
   readonly endpoints: readonly string[]

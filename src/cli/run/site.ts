@@ -4,12 +4,12 @@ import type { Command } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { DeployPorts } from '../../runner/deploy/index.ts'
+import { shellLine } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
 import { namespaceOf } from '../namespace.ts'
 import type { OutputFormat } from '../output.ts'
 import { withClient } from '../shared.ts'
 import type { SharedOptions } from '../shared.ts'
-import { shellLine } from '../shell.ts'
 
 export interface Site extends DeployPorts {
   readonly client: Client
