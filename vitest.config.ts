@@ -1,3 +1,4 @@
+import module from 'node:module'
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 
@@ -15,9 +16,13 @@ const long = [
   'test/compat/stored.test.ts',
 ]
 
-/** Sources run as Node's own modules, which is quicker. Coverage is measured through Vite. */
+/**
+ * Sources run as Node's own modules, which is quicker. Coverage needs Vite's runner. So does Node 20, whose hooks have
+ * a thread of their own: virtual time would run away during every `import()`.
+ */
+const isNative = 'registerHooks' in module && !process.argv.includes('--coverage')
 const native = {
-  execArgv: ['--conditions=source', '--import', new URL('test/support/loader/index.js', import.meta.url).href],
+  execArgv: ['--conditions=source', '--import', new URL('test/support/loader.js', import.meta.url).href],
   experimental: { viteModuleRunner: false, nodeLoader: false },
 }
 
@@ -30,8 +35,9 @@ export default defineConfig({
   test: {
     include: part === 'long' ? long : all,
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
-    ...(process.argv.includes('--coverage') ? {} : native),
+    ...(isNative ? native : {}),
     testTimeout: 30_000,
+    hookTimeout: 30_000,
     // Threads start faster than processes, and there is one start for each file: a third less time in all.
     pool: 'threads',
     // Modules are loaded once for all files of a thread, which is a third less again: a test leaves what they share as it was.

@@ -90,6 +90,7 @@ test('a terminal is never steered by what others have written into a document', 
 
 test('doc watch tells who changes what, until the limit', async () => {
   await change('notes/1', (doc) => doc.text('body').insert(0, 'hello'))
+  await import('../../src/documents/observe.ts')
   const watch = (args: string): Promise<Outcome> => run(`doc watch ${args}`, { input: '' })
   const [lines, json] = [watch('notes/1 --limit 2'), watch('--prefix notes/ --limit 3 -o jsonl')]
   // The code of documents is loaded in real time.

@@ -55,7 +55,8 @@ test('a process leads a group, and /proc and ps both find it by its pid and its 
   for (const table of [processTable(), psTable()]) {
     expect(table.row(pid)).toMatchObject({ pid, parent: process.pid, group: pid, isZombie: false, start: /\d/ })
     expect(table.row(process.pid)?.memoryMb()).toBeGreaterThan(10)
-    expect(table.tagged().filter((one) => one.tag === tag)).toEqual([{ pid, tag }])
+    // The variables of a process can't be read while it changes its program.
+    await expect.poll(() => table.tagged().filter((one) => one.tag === tag)).toEqual([{ pid, tag }])
     expect(table.hasChild(pid)).toBe(false)
   }
   processes.askToEnd(pid, false)

@@ -1,6 +1,10 @@
-/** Compiles a TypeScript file for Node, and keeps the result for the next process that loads the same text. */
+/**
+ * With `node --import` of this file, sources run as Node's own modules, and are compiled once for all processes. Vite's runner reaches
+ * every import through a getter, and tsx names every closure when it is made: either makes the clusters of the tests slower.
+ */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import module from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { threadId } from 'node:worker_threads'
@@ -13,7 +17,7 @@ const settings = {
 }
 const recipe = JSON.stringify([version, settings])
 
-const cache = fileURLToPath(new URL('../../../node_modules/.cache/nitrostate-tests', import.meta.url))
+const cache = fileURLToPath(new URL('../../node_modules/.cache/nitrostate-tests', import.meta.url))
 mkdirSync(cache, { recursive: true })
 
 /** @param {string} path */
@@ -30,7 +34,14 @@ function compiled(path) {
 }
 
 /** @type {import('node:module').LoadHook} */
-export const load = (url, context, next) => {
+const load = (url, context, next) => {
   if (!/^file:[^?]*\.tsx?(?:\?|$)/.test(url)) return next(url, context)
   return { format: 'module', source: compiled(fileURLToPath(url)), shortCircuit: true }
 }
+
+/**
+ * The types are those of Node 20, which has no `registerHooks`.
+ * @type {typeof module & { registerHooks?: (hooks: { load: typeof load }) => unknown }}
+ */
+const { registerHooks } = module
+registerHooks?.({ load })
