@@ -1,7 +1,8 @@
 /** The server's process: its standard error, and the events that ask the server to stop. Only this file here uses `process`. */
-import { writeSync } from 'node:fs'
+import { readFileSync, writeSync } from 'node:fs'
 import { systemScheduler } from '../../base/index.ts'
 import { LateReader } from './late-reader.ts'
+import { isNpmShell, npmGone, whenGone } from './npm-shell.ts'
 import { parentGone, type StopSource } from './shutdown.ts'
 
 export interface ServerHost {
@@ -12,7 +13,7 @@ export interface ServerHost {
   onDropped(tell: (lines: number) => void): void
   readonly errorIsTerminal: boolean
   readonly colors: boolean
-  /** Requests to stop: signals, and with `exitWithParent` also the end of standard input. */
+  /** Requests to stop: signals, the end of the npx that started it, and with `exitWithParent` also the end of standard input. */
   stops(exitWithParent: boolean): StopSource
   /** Ends the process at once, without flushing anything or telling anybody. */
   crash(): void
@@ -49,9 +50,27 @@ function writeStandardError(bytes: Uint8Array): number {
   }
 }
 
+/** The id of the parent, if that is npm's shell. macOS has no /proc, and needs none: its shell becomes the command. */
+function npmShell(): number | undefined {
+  const { ppid, env } = process
+  try {
+    return isNpmShell(env, readFileSync(`/proc/${ppid}/cmdline`, 'utf8').split('\0')) ? ppid : undefined
+  } catch {
+    return undefined
+  }
+}
+
 function processStops(exitWithParent: boolean): StopSource {
+  let shell = npmShell()
   return {
-    listen(stop) {
+    listen(request) {
+      const stop = (reason: string): void => {
+        // A signal to the whole group ends the shell, too, which must not count as a second request.
+        shell = undefined
+        request(reason)
+      }
+      const isGone = (): boolean => shell !== undefined && process.ppid !== shell
+      const unwatch = shell === undefined ? undefined : whenGone(systemScheduler, isGone, () => stop(npmGone))
       const onSignal = (signal: string): void => stop(signal)
       const onEnd = (): void => stop(parentGone)
       process.on('SIGTERM', onSignal)
@@ -61,6 +80,7 @@ function processStops(exitWithParent: boolean): StopSource {
         process.stdin.resume()
       }
       return () => {
+        unwatch?.()
         process.off('SIGTERM', onSignal)
         process.off('SIGINT', onSignal)
         if (exitWithParent) process.stdin.off('close', onEnd)
