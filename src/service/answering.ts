@@ -3,7 +3,7 @@ import { NitroError, hex } from '../../base/index.ts'
 import { socketTransport } from '../../net/node.ts'
 import type { Listener } from '../../net/index.ts'
 import type { Engine } from '../api/index.ts'
-import { atMost } from '../waiting/index.ts'
+import { atMost, whenAborted } from '../waiting/index.ts'
 import type { Handlers } from './api.ts'
 import type { Subscription } from './broadcast/inbox.ts'
 import { Subscriptions } from './broadcast/subscriptions.ts'
@@ -113,10 +113,13 @@ export class Answering {
   }
 
   /** Opens the port and makes the app known. Throws `AddressInUse`, `InsecureAddress`, `PermissionDenied`, `InvalidArgument`. */
-  async open(): Promise<void> {
+  async open(closing: AbortSignal): Promise<void> {
     await this.rights.check?.()
     await this.listen()
-    await this.register()
+    const registering = this.register()
+    // That waits for as long as the cluster is away, which an app that is to end must not. Its source ends the attempts.
+    const givenUp = whenAborted(closing).then(() => atMost(this.options.ports.scheduler, partingMs, registering))
+    await Promise.race([registering, givenUp])
   }
 
   /** Answers one more call, and tells when it is over. */
@@ -219,6 +222,7 @@ export class Answering {
   async close(): Promise<void> {
     await this.listener?.close()
     this.door.close()
-    await this.once.close()
+    // Without a cluster, ending the session of claims would take a whole timeout. It expires by itself.
+    await atMost(this.options.ports.scheduler, partingMs, this.once.close())
   }
 }

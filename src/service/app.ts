@@ -74,6 +74,7 @@ class ServiceApp implements App {
   private readonly checked: EndpointTable
   private readonly given: Given[] = []
   private readonly subscriptions: Subscription[] = []
+  private readonly closing = new AbortController()
   private ownName: string | undefined
   private ground: Promise<Ground> | undefined
   private leaveIdentity: (() => void) | undefined
@@ -290,7 +291,7 @@ class ServiceApp implements App {
       }
       for (const { start } of plugins) await start?.(this)
       await this.streams.ready()
-      await this.answering?.open()
+      await this.answering?.open(this.closing.signal)
       for (const { ready } of plugins) await ready?.(this)
     } catch (error) {
       this.starting = undefined
@@ -326,7 +327,8 @@ class ServiceApp implements App {
   }
 
   private async end(): Promise<void> {
-    // A start may wait for consumers.
+    // A start may wait for the registry, and for consumers.
+    this.closing.abort()
     const consumed = this.streams.drain()
     // What has begun to open must be there before it can be closed.
     await this.starting?.catch(() => undefined)

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
-import { afterEach, describe, expect, test } from 'vitest'
-import { silentLogger, utf8 } from '../../base/index.ts'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { NitroError, silentLogger, utf8 } from '../../base/index.ts'
 import { openNode } from '../../src/index.ts'
 import { servicesPrefix } from '../../src/service/codec.ts'
 import { hostsIn } from '../../src/service/listening.ts'
@@ -301,6 +301,31 @@ describe('the life of an app', () => {
     fail(new Error('no'))
     await expect(running).rejects.toThrow('no')
     await closing
+  })
+
+  test('that is asked for while the start waits for a lost cluster to register the app', async () => {
+    const node = opens(await openNode())
+    await node.ready()
+    const away = new NitroError('Unavailable', 'no endpoint can be reached', { retryable: true })
+    const session = vi.spyOn(node, 'session').mockRejectedValue(away)
+    const host = new TestHost()
+    const running = appOf({ cluster: node, name: 'greeter' }, host).handle({ hello }).run()
+    await expect.poll(() => session.mock.calls.length).toBeGreaterThan(0)
+    host.signal('SIGTERM')
+    await expect(running).resolves.toBeUndefined()
+  })
+
+  test('that does not wait for a lost cluster to end the session of idempotency keys', async () => {
+    const node = opens(await openNode())
+    await node.ready()
+    const app = appOf({ cluster: node, name: 'greeter' }).handle({ hello })
+    await app.start()
+    const claims = await node.session()
+    vi.spyOn(node, 'session').mockResolvedValue(claims)
+    const ending = vi.spyOn(claims, Symbol.asyncDispose).mockReturnValue(new Promise(() => undefined))
+    await app.call('greeter', 'hello', { name: 'Jane' }, { idempotencyKey: 'a' })
+    await app.close()
+    expect(ending).toHaveBeenCalled()
   })
 
   test('for each who waits for it, also afterwards, and then it listens nowhere', async () => {
