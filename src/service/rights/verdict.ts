@@ -84,8 +84,8 @@ async function judge({ shown, own, key, name }: Matter, auth: AskCluster): Promi
 function missing(user: string, name: string): NitroError {
   const word = /^[\w@%+=:,./-]+$/.test(user) ? user : `'${user.replaceAll("'", String.raw`'\''`)}'`
   const grant = `nitrostate role grant-permission ROLE read ${name} --service && nitrostate user grant-role ${word} ROLE`
-  // Callers without a login act as this user, whom nobody may have made yet.
-  const first = user === 'public' ? 'nitrostate user add public --no-password; ' : ''
+  // Callers without a login act as this user. Nobody may have made it yet, or a role for it.
+  const first = user === 'public' ? 'nitrostate role add ROLE; nitrostate user add public --no-password; ' : ''
   const message = `${user} may not call ${name}; root can allow it: ${first}${grant}`
   return new NitroError('PermissionDenied', message, { details: { user, service: name } })
 }

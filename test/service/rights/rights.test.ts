@@ -85,6 +85,12 @@ describe('a call', () => {
     )
   })
 
+  test('of public that is refused names the commands that make the role and the user, too', async () => {
+    await expect(async () => rights.admit(by('public'), 'billing', 'refund')).rejects.toThrow(
+      'allow it: nitrostate role add ROLE; nitrostate user add public --no-password; nitrostate role grant-permission',
+    )
+  })
+
   test('of the app itself passes without a question, but not what it passes on', async () => {
     expect(await ask({ remote: '', isOwn: true })).toBe('shop/billing')
     expect(cluster.asked).toEqual([])
