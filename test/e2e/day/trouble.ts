@@ -42,6 +42,14 @@ export function restored(day: Day, company: Company): Promise<void> {
     const page = 'docs/operating/backup.md'
     await admin.type(day.read(`${page}#Save`).line('snapshot save'))
     await Promise.all([...servers.values()].map(({ command }) => command.stop('SIGKILL')))
+    const end = day.read(`${page}#Restore`).line('service host end')
+    // The runner of a killed server stops by itself, and has the directory until then.
+    if (company.services > 0)
+      await Promise.all(
+        [...servers.values()].map(({ terminal }) =>
+          terminal.repeat(end, (printed) => /^(?:Ended|No service)/m.test(printed)),
+        ),
+      )
     day.endServices()
 
     const section = day.read(`${page}#Identities`)

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { silentLogger, systemClock, systemScheduler } from '../../../base/index.ts'
-import { openMachine } from '../../../src/runner/index.ts'
+import { endServices, openMachine } from '../../../src/runner/index.ts'
 import type { InstanceRecord, Start } from '../../../src/runner/index.ts'
 import { processTable, psTable } from '../../../src/runner/system/process-table.ts'
 import { folderWith } from '../folders.ts'
@@ -87,6 +87,26 @@ test('records come back as they were written, without those that are damaged', (
   expect(machine.records.all()).toEqual([record])
   machine.records.remove(place)
   expect(machine.records.all()).toEqual([])
+})
+
+test('what a runner has left is ended without a cluster, by force if need be, and nothing of another runner', async () => {
+  const { machine, directory, start } = machineIn()
+  const polite = await start(['sleep', '600'], `${machine.id}/default/shop/1/ab`)
+  const deaf = await start(['sh', '-c', 'trap "" TERM; echo deaf; exec sleep 600'], `${machine.id}/default/shop/2/ab`)
+  const foreign = await start(['sleep', '600'], 'another/default/shop/3/ab')
+  onTestFinished(() => machine.processes.kill(foreign.mark.pid))
+  await expect.poll(() => readFileSync(join(directory, 'instances/default.shop.1.out'), 'utf8')).toBe('deaf\n')
+  // The third record is of a process whose id has been given out again.
+  for (const [at, mark] of [polite.mark, deaf.mark, { ...foreign.mark, start: '1' }].entries()) {
+    machine.records.write({
+      ...{ place: { ...place, instance: at + 1 }, mark, startId: 'ab', port: 0, restarts: 0 },
+      placed: { release: 1, single: false, memoryMb: 0, at: 1 },
+      release: { kind: 'app', source: { npm: 'a', integrity: '' }, env: {}, by: 'ada', at: 0 },
+    })
+  }
+  expect(await endServices(machine, systemScheduler, 200)).toHaveLength(2)
+  expect([(await polite.ended).signal, (await deaf.ended).signal]).toEqual(['SIGTERM', 'SIGKILL'])
+  expect(machine.processes.markOf(foreign.mark.pid)).toEqual(foreign.mark)
 })
 
 test('a port answers when it accepts, or when its health path says 2xx', async () => {

@@ -1,9 +1,13 @@
-/** `nitrostate service host list | drain | resume` */
+/** `nitrostate service host list | drain | resume | end` */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { Command } from 'commander'
+import { NitroError, isNitroError, silentLogger } from '../../../../base/index.ts'
+import { homePath } from '../../../server/process.ts'
 import { restoredBackup } from '../../advice.ts'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
-import { hintLine } from '../../failure.ts'
+import { hintLine, withHint } from '../../failure.ts'
 import { printList } from '../../listing.ts'
 import { Measure, mebibyte } from '../../measures.ts'
 import { announce } from '../../namespace.ts'
@@ -14,7 +18,7 @@ import { usesCluster } from '../../shared.ts'
 /** The machines that run services. */
 export function hostCommand(context: CliContext): Command {
   const group = new Command('host').description('list the machines that run services, and empty one')
-  for (const command of [listCommand, drainCommand, resumeCommand]) group.addCommand(command(context))
+  for (const command of [listCommand, drainCommand, resumeCommand, endCommand]) group.addCommand(command(context))
   return group
 }
 
@@ -81,5 +85,27 @@ function resumeCommand(context: CliContext): Command {
         const nothing = 'The cluster does not stand still. To resume a drained host, name it.'
         await printDone(context, site.output, { resumed: name, restored }, sentences.join('\n') || nothing)
       })
+    })
+}
+
+function endCommand(context: CliContext): Command {
+  return new Command('end')
+    .description('end the services that a stopped server or runner has left on this machine; needs no cluster')
+    .argument('<dir>', 'its data directory')
+    .action(async (dir: string) => {
+      const { endServices, openMachine } = await import('../../../runner/index.ts')
+      const { clock, scheduler } = context
+      const places = [join(homePath(dir), 'services/runner'), homePath(dir)]
+      const directory = places.find((one) => existsSync(join(one, 'instances')))
+      if (directory === undefined) throw new NitroError('InvalidArgument', `found no files of a runner in ${dir}`)
+      try {
+        const machine = openMachine({ directory, nitrostate: [], clock, scheduler, logger: silentLogger })
+        const ran = await endServices(machine, scheduler).finally(() => machine.close())
+        const names = ran.map(({ place }) => `${place.namespace}/${place.name} ${place.instance}`)
+        await note(context, names.length === 0 ? 'No service ran.' : `Ended ${escapeText(names.join(', '))}.`)
+      } catch (error) {
+        if (!isNitroError(error, 'DirectoryLocked')) throw error
+        throw withHint(error, 'stop it or its server first, or use "nitrostate service host drain NAME"')
+      }
     })
 }
