@@ -8,6 +8,9 @@ export const nobodyThere = 'is the cluster running at --endpoints? "nitrostate d
 /** The same, if the addresses are those of an identity file. */
 export const hasMoved =
   'these addresses are those of your identity, see "nitrostate env list"; if the cluster has moved, give --endpoints once'
+/** The same, if the address is that of the member whose directory is `--data-dir`. */
+export const ownNodeAway =
+  'the node of --data-dir does not answer: start its server, or ask another member with --endpoints'
 export const restoredBackup =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 

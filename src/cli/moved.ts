@@ -1,4 +1,4 @@
-/** An identity file learns the addresses of a cluster that has moved, as after a restore elsewhere. */
+/** An identity file learns the addresses of a cluster that has moved, as after a restore elsewhere or a replaced member. */
 import type { Command } from 'commander'
 import { equalBytes, isNitroError } from '../../base/index.ts'
 import type { Client, Identity } from '../client/index.ts'
@@ -16,22 +16,54 @@ export async function followMove(
   client: Client,
   identity: Identity | undefined,
 ): Promise<void> {
-  const given = command.optsWithGlobals<{ readonly endpoints?: readonly string[]; readonly identity?: string }>()
+  const given = command.optsWithGlobals<{ readonly endpoints?: readonly string[] }>()
   if (identity === undefined || given.endpoints === undefined || asked.has(identity)) return
   if (given.endpoints.some((one) => identity.content.endpoints.includes(one))) return
   asked.add(identity)
   try {
-    const file = await identityFileFor(context, given.identity)
     const endpoints = await newAddresses(context, client, identity)
-    if (file === undefined || endpoints === undefined) return
-    // The question took its time, in which another command may have renewed the identity, or logged in elsewhere.
-    const kept = await readIdentityFile(file.path)
-    if (kept === undefined || !equalBytes(kept.authority, identity.content.authority)) return
-    await writeIdentityFile(file.path, { ...kept, endpoints })
+    if (endpoints === undefined || !(await keep(context, command, identity, endpoints))) return
     await note(context, `Nobody answers at the addresses of your identity, so it has new ones: ${endpoints.join(',')}`)
   } catch {
     // Its directory may be read-only. Then --endpoints is needed again, and the hint of the next command says so.
   }
+}
+
+/**
+ * The addresses of all members, if some of the identity's addresses that are `silent` are no member's any more; its file then keeps them.
+ * `client` is connected to one that answers.
+ */
+export async function followMembers(
+  context: CliContext,
+  command: Command,
+  { admin, trust, endpoint }: Client,
+  { identity, silent }: { readonly identity: Identity; readonly silent: readonly string[] },
+): Promise<readonly string[] | undefined> {
+  const members = (await admin.members()).map(({ address }) => address)
+  const former = silent.filter((one) => !members.includes(one))
+  // Neither behind a tunnel, nor from another cluster: see `newAddresses`.
+  if (former.length === 0 || !members.includes(endpoint)) return undefined
+  if ((await trust.status()).trust !== nodeCertificates.trustOf(identity.content.authority)) return undefined
+  const isKept = await keep(context, command, identity, members).catch(() => false)
+  const kept = isKept ? `, so your identity has new addresses: ${members.join(',')}` : '.'
+  await note(context, `No member is at ${former.join(', ')} any more${kept}`)
+  return members
+}
+
+/** Writes the addresses to the identity's file, and tells whether it has. */
+async function keep(
+  context: CliContext,
+  command: Command,
+  identity: Identity,
+  endpoints: readonly string[],
+): Promise<boolean> {
+  const file = await identityFileFor(context, command.optsWithGlobals<{ readonly identity?: string }>().identity)
+  if (file === undefined) return false
+  // The question took its time, in which another command may have renewed the identity, or logged in elsewhere.
+  const kept = await readIdentityFile(file.path)
+  if (kept === undefined || !equalBytes(kept.authority, identity.content.authority)) return false
+  await writeIdentityFile(file.path, { ...kept, endpoints })
+  return true
 }
 
 async function newAddresses(

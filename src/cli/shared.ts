@@ -8,7 +8,7 @@ import { nodeCertificates } from '../identity/index.ts'
 import { ownerOf } from '../node/index.ts'
 import type { DirectoryOwner } from '../node/index.ts'
 import { homePath } from '../server/index.ts'
-import { hasMoved } from './advice.ts'
+import { hasMoved, ownNodeAway } from './advice.ts'
 import { defaultEndpoints, duration, endpointList, environmentEndpoints, oneOf } from './arguments.ts'
 import type { CliContext } from './context.ts'
 import type { Environment } from './environments.ts'
@@ -26,6 +26,8 @@ const probeTimeoutMs = 2000
 /** Values of the shared options. */
 export interface SharedOptions {
   readonly endpoints: readonly string[]
+  /** The advice if nobody answers there; undefined unless a file has named them. */
+  readonly ifAway?: string | undefined
   /** Undefined if the command is to use its own default. */
   readonly output: OutputFormat | undefined
   readonly timeoutMs: number
@@ -170,6 +172,8 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
   const login = loginOf(context, user) ?? (token === undefined ? undefined : { token })
   return {
     endpoints: endpoints ?? defaultEndpoints,
+    ifAway:
+      endpoints && (endpoints === own ? ownNodeAway : endpoints === known?.content.endpoints ? hasMoved : undefined),
     output: given.output,
     timeoutMs: given.timeout ?? defaultTimeoutMs,
     login: owner === undefined ? { ...login, ...linkOf(known, trust) } : { owner },
@@ -229,8 +233,8 @@ export function openClient(context: CliContext, shared: SharedOptions, endpoints
     connectTimeoutMs: Math.min(timeoutMs, connectTimeoutMs),
   })
   return opening.catch((error: unknown) => {
-    const areRemembered = endpoints === login?.identity?.content.endpoints
-    throw areRemembered && isNitroError(error, 'Unavailable') ? withHint(error, hasMoved) : error
+    const hint = endpoints === shared.endpoints ? shared.ifAway : undefined
+    throw hint !== undefined && isNitroError(error, 'Unavailable') ? withHint(error, hint) : error
   })
 }
 

@@ -71,6 +71,17 @@ test('status names many flags in few words, and says how an upgrade ends', async
   })
 })
 
+test('status advises to finish an upgrade only when it has seen that all members are upgraded', async () => {
+  const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 2', 'flag 3'] })
+  const nodes = [nodeStatus({ name: 'n2', version: '0.9.0' }), upgraded]
+  const mixed = await runBoxed(['status', ...endpoints], { admin: { status: async () => nodes.pop() ?? upgraded } })
+  expect(mixed.err).toBe('Upgrade n2 next, with --flags-up-to 1.\n')
+  const status = async (): Promise<typeof upgraded> => upgraded
+  const members = async (): Promise<MemberInfo[]> => ['a:1', 'b:2', 'c:3'].map((at, id) => member(`n${id + 1}`, at))
+  for (const unseen of [{ admin: { status }, down: ['b:2'] }, { admin: { status, members } }])
+    expect((await runBoxed(['status', ...endpoints], unseen)).err).toContain('Once all members run 0.10.0, restart')
+})
+
 test('status names members that are proven to lie, each once', async () => {
   const evidence = [
     { member: 'n4', view: 812, votes: ['finalize', 'nullify'] },

@@ -44,6 +44,20 @@ test('a restore without keys says what is lost, and which flags the server needs
   expect(err).toContain('Add --tls on and --services if the old servers had them.')
 })
 
+test('health and status drop an address of the identity that is no member any more', async () => {
+  const former = `127.0.0.1:${(await freePorts(1))[0]}`
+  const content = await readIdentityFile(at('ada.json'))
+  if (content === undefined) throw new Error('no identity')
+  for (const words of [['health'], ['status', '--check']]) {
+    await writeIdentityFile(at('ada.json'), { ...content, endpoints: [former, old.address] })
+    expect((await run(...words, '--endpoints', `${former},${old.address}`, '--timeout', '1s')).code).toBe(5)
+    expect(await remembered()).toEqual([former, old.address])
+    const { code, out, err } = await run(...words)
+    expect(err).toBe(`No member is at ${former} any more, so your identity has new addresses: ${old.address}\n`)
+    expect([code, out.includes(former), await remembered()]).toEqual([0, false, [old.address]])
+  }
+}, 30_000)
+
 test('an identity learns new addresses from --endpoints, but only of its own cluster, and once the old one is gone', async () => {
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`
   const before = [old.address]
@@ -73,3 +87,11 @@ test('an identity learns new addresses from --endpoints, but only of its own clu
   expect(await remembered()).toEqual([listen])
   expect(await run('get', 'a')).toMatchObject({ code: 0, err: '' })
 }, 30_000)
+
+test('with --data-dir of a node that is down, the hint is to start that node', async () => {
+  await old.close()
+  for (const words of [['status'], ['get', 'a']]) {
+    const { err } = await run(...words, '--data-dir', at('old'), '--timeout', '200ms')
+    expect(err).toContain('hint: the node of --data-dir does not answer: start its server')
+  }
+})

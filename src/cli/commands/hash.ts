@@ -5,7 +5,7 @@ import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
 import { sharedOptions, usesCluster } from '../shared.ts'
-import { noteIfNobody, probe, probedEndpoints } from './node-probe.ts'
+import { noteIfNobody, probeNodes } from './node-probe.ts'
 
 const examples = `
 Nodes at the same position ("index") of the log must have the same hash. The exit code is 1 if two
@@ -22,14 +22,15 @@ export function hashCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async ({ cluster }: { readonly cluster?: true }, command: Command) => {
       const shared = sharedOptions(context, command)
-      const endpoints = await probedEndpoints(context, command, cluster === true)
-      const probes = await probe(context, shared, endpoints, (client, timeoutMs) => client.admin.hash({ timeoutMs }))
+      const probes = await probeNodes(context, command, cluster === true, (client, timeoutMs) =>
+        client.admin.hash({ timeoutMs }),
+      )
       const answers: HashInfo[] = []
       for (const { endpoint, answer, error } of probes) {
         if (answer === undefined) await note(context, `${endpoint}: ${error}`)
         else answers.push(answer)
       }
-      await noteIfNobody(context, probes)
+      await noteIfNobody(context, shared, probes)
       if (answers.length === 0) throw new ExitWith(exitCodes.unavailable)
       const rows = answers.map(({ name, index, revision, hash }) => ({ name, index, revision, hash }))
       await printRows(context, shared.output ?? 'table', rows, 'hash')

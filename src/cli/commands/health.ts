@@ -4,7 +4,7 @@ import type { CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
 import { sharedOptions, usesCluster } from '../shared.ts'
-import { noteIfNobody, probe, probedEndpoints } from './node-probe.ts'
+import { noteIfNobody, probeNodes } from './node-probe.ts'
 
 const examples = `
 A node is healthy if a linearizable read through it succeeds; this needs a leader and a majority of
@@ -22,8 +22,7 @@ export function healthCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async ({ cluster }: { readonly cluster?: true }, command: Command) => {
       const shared = sharedOptions(context, command)
-      const endpoints = await probedEndpoints(context, command, cluster === true)
-      const probes = await probe(context, shared, endpoints, async ({ store }, timeoutMs) => {
+      const probes = await probeNodes(context, command, cluster === true, async ({ store }, timeoutMs) => {
         await store.get('health', { timeoutMs, consistency: 'linearizable' })
         return true
       })
@@ -34,7 +33,7 @@ export function healthCommand(context: CliContext): Command {
         error: error === '' ? undefined : error,
       }))
       await printRows(context, shared.output ?? 'table', rows, 'healthy')
-      await noteIfNobody(context, probes)
+      await noteIfNobody(context, shared, probes)
       if (rows.some(({ healthy }) => !healthy)) throw new ExitWith(exitCodes.unavailable)
     })
 }

@@ -5,6 +5,7 @@ import type { Client } from '../../client/index.ts'
 import { nobodyThere } from '../advice.ts'
 import type { CliContext } from '../context.ts'
 import { hintLine } from '../failure.ts'
+import { followMembers } from '../moved.ts'
 import { openClient, sharedOptions, withNode, type SharedOptions } from '../shared.ts'
 import { onlyReason } from '../unreachable.ts'
 
@@ -15,6 +16,27 @@ export interface Probe<T> {
   /** The reason if the node did not answer; otherwise empty. */
   readonly error: string
   readonly tookMs: number
+}
+
+/** Asks the given endpoints, or with `cluster` all members. An identity's address that is no member's any more gives way to those that are. */
+export async function probeNodes<T>(
+  context: CliContext,
+  command: Command,
+  cluster: boolean,
+  ask: (client: Client, timeoutMs: number) => Promise<T>,
+): Promise<readonly Probe<T>[]> {
+  const shared = sharedOptions(context, command)
+  const endpoints = await probedEndpoints(context, command, cluster)
+  const probes = await probe(context, shared, endpoints, ask)
+  const identity = shared.login?.identity
+  const silent = probes.filter(({ error }) => error !== '').map(({ endpoint }) => endpoint)
+  const there = endpoints.find((one) => !silent.includes(one))
+  if (endpoints !== identity?.content.endpoints || silent.length === 0 || there === undefined) return probes
+  const follow = (client: Client): ReturnType<typeof followMembers> =>
+    followMembers(context, command, client, { identity, silent })
+  // A user who may not list members gets the answers as they are.
+  const members = await withNode(context, shared, there, follow).catch(() => undefined)
+  return members === undefined ? probes : probe(context, shared, members, ask)
 }
 
 /** Asks all endpoints in parallel. It does not reject if a node can't be reached. */
@@ -54,17 +76,17 @@ async function askOne<T>(
 }
 
 /** Writes advice if no node can be reached at all. */
-export async function noteIfNobody(context: CliContext, probes: readonly Probe<unknown>[]): Promise<void> {
+export async function noteIfNobody(
+  context: CliContext,
+  { ifAway }: SharedOptions,
+  probes: readonly Probe<unknown>[],
+): Promise<void> {
   if (probes.every(({ error }) => error.startsWith('Unavailable: ')))
-    await context.stderr.write(hintLine(nobodyThere, context.invocation))
+    await context.stderr.write(hintLine(ifAway ?? nobodyThere, context.invocation))
 }
 
 /** The endpoints to ask: the given endpoints, or with `cluster` the addresses of all members. */
-export async function probedEndpoints(
-  context: CliContext,
-  command: Command,
-  cluster: boolean,
-): Promise<readonly string[]> {
+async function probedEndpoints(context: CliContext, command: Command, cluster: boolean): Promise<readonly string[]> {
   const shared = sharedOptions(context, command)
   if (!cluster) return shared.endpoints
   const client = await openClient(context, shared, shared.endpoints)

@@ -7,7 +7,7 @@ import { shortTime } from '../measures.ts'
 import { followMove } from '../moved.ts'
 import { printRows, type Row } from '../output.ts'
 import { sharedOptions, usesCluster } from '../shared.ts'
-import { noteIfNobody, probe, probedEndpoints, type Probe } from './node-probe.ts'
+import { noteIfNobody, probeNodes, type Probe } from './node-probe.ts'
 
 const examples = `
 KEYS and REVISION include the product's own keys, which "range" hides.
@@ -33,9 +33,8 @@ export function statusCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async ({ cluster, check }: Options, command: Command) => {
       const shared = sharedOptions(context, command)
-      const endpoints = await probedEndpoints(context, command, cluster === true)
       let members: readonly MemberInfo[] = []
-      const probes = await probe(context, shared, endpoints, async (client, timeoutMs) => {
+      const probes = await probeNodes(context, command, cluster === true, async (client, timeoutMs) => {
         const { admin } = client
         await followMove(context, command, client, shared.login?.identity)
         const status = await admin.status({ timeoutMs })
@@ -51,12 +50,12 @@ export function statusCommand(context: CliContext): Command {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
       for (const line of liesOf(probes)) await note(context, line)
-      if (output === 'table' && probes.some(({ answer }) => (answer?.heldBack ?? []).length > 0))
-        await note(context, 'To finish the upgrade, restart the members one by one without --flags-up-to.')
-      await noteIfNobody(context, probes)
-      const others = members.filter(({ address }) => !endpoints.includes(address)).map(({ name }) => name)
+      const others = members.filter(({ address }) => !probes.some(({ endpoint }) => endpoint === address))
+      const step = output === 'table' ? upgradeStep(probes, others.length === 0) : undefined
+      if (step !== undefined) await note(context, step)
+      await noteIfNobody(context, shared, probes)
       if (others.length > 0 && members.length > others.length)
-        await note(context, `Not asked: ${others.join(', ')}; --cluster asks all members.`)
+        await note(context, `Not asked: ${namesOf(others)}; --cluster asks all members.`)
       const isWell = check === true ? probes.every(({ answer }) => answer?.ready) : anyAnswered
       if (!isWell) throw new ExitWith(exitCodes.unavailable)
     })
@@ -64,6 +63,25 @@ export function statusCommand(context: CliContext): Command {
 
 function answered(probe: Probe<NodeStatus>): boolean {
   return probe.answer !== undefined
+}
+
+function namesOf(nodes: readonly { readonly name: string }[]): string {
+  return nodes.map(({ name }) => name).join(', ')
+}
+
+/** What comes next while flags are held back. Their release closes the way back, so it is advised only when all members are upgraded. */
+function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean): string | undefined {
+  const answers = probes.flatMap(({ answer }) => answer ?? [])
+  const order = (a: NodeStatus, b: NodeStatus): number => a.version.localeCompare(b.version, 'en', { numeric: true })
+  const holding = answers.filter(({ heldBack = [] }) => heldBack.length > 0)
+  const newest = holding.toSorted(order).at(-1)
+  if (newest === undefined) return undefined
+  const [first = 0] = numbersOf(newest.heldBack ?? [])
+  const older = answers.filter((one) => order(one, newest) < 0)
+  if (older.length > 0) return `Upgrade ${namesOf(older)} next, with --flags-up-to ${first - 1}.`
+  const when =
+    areAllAsked && probes.every(answered) ? 'To finish the upgrade' : `Once all members run ${newest.version}`
+  return `${when}, restart the members one by one without --flags-up-to.`
 }
 
 /** One line for each member that any node has proof against. */
