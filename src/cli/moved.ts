@@ -1,4 +1,6 @@
-/** An identity file learns the addresses of a cluster that has moved, as after a restore elsewhere or a replaced member. */
+/**
+ * An identity file learns the addresses of a cluster that has moved, as after a restore elsewhere or a replaced member.
+ */
 import type { Command } from 'commander'
 import { equalBytes, isNitroError } from '../../base/index.ts'
 import type { Client, Identity } from '../client/index.ts'
@@ -30,7 +32,8 @@ export async function followMove(
 }
 
 /**
- * The addresses of all members, if some of the identity's addresses that are `silent` are no member's any more; its file then keeps them.
+ * The addresses of all members, if some of the identity's addresses that are `silent` are no member's any more; its
+ * file then keeps them.
  * `client` is connected to one that answers.
  */
 export async function followMembers(

@@ -13,7 +13,10 @@ export interface ServerHost {
   onDropped(tell: (lines: number) => void): void
   readonly errorIsTerminal: boolean
   readonly colors: boolean
-  /** Requests to stop: signals, the end of the npx that started it, and with `exitWithParent` also the end of standard input. */
+  /**
+   * Requests to stop: signals, the end of the npx that started it, and with `exitWithParent` also the end of standard
+   * input.
+   */
   stops(exitWithParent: boolean): StopSource
   /** Ends the process at once, without flushing anything or telling anybody. */
   crash(): void

@@ -1,6 +1,7 @@
 /**
- * npx and `npm run` start a command through `sh -c`, and pass SIGTERM on to that shell only. Debian's shell ends by it and leaves the
- * command running. A shell that does nothing but wait for this process ends in no other way than by a signal, so its end is a request to stop.
+ * npx and `npm run` start a command through `sh -c`, and pass SIGTERM on to that shell only. Debian's shell ends by it
+ * and leaves the command running. A shell that only waits for this process can end by nothing but a signal, so its end
+ * is a request to stop.
  */
 import type { Scheduler, Timer } from '../../base/index.ts'
 
@@ -9,7 +10,10 @@ export const npmGone = 'npm has ended'
 
 const lookMs = 250
 
-/** Whether a parent with these arguments is such a shell. npm's variables alone don't tell: all descendants inherit them. */
+/**
+ * Whether a parent with these arguments is such a shell. npm's variables alone don't tell: all descendants inherit
+ * them.
+ */
 export function isNpmShell(
   environment: Readonly<Record<string, string | undefined>>,
   [, flag, line = '']: readonly string[],

@@ -117,7 +117,8 @@ export class Answering {
     await this.rights.check?.()
     await this.listen()
     const registering = this.register()
-    // That waits for as long as the cluster is away, which an app that is to end must not. Its source ends the attempts.
+    // That waits for as long as the cluster is away, which an app that is to end must not. Its source ends the
+    // attempts.
     const givenUp = whenAborted(closing).then(() => atMost(this.options.ports.scheduler, partingMs, registering))
     await Promise.race([registering, givenUp])
   }

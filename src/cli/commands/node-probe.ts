@@ -18,7 +18,10 @@ export interface Probe<T> {
   readonly tookMs: number
 }
 
-/** Asks the given endpoints, or with `cluster` all members. An identity's address that is no member's any more gives way to those that are. */
+/**
+ * Asks the given endpoints, or with `cluster` all members. An identity's address that is no member's any more gives way
+ * to those that are.
+ */
 export async function probeNodes<T>(
   context: CliContext,
   command: Command,

@@ -69,7 +69,10 @@ function namesOf(nodes: readonly { readonly name: string }[]): string {
   return nodes.map(({ name }) => name).join(', ')
 }
 
-/** What comes next while flags are held back. Their release closes the way back, so it is advised only when all members are upgraded. */
+/**
+ * What comes next while flags are held back. Their release closes the way back, so it is advised only when all members
+ * are upgraded.
+ */
 function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean): string | undefined {
   const answers = probes.flatMap(({ answer }) => answer ?? [])
   const order = (a: NodeStatus, b: NodeStatus): number => a.version.localeCompare(b.version, 'en', { numeric: true })

@@ -1,4 +1,7 @@
-/** Ends the services that a runner has left behind. It needs no cluster: the records in the runner's directory name the processes. */
+/**
+ * Ends the services that a runner has left behind. It needs no cluster: the records in the runner's directory name the
+ * processes.
+ */
 import type { Scheduler } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { lives } from '../host/group.ts'

@@ -89,7 +89,7 @@ test('records come back as they were written, without those that are damaged', (
   expect(machine.records.all()).toEqual([])
 })
 
-test('what a runner has left is ended without a cluster, by force if need be, and nothing of another runner', async () => {
+test('what a runner has left is ended, by force if need be, and nothing of another runner', async () => {
   const { machine, directory, start } = machineIn()
   const polite = await start(['sleep', '600'], `${machine.id}/default/shop/1/ab`)
   const deaf = await start(['sh', '-c', 'trap "" TERM; echo deaf; exec sleep 600'], `${machine.id}/default/shop/2/ab`)

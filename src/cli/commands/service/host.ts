@@ -13,7 +13,7 @@ import { Measure, mebibyte } from '../../measures.ts'
 import { announce } from '../../namespace.ts'
 import { printDone } from '../../output.ts'
 import { withSite } from '../../run/site.ts'
-import { usesCluster } from '../../shared.ts'
+import { sharedOptions, usesCluster } from '../../shared.ts'
 
 /** The machines that run services. */
 export function hostCommand(context: CliContext): Command {
@@ -89,10 +89,10 @@ function resumeCommand(context: CliContext): Command {
 }
 
 function endCommand(context: CliContext): Command {
-  return new Command('end')
+  return usesCluster(new Command('end'), ['output'])
     .description('end the services that a stopped server or runner has left on this machine; needs no cluster')
     .argument('<dir>', 'its data directory')
-    .action(async (dir: string) => {
+    .action(async (dir: string, _flags: unknown, command: Command) => {
       const { endServices, openMachine } = await import('../../../runner/index.ts')
       const { clock, scheduler } = context
       const places = [join(homePath(dir), 'services/runner'), homePath(dir)]
@@ -102,7 +102,8 @@ function endCommand(context: CliContext): Command {
         const machine = openMachine({ directory, nitrostate: [], clock, scheduler, logger: silentLogger })
         const ran = await endServices(machine, scheduler).finally(() => machine.close())
         const names = ran.map(({ place }) => `${place.namespace}/${place.name} ${place.instance}`)
-        await note(context, names.length === 0 ? 'No service ran.' : `Ended ${escapeText(names.join(', '))}.`)
+        const sentence = names.length === 0 ? 'No service ran.' : `Ended ${escapeText(names.join(', '))}.`
+        await printDone(context, sharedOptions(context, command).output ?? 'table', { ended: names }, sentence)
       } catch (error) {
         if (!isNitroError(error, 'DirectoryLocked')) throw error
         throw withHint(error, 'stop it or its server first, or use "nitrostate service host drain NAME"')
