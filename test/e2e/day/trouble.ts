@@ -1,5 +1,5 @@
 /** What goes wrong with the company's cluster. After each trouble, all that the day has stored is still there. */
-import { cpSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import { isReady, isWhole, startServer, type Company, type Server } from './company.ts'
@@ -43,14 +43,13 @@ export function restored(day: Day, company: Company): Promise<void> {
     await admin.type(day.read(`${page}#Save`).line('snapshot save'))
     await Promise.all([...servers.values()].map(({ command }) => command.stop('SIGKILL')))
     const end = day.read(`${page}#Restore`).line('service host end')
+    const hosts = [...servers.values()].filter(({ terminal }) => existsSync(join(terminal.folder, 'data/services')))
     // The runner of a killed server stops by itself, and has the directory until then.
-    if (company.services > 0)
-      await Promise.all(
-        [...servers.values()].map(({ terminal }) =>
-          terminal.repeat(end, (printed) => /^(?:Ended|No service)/m.test(printed)),
-        ),
-      )
-    day.endServices()
+    const told = await Promise.all(hosts.map(({ terminal }) => terminal.repeat(end)))
+    expect(
+      company.services === 0 || told.some((one) => one.includes('Ended ')),
+      `no service was ended: ${told.join('')}`,
+    )
 
     const section = day.read(`${page}#Identities`)
     const elsewhere = day.machine('elsewhere')
