@@ -4,6 +4,10 @@ import type { AddressInfo } from 'node:net'
 
 const given = new Set<number>()
 
+/** Two scripts at a time take a half of the ports each, or one could take the port of a server that the other has just killed. */
+const halves: Readonly<Record<string, readonly [number, number]>> = { lower: [10_000, 9_900], upper: [20_000, 10_000] }
+const [lowest, span] = halves[process.env['E2E_HALF'] ?? ''] ?? [10_000, 20_000]
+
 /** As many ports of 127.0.0.1 as asked for, each given out once. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
@@ -34,7 +38,7 @@ export async function freePortsInRow(count: number): Promise<number[]> {
  */
 async function freePort(): Promise<number> {
   for (;;) {
-    const port = 10_000 + Math.floor(Math.random() * 20_000)
+    const port = lowest + Math.floor(Math.random() * span)
     if (await isFree(port)) return port
   }
 }
