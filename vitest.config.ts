@@ -5,13 +5,16 @@ import { defineConfig } from 'vitest/config'
 /** The engines are held to more than the rest: a wrong branch there is a wrong answer everywhere. */
 const engine = { lines: 95, branches: 90 }
 
-/** `npm run test:long`: whole simulated runs, clusters that sign every message, and programs in processes of their own. */
+/** `npm run test:long`: whole simulated runs, long random histories, clusters that sign, and programs in processes of their own. */
 const long = [
   'test/sim/{cluster,activation,liars}.test.ts',
   'test/consensus/simplex/simplex.test.ts',
   'test/replica/watch/guarantees.test.ts',
+  'test/{model,execution}/**/*model.test.ts',
+  'test/storage/{damage,separated,window}.test.ts',
   'test/node/bft*.test.ts',
   'test/examples/recipes.test.ts',
+  'test/node/loaded.test.ts',
   'test/cli/dev.test.ts',
   'test/compat/stored.test.ts',
 ]
