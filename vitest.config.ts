@@ -40,7 +40,6 @@ export default defineConfig({
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
     ...(isNative ? native : {}),
     testTimeout: 30_000,
-    hookTimeout: 30_000,
     // Threads start faster than processes, and there is one start for each file: a third less time in all.
     pool: 'threads',
     // Modules are loaded once for all files of a thread, which is a third less again: a test leaves what they share as it was.
