@@ -13,6 +13,13 @@ export interface Goal {
   readonly budget: Budget
 }
 
+interface Aim {
+  readonly figure: Goal['figure']
+  readonly title: string
+  readonly least?: number
+  readonly most?: number
+}
+
 /** The least rates, by the titles of loads. Where etcd's API has one, its p99 may not be above etcd's either. */
 const rates: Readonly<Record<Protocol, Readonly<Partial<Record<string, number>>>>> = {
   native: { 'put, 100/10': 5.5, 'put, 1000/100': 7 },
@@ -37,6 +44,16 @@ export function goalsOf({ title }: RaceLoad, protocol: Protocol): readonly Goal[
   if (least === undefined) return []
   const rate: Goal = { figure: 'perSecond', budget: atLeast(least, 'x', `${name}: rate`, 'etcd') }
   return protocol === 'native' ? [rate] : [rate, { figure: 'p99Ms', budget: atMost(1, 'x', `${name}: p99`, 'etcd') }]
+}
+
+/** What the native client aims at beyond the budgets, at the leader. The race tells whether it gets there. */
+export function aimsOf({ work, clients, members }: RaceLoad, protocol: Protocol): readonly Aim[] {
+  if (members === 'all' || protocol !== 'native') return []
+  const rate = (least: number): Aim => ({ figure: 'perSecond', title: `at least ${least}x op/s`, least })
+  if (work === 'get' && clients > 1) return [rate(10)]
+  if (work !== 'put') return []
+  if (clients === 1) return [{ figure: 'p50Ms', title: 'p50 at most 0.5x', most: 0.5 }]
+  return clients < 1000 ? [rate(8)] : [rate(10), { figure: 'p99Ms', title: 'p99 at most 0.25x', most: 0.25 }]
 }
 
 const memoryAfter = (what: string): Readonly<Record<'leaderBytes' | 'followerBytes', Budget>> => ({
