@@ -62,8 +62,13 @@ describe('a row', () => {
       verdict(loadOf(title), protocol, [{ ...figures, perSecond, p99Ms }], [figures])
     expect(at('put, 1000/100', 'gRPC', 3500)).toBe('op/s at least 3.5x: met; p99 at most 1x: met')
     expect(at('put, 1000/100', 'gRPC', 3499, 8.1)).toBe('op/s at least 3.5x: MISSED; p99 at most 1x: MISSED')
-    expect(at('put, 1000/100', 'native', 3500)).toBe('op/s at least 7x: MISSED')
-    expect(at('put, 1/1', 'native', 3500)).toBe('p50 at most 0.6x: MISSED')
+    expect(at('put, 1000/100', 'native', 3500)).toBe(
+      'op/s at least 7x: MISSED; aim at least 10x op/s: missed; aim p99 at most 0.25x: missed',
+    )
+    expect(at('put, 1000/100', 'native', 10_000, 2)).toBe(
+      'op/s at least 7x: met; aim at least 10x op/s: met; aim p99 at most 0.25x: met',
+    )
+    expect(at('put, 1/1', 'native', 3500)).toBe('p50 at most 0.6x: MISSED; aim p50 at most 0.5x: missed')
     expect(at('txn of 8 puts, 100/10', 'native', 1000)).toBe('')
   })
 
