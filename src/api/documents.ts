@@ -74,7 +74,7 @@ export interface DocumentUndo {
 export interface DocumentEvents {
   change: (change: DocumentChange) => void
   refused: (refused: RefusedChange) => void
-  /** The document was deleted. What others write under its name is another document. */
+  /** The document was deleted, also from the device. What others write under its name is another document. */
   deleted: () => void
 }
 

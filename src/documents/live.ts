@@ -264,9 +264,12 @@ export class Opening extends FollowedValues implements LiveDocument {
     for (const receipt of lost) receipt.fail(error)
     this.anchoring.end(error)
     this.follower.close()
-    this.keeping?.forget()
+    const forgotten = this.keeping?.forget()
     for (const one of copies) this.tellGone(one, error)
-    this.events.emit('deleted')
+    // A page may reload when it hears of it. What the device had then would count as refused.
+    const tell = (): void => this.events.emit('deleted')
+    if (forgotten === undefined) tell()
+    else void forgotten.then(tell)
   }
 
   /** Tells of changes that were made in a document that was deleted. */

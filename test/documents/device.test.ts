@@ -210,6 +210,34 @@ describe('a device', () => {
     expect((await scene.open(second.documents)).value()).toEqual({})
   })
 
+  test.each(['new', 'older'])(
+    'keeps nothing of a document (%s) for a page that reloads at its deletion',
+    async (age) => {
+      const scene = new Scene()
+      const { time, log } = scene
+      const first = scene.process()
+      const note = await scene.open(first.documents)
+      let crashed: Promise<void> | undefined
+      note.on('deleted', () => void (crashed = first.crash()))
+      type(note, 'in the ')
+      await time.pass(age === 'new' ? 0 : 3_000)
+      type(note, 'log')
+      await time.pass(300)
+      expect(log.value('n')).toEqual({ body: 'in the log' })
+      log.remove('n')
+      log.tell()
+      await time.pass(300)
+      expect(crashed).toBeDefined()
+      await crashed
+      const again = await scene.open(scene.process().documents)
+      const told: string[] = []
+      again.on('refused', () => told.push('refused'))
+      again.on('deleted', () => told.push('deleted'))
+      await time.pass(3_000)
+      expect([told, again.value()]).toEqual([[], {}])
+    },
+  )
+
   test('a document that is missing after its end does not get what was made before', async () => {
     const scene = new Scene()
     const { time, log } = scene

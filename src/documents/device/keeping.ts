@@ -227,12 +227,12 @@ export class Keeping {
     journal.recorded()
   }
 
-  /** The document is gone from the log. */
-  forget(): void {
+  /** The document is gone from the log. Resolves when it is gone from the device. */
+  forget(): Promise<void> {
     this.isOver = true
     this.timer?.cancel()
     this.waiting?.cancel()
-    void this.shelf.forget()
+    return this.shelf.forget()
   }
 
   async close(): Promise<void> {
