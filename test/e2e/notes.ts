@@ -126,6 +126,8 @@ await main('notes', async ({ report, directory }) => {
     await ben.type('new')
     await ann.see(`location.hash = ''`)
     await reads(ann, 'new')
+    const said = [...ann.dialogs, ...ben.dialogs]
+    expect(said.length === 0, () => `the pages have complained: ${said.join('; ')}`)
   })
   await stop(server)
 })

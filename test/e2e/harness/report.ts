@@ -1,10 +1,12 @@
 /** What a script prints: readable lines, one per check, and a count at the end. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/index.ts'
 
 /** Counts checks and decides the exit code. */
 export class Report {
   private passed = 0
   private readonly failures: string[] = []
+  private readonly running = new Set<{ readonly name: string }>()
   private readonly startedMs = performance.now()
 
   /** A heading. */
@@ -19,6 +21,8 @@ export class Report {
 
   /** Runs one named check: it passes unless it throws. What it resolves with is a remark. Resolves with whether it passed. */
   async check(name: string, run: () => Promise<string | void> | string | void): Promise<boolean> {
+    const check = { name }
+    this.running.add(check)
     try {
       const remark = await run()
       this.passed++
@@ -29,7 +33,20 @@ export class Report {
       const told = error instanceof Failed ? error.message : error instanceof Error ? error.stack : messageOf(error)
       this.print(`FAIL ${name}\n     ${String(told).replaceAll('\n', '\n     ')}`)
       return false
+    } finally {
+      this.running.delete(check)
     }
+  }
+
+  /** Resolves when the script has ended, or after so many minutes with a failure that names the checks that hang. */
+  async inTime(minutes: string | undefined, script: Promise<void>): Promise<void> {
+    if (minutes === undefined) return script
+    const late = delay(Number(minutes) * 60_000, 'late', { ref: false })
+    if ((await Promise.race([script, late])) !== 'late') return
+    const names = [...this.running].map(({ name }) => name)
+    await this.check(`the script ends within ${minutes} minutes`, () => {
+      throw new Failed(`it is still at: ${names.join('; ') || 'what follows the last line above'}`)
+    })
   }
 
   /** Prints `N passed, N failed` and gives the exit code. */

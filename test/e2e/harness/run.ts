@@ -63,7 +63,7 @@ export async function main(name: string, script: (scene: Scene) => Promise<void>
   const report = new Report()
   let code = 1
   try {
-    await script({ report, directory, only: process.argv.slice(2) })
+    await report.inTime(process.env['E2E_MINUTES'], script({ report, directory, only: process.argv.slice(2) }))
     code = report.finish()
   } catch (error) {
     const wrong = wrongUsage(error)

@@ -6,6 +6,14 @@ import { Failed } from './report.ts'
 /** Sleeps. */
 export const sleep = (ms: number): Promise<void> => delay(ms)
 
+/** Resolves as `work` does, or fails after `ms`. */
+export function within<T>(ms: number, what: string, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Failed(`not within ${ms} ms: ${what}`)), ms)
+    void work.then(resolve, reject).finally(() => clearTimeout(timer))
+  })
+}
+
 /**
  * Polls `look` until it gives something other than undefined or false, and resolves with that. Errors count as "not yet";
  * the last one is part of the failure.

@@ -4,13 +4,15 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
-import { atExit, until } from '../harness/index.ts'
+import { atExit, until, within } from '../harness/index.ts'
 import { browserFlags } from '../pages/browser.ts'
 
 interface Answer {
   readonly id?: number
   readonly result?: unknown
   readonly error?: { readonly message: string }
+  readonly method?: string
+  readonly params?: { readonly message?: string }
 }
 
 /** Starts a browser of its own profile, that is a person with a device. */
@@ -47,11 +49,15 @@ export class Browser {
     const { webSocketDebuggerUrl } = (await asked.json()) as { readonly webSocketDebuggerUrl: string }
     const socket = new WebSocket(webSocketDebuggerUrl)
     await once(socket, 'open')
-    return new Tab(socket)
+    const tab = new Tab(socket)
+    await tab.ask('Page.enable')
+    return tab
   }
 }
 
 export class Tab {
+  /** What the page has said in dialogs. Each is closed at once, since a page with an open one answers nothing. */
+  readonly dialogs: string[] = []
   private readonly socket: WebSocket
   private readonly waiting = new Map<number, (answer: Answer) => void>()
   private asked = 0
@@ -61,6 +67,10 @@ export class Tab {
     socket.on('message', (data: Buffer) => {
       const answer = JSON.parse(data.toString()) as Answer
       if (answer.id !== undefined) this.waiting.get(answer.id)?.(answer)
+      else if (answer.method === 'Page.javascriptDialogOpening') {
+        this.dialogs.push(answer.params?.message ?? '')
+        this.ask('Page.handleJavaScriptDialog', { accept: true }).catch(() => undefined)
+      }
     })
   }
 
@@ -68,7 +78,7 @@ export class Tab {
     const id = ++this.asked
     const answered = new Promise<Answer>((resolve) => void this.waiting.set(id, resolve))
     this.socket.send(JSON.stringify({ id, method, params }))
-    const { result, error } = await answered
+    const { result, error } = await within(30_000, `the page answers ${method}`, answered)
     this.waiting.delete(id)
     if (error !== undefined) throw new Error(`${method}: ${error.message}`)
     return result
