@@ -173,9 +173,8 @@ export class Connector {
   private verify(theirs: Hello, { security }: Link): NitroError | undefined {
     const { credentials } = this.settings
     const owner = credentials !== undefined && 'owner' in credentials ? credentials.owner : undefined
-    if (owner?.isMember({ hello: theirs, security, hasDialed: false }) === false) {
-      return new NitroError('CertificateInvalid', `${theirs.name} does not prove that it is a member of the cluster`)
-    }
+    const refusal = owner?.refusalOf({ hello: theirs, security, hasDialed: false })
+    if (refusal !== undefined) return refusal
     const known = this.clusterId.length > 0 && theirs.clusterId.length > 0
     if (!known || equalBytes(this.clusterId, theirs.clusterId)) return undefined
     return new NitroError('WrongCluster', `${theirs.name} belongs to another cluster than this client was connected to`)

@@ -44,11 +44,16 @@ export async function ownerOf(dataDir: string, files: Files = nodeFiles): Promis
     clusterId,
     address: self?.address,
     sign: (message) => keys.pair.sign(message),
-    isMember(other) {
-      const { name, signature } = other.hello
-      if (other.security === undefined) return true
+    refusalOf(other) {
+      const { name, signature, clusterId: theirs } = other.hello
+      if (other.security === undefined) return undefined
       const known = name === identity.name ? keys.pair.publicKeys : members.find((one) => one.name === name)?.keys
-      return known !== undefined && signature !== undefined && nodeKeys.verify(known, linkMessage(other), signature)
+      if (known !== undefined && signature !== undefined && nodeKeys.verify(known, linkMessage(other), signature)) {
+        return undefined
+      }
+      return theirs.length === 0 || equalBytes(theirs, clusterId)
+        ? new NitroError('CertificateInvalid', `${name} does not prove that it is a member of the cluster`)
+        : new NitroError('WrongCluster', `${name} belongs to another cluster than this data directory`)
     },
   }
 }

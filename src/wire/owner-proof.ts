@@ -1,5 +1,6 @@
 /** How whoever can read a member's data directory proves it to a node, and so gets the rights of the cluster's owner. */
 import { concatBytes, emptyBytes, utf8 } from '../../base/index.ts'
+import type { NitroError } from '../../base/index.ts'
 import type { OtherEnd } from '../../net/index.ts'
 
 /** Proofs of ownership, made with the keys of one member. */
@@ -8,8 +9,8 @@ export interface OwnerProof {
   readonly member: string
   /** 32 bytes: the cluster that it belongs to. */
   readonly clusterId: Uint8Array
-  /** Whether the other end of a link is a member of the cluster. On encrypted links it must prove that; plain ones prove nothing. */
-  isMember(other: OtherEnd): boolean
+  /** Why the other end of an encrypted link is not taken for a member; undefined if it is. Plain links prove nothing. */
+  refusalOf(other: OtherEnd): NitroError | undefined
   /** Signs with the member's key. */
   sign(message: Uint8Array): Uint8Array
 }

@@ -8,7 +8,7 @@ import { connect, openNode, ownerOf } from '../../src/index.ts'
 import type { Node } from '../../src/index.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import { ConnectionLogin } from '../../src/node/auth/login.ts'
-import type { Session } from '../../net/index.ts'
+import type { OtherEnd, Session } from '../../net/index.ts'
 import { runBoxed } from '../cli/box.ts'
 
 let directory: string
@@ -22,8 +22,8 @@ afterEach(async () => {
   await rm(directory, { recursive: true })
 })
 
-async function start(folder: string): Promise<Node> {
-  const node = await openNode({ name: 'n1', dataDir: join(directory, folder), listen: '127.0.0.1:0' })
+async function start(folder: string, tls: 'on' | 'off' = 'off'): Promise<Node> {
+  const node = await openNode({ name: 'n1', dataDir: join(directory, folder), listen: '127.0.0.1:0', tls })
   nodes.push(node)
   await node.ready()
   return node
@@ -79,6 +79,18 @@ describe('whoever can read the data directory of a member', () => {
     const owner = await ownerOf(join(directory, 'other'))
     const refused = /^PermissionDenied: this member does not know the keys .* as those of n1$/
     expect(await codeOf(connect({ endpoints: [node.address], owner }))).toMatch(refused)
+  })
+
+  test('of another cluster is told so on an encrypted link, which proves no member to it', async () => {
+    const node = await start('n1', 'on')
+    await start('other', 'on')
+    const owner = await ownerOf(join(directory, 'other'))
+    expect(await codeOf(connect({ endpoints: [node.address], owner }))).toMatch(
+      /^WrongCluster: .*n1 belongs to another cluster than this data directory/,
+    )
+    const proof = await ownerOf(join(directory, 'n1'))
+    const unsigned = { hello: { name: 'n1', clusterId: proof.clusterId }, security: {} } as OtherEnd
+    expect(proof.refusalOf(unsigned)?.code).toBe('CertificateInvalid')
   })
 
   test('must have one: anything else is refused with its reason', async () => {
