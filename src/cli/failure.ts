@@ -54,7 +54,7 @@ export function errorText(
   const own = error instanceof Error ? ownHints.get(error) : undefined
   if (!isNitroError(error))
     return `error: ${escapeText(messageOf(error))}\n${hintLine(own ?? general(seeHelp), invocation)}`
-  const whole = escapeText(withName(error) ?? shortMessage(error))
+  const whole = escapeText(withName(error) ?? withFlag(error) ?? shortMessage(error))
   const isQuoting = args.some((word) => word.includes('nitrostate '))
   const [message, remedy] = isQuoting ? [whole] : withoutRemedy(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
@@ -83,6 +83,15 @@ function withName({ code, details: { name } }: NitroError): string | undefined {
   return state === 'Exists'
     ? `there is a ${what.toLowerCase()} ${name} already`
     : `there is no ${what.toLowerCase()} ${name}`
+}
+
+/** A node's answer has code and details only, and the usual words for this code are about programs of the user. */
+function withFlag({ code, details }: NitroError): string | undefined {
+  if (code !== 'UnknownProgram' || details['program'] !== 'streams') return undefined
+  return (
+    'streams are not in force yet: every member must run a release that has them, without --flags-up-to; ' +
+    '"nitrostate status" shows who lacks flag 5'
+  )
 }
 
 function adviceOf({ code }: NitroError, words: readonly string[]): string {

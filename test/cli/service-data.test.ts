@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { createApp, type App } from '../../src/service/index.ts'
+import { World } from '../node/world.ts'
 import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
 
 let node: Node
@@ -102,6 +103,20 @@ describe('service stream', () => {
     ])
     expect((await run('stream read seen --from 2 --limit 1 -o value')).out).toBe('two\n')
     expect((await run('stream read seen --from 2999-01-01')).out).toBe('')
+  })
+
+  test('says during an upgrade that streams wait for their flag', async () => {
+    const world = new World()
+    const older = await world.open('a', { flagsUpTo: 4 })
+    await older.store.put('k', 'v')
+    const client = await world.connect('a')
+    for (const line of ['list', 'read s', 'groups s', 'set s --partitions 2']) {
+      const { err } = await run(`stream ${line}`, { node: client })
+      expect(err, line).toMatch(/streams are not in force yet.*--flags-up-to\nhint: .*status.*flag 5\n$/)
+    }
+    await client.close()
+    await older.close()
+    world.stop()
   })
 
   test('follows a stream that is not there yet', async () => {
