@@ -250,7 +250,7 @@ export class Replica {
   }
 
   private refused(name: string, error: NitroError): void {
-    this.refusals.add(name, error)
+    this.refusals.add(name, error, this.vault.identity.stage === 'joining')
     if (this.group === undefined) {
       if (error.code === 'IdentityLost' || error.code === 'Removed') this.handshakes.bootstrap?.fail(error)
       return

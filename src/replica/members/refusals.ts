@@ -10,7 +10,9 @@ export class Refusals {
     this.logger = logger
   }
 
-  add(peer: string, { code, message }: NitroError): void {
+  add(peer: string, { code, message }: NitroError, isJoining: boolean): void {
+    // Members dial a reserved place before its newcomer is admitted.
+    if (isJoining && code === 'MemberUnknown') return this.logger.debug({ peer, code }, 'refused by a peer')
     if (this.codes.get(peer) === code) return
     this.codes.set(peer, code)
     this.logger.warn({ peer, code, reason: message }, 'refused by a peer')

@@ -27,17 +27,19 @@ test.each([
   expect(levelsOf('Give --cert-file')).toEqual(levels)
 })
 
-test('a newcomer that listens before it has joined is no reason to warn', async () => {
+test('a newcomer that listens before it has joined is no reason to warn, on either side', async () => {
   const { logger, levelsOf } = recording()
   const first = await world.bareNode({ logger })
   const silent = createServer((socket) => socket.resume().on('error', () => {})).listen(0, '127.0.0.1')
   await once(silent, 'listening')
   const join = [`127.0.0.1:${(silent.address() as AddressInfo).port}`]
-  const newcomer = await openNode({ name: 'n2', listen: '127.0.0.1:0', join })
+  const newcomer = await openNode({ name: 'n2', listen: '127.0.0.1:0', join, logger })
   try {
     await first.admin.addMember('n2', newcomer.address)
-    await until(first, () => levelsOf('refused a peer').length > 0)
-    expect(levelsOf('refused a peer')).not.toContain('warn')
+    for (const text of ['refused a peer', 'refused by a peer']) {
+      await until(first, () => levelsOf(text).length > 0)
+      expect(levelsOf(text), text).not.toContain('warn')
+    }
   } finally {
     await newcomer.close()
     silent.close()
