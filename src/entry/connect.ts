@@ -3,7 +3,14 @@ import { NitroError, systemClock } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../client/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
-import { decodeInvite, deviceKeysIn, nodeCertificates, readIdentityFile, writeIdentityFile } from '../identity/index.ts'
+import {
+  decodeInvite,
+  deviceKeysIn,
+  identityPath,
+  nodeCertificates,
+  readIdentityFile,
+  writeIdentityFile,
+} from '../identity/index.ts'
 import type { IdentityFile } from '../identity/index.ts'
 
 /** Options of `connect` for whoever has an identity, which knows the endpoints. */
@@ -72,8 +79,8 @@ function endpointsOfEnvironment(): readonly string[] | undefined {
 
 function nobodyKnown(): NitroError {
   const message =
-    'set NITROSTATE_INVITE or NITROSTATE_IDENTITY (the file that "nitrostate login" has named), ' +
-    "or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"
+    `after "nitrostate login", export NITROSTATE_IDENTITY=${identityPath(process.env) ?? 'FILE'}; ` +
+    "or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"
   return new NitroError('InvalidArgument', message)
 }
 

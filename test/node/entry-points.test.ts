@@ -1,5 +1,5 @@
 /** What callers without a compiler, or with a cast, give to the functions that everything begins with. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { connect, openNode, restoreSnapshot } from '../../src/index.ts'
 import { cluster } from '../../src/testing/index.ts'
@@ -8,12 +8,14 @@ const address = '127.0.0.1:7401'
 const list = `must be a list such as ['${address}']`
 
 test('a text in place of options or of a list is refused with an example', async () => {
+  vi.stubEnv('HOME', '/home/ada').stubEnv('XDG_CONFIG_HOME', '')
+  onTestFinished(() => void vi.unstubAllEnvs())
   const wrong: readonly (readonly [call: (given: never) => unknown, given: unknown, message: string])[] = [
     [
       connect,
       undefined,
-      `set NITROSTATE_INVITE or NITROSTATE_IDENTITY (the file that "nitrostate login" has named), ` +
-        `or give connect endpoints: { endpoints: ['${address}'] }`,
+      `after "nitrostate login", export NITROSTATE_IDENTITY=/home/ada/.config/nitrostate/identity.json; ` +
+        `or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['${address}'] }`,
     ],
     [connect, address, `what connect is given must be an object such as { endpoints: ['${address}'] }`],
     [connect, [address], `endpoints ${list}`],
