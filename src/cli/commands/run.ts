@@ -25,7 +25,7 @@ Examples:
   nitrostate run . --watch                              # a release at each save
   nitrostate run https://example.com/shop.git#v1.2:api  # a tag, and a folder in it
   nitrostate run npm:greeter@1.2.3 --instances 3        # a package, three times
-  nitrostate run . --env DB=config:db.url               # a variable from the settings
+  nitrostate run . --env DATABASE_URL=config:db.url     # a variable from the settings
   nitrostate run jobs --kind worker --single -- node nightly.js`
 
 /** Keeps code running. */

@@ -46,8 +46,10 @@ export function settings(day: Day, company: Company): Promise<void> {
     await admin.type(set)
     await admin.repeat(logs)
 
-    const secret = day.read('docs/coding/running-services.md#Secrets').line('--secret')
+    const secrets = day.read('docs/coding/running-services.md#Secrets')
+    const secret = secrets.line('--secret')
     await admin.type(secret)
+    await admin.type(secrets.line('--env'))
     const get = (path: string, shown: string): Line => ({
       text: `nitrostate service config get shop ${path}`,
       from: 'the day',
