@@ -63,7 +63,7 @@ const varying: readonly (readonly [RegExp, string])[] = [
   [/nsi1\.[\w.-]+/g, 'INVITE'],
   [/\b[\da-f]{64}\b/g, 'HASH'],
   [/\b\d+(?:\.\d+)? (?:s|kB)\b/g, 'AMOUNT'],
-  [/\b(revision|token|index|term|records|bytes) \d+/g, '$1 N'],
+  [/\b(revision|token|lease|index|term|records|bytes) \d+/g, '$1 N'],
   [/^\d+ (put|delete) /gm, 'N $1 '],
 ]
 

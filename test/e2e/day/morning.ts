@@ -35,7 +35,7 @@ async function firstWords(day: Day, laptop: Terminal): Promise<void> {
   const leader = laptop.start(section.line(' elect '))
   await laptop.type(section.line(' get '))
   await laptop.type(section.line(' lock '))
-  for (const command of lasting) await command.prints()
+  for (const command of [...lasting, leader]) await command.prints()
   const next = laptop.start(reworded(section.line(' elect '), 'ada', 'bob'))
   await leader.stop()
   await lasting[1]?.prints(/^bob /m)
