@@ -66,7 +66,8 @@ export function restored(day: Day, company: Company): Promise<void> {
     // Until then, the lists are those of the backup.
     await serverOf(company, 'n1').command.prints(/the runner is ready/)
     const { text, from, shown = '' } = day.read('docs/coding/running-services.md#What runs').line('nitrostate services')
-    const isRunning = (row: string): boolean => / running +2 of 2 +1 +n1 +-/.test(row)
+    const isRunning = (row: string): boolean =>
+      /^(?:bank +running +2 of 2 +1|shop +running +2 of 2 +2) +n1 +-/.test(row)
     const list = { text, from, shown: shown.split('\n')[0] ?? '' }
     if (company.services > 0)
       await admin.repeat(list, (printed) => printed.split('\n').filter(isRunning).length === company.services)
