@@ -8,13 +8,13 @@ const address = '127.0.0.1:7401'
 const list = `must be a list such as ['${address}']`
 
 test('a text in place of options or of a list is refused with an example', async () => {
-  vi.stubEnv('HOME', '/home/ada').stubEnv('XDG_CONFIG_HOME', '')
+  vi.stubEnv('XDG_CONFIG_HOME', 'config')
   onTestFinished(() => void vi.unstubAllEnvs())
   const wrong: readonly (readonly [call: (given: never) => unknown, given: unknown, message: string])[] = [
     [
       connect,
       undefined,
-      `after "nitrostate login", export NITROSTATE_IDENTITY=/home/ada/.config/nitrostate/identity.json; ` +
+      `after "nitrostate login", export NITROSTATE_IDENTITY=config/nitrostate/identity.json; ` +
         `or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['${address}'] }`,
     ],
     [connect, address, `what connect is given must be an object such as { endpoints: ['${address}'] }`],
