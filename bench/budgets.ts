@@ -95,7 +95,6 @@ async function measureAll(): Promise<void> {
 
 /** Why a step is left out in this run. */
 function whyNot({ command, how }: Step): string | undefined {
-  if (command === undefined) return 'no benchmark measures it'
   if (how === 'apart') return `checked by ${command}`
   if (how === 'long' && !values.long) return `needs --long, or ${command}`
   if (how === 'read' && values.ci === undefined) return `needs --ci FILE, with the output of ${command}`
@@ -115,7 +114,7 @@ async function measure(step: Step, name: string): Promise<Row[]> {
   return [...rowsOf(wanted, outcome), ...left]
 }
 
-async function outcomeOf({ command = '', budgets, how }: Step, name: string): Promise<Outcome> {
+async function outcomeOf({ command, budgets, how }: Step, name: string): Promise<Outcome> {
   const [first] = budgets as [Budget]
   if (how === 'read')
     return outcomeOfChecks(first, readFileSync(resolve(process.env['INIT_CWD'] ?? '', values.ci ?? ''), 'utf8'))

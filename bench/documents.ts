@@ -4,7 +4,7 @@
  *   npm run bench:documents [-- --rounds <n>] [--seconds <n>] [--warmup <n>] [--only <a,b>] [--peers <a,b>]
  *     [--documents <n>]
  *
- * `--only` names some of rate, delay, opening and memory; `--peers` some of yjs and automerge. All servers and clients are processes on
+ * `--only` names some of rate, delay, opening, holds and memory; `--peers` some of yjs and automerge. All servers and clients are processes on
  * 127.0.0.1 that run all the time and are loaded in turn; the order is reversed every other round. Figures are medians of the rounds with
  * the lowest and the highest, ratios are formed within each round. Memory is that of a node with so many `--documents` at rest, beyond that
  * of an empty one; it takes some minutes, as documents are folded after a quiet minute.
@@ -20,6 +20,7 @@ import * as limits from './budgets/limits.ts'
 import { startNitrostate } from './cluster/nitrostate.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import type { ServerProcess } from './cluster/process.ts'
+import { measureHolds } from './documents/held.ts'
 import { setups } from './documents/names.ts'
 import type { PeerName } from './documents/names.ts'
 import { figureTable, goalTable } from './documents/report.ts'
@@ -27,12 +28,12 @@ import type { Goal, Line, Rounds } from './documents/report.ts'
 import { Side, startServer } from './documents/side.ts'
 import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
-import { significant } from './harness/markdown.ts'
-import { median } from './harness/spread.ts'
+import { markdownTable, significant } from './harness/markdown.ts'
+import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import type { Memory } from './million/parts.ts'
 
-const parts = ['rate', 'delay', 'opening', 'memory'] as const
+const parts = ['rate', 'delay', 'opening', 'holds', 'memory'] as const
 const others = ['yjs', 'automerge'] as const
 const clients = 1_000
 const connections = 100
@@ -68,7 +69,8 @@ print(
     `${significant(loadPerCore())} runnable processes per core before; medians of ${rounds} rounds`,
 )
 await withDirectory(async (directory) => {
-  if (only.some((part) => part !== 'memory')) await compare(directory)
+  if (only.some((part) => part !== 'holds' && part !== 'memory')) await compare(directory)
+  if (only.includes('holds')) printHolds(await measureHolds(join(directory, 'held'), rounds))
   if (only.includes('memory')) await measureMemory(directory)
 })
 process.exit(0)
@@ -152,6 +154,13 @@ async function measureOpenings(sides: readonly Side[]): Promise<void> {
 function printTables(sides: readonly Side[], lines: readonly Line[], goals: readonly Goal[]): void {
   const names = sides.map(({ name }) => name)
   print(`\n${figureTable(names, lines)}\n\n${goalTable(goals)}`)
+}
+
+function printHolds(all: readonly ReadonlyMap<string, number>[]): void {
+  const rows = [...(all[0]?.keys() ?? [])].map((what) => [what, spread(all.map((holds) => holds.get(what) ?? 0))])
+  const longest = all.map((holds) => Math.max(...[...holds].map(([what, ms]) => (what === 'puts' ? 0 : ms))))
+  const table = markdownTable(['during', "longest wait of a node's thread, ms"], rows)
+  print(`\n${table}\n\nThe longest for a document: ${spread(longest)} ms; ${record(limits.documents.thread, longest)}.`)
 }
 
 async function measureMemory(directory: string): Promise<void> {

@@ -12,8 +12,8 @@ import * as limits from './limits.ts'
 import { findRelease } from './release.ts'
 
 export interface Step {
-  /** As it is typed. There is none for what no program measures. */
-  readonly command?: string
+  /** As it is typed. */
+  readonly command: string
   readonly budgets: readonly Budget[]
   /**
    * By default it runs, and records its figures. `long` does so only with `--long`. `apart` is a test that holds the
@@ -74,7 +74,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
     ),
     { command: 'npm run laws -- --openings 20000', budgets: [documents.base, documents.forgotten, documents.openings] },
     long(bench('documents --only memory', documents.memory)),
-    { budgets: [documents.thread] },
+    bench('documents --only holds --rounds 3', documents.thread),
   ],
   reactions: [
     e2e('volume', reactions.restart),
