@@ -4,7 +4,7 @@
  *   npm run bench:documents [-- --rounds <n>] [--seconds <n>] [--warmup <n>] [--only <a,b>] [--peers <a,b>]
  *     [--documents <n>]
  *
- * `--only` names some of rate, delay, opening, holds and memory; `--peers` some of yjs and automerge. All servers and clients are processes on
+ * `--only` names some of rate, delay, opening, holds and memory; `--peers` some of yjs and automerge. Servers and clients are processes on
  * 127.0.0.1 that run all the time and are loaded in turn; the order is reversed every other round. Figures are medians of the rounds with
  * the lowest and the highest, ratios are formed within each round. Memory is that of a node with so many `--documents` at rest, beyond that
  * of an empty one; it takes some minutes, as documents are folded after a quiet minute.

@@ -1,4 +1,4 @@
-/** A node as a process, `held-node.js DIRECTORY ADDRESS`. To each message it answers with the longest its thread was held since the last. */
+/** A node as a process, `held-node.js DIRECTORY ADDRESS`. It answers each message with its thread's longest wait since the last one. */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { openNode } from '../../src/node/index.ts'
 
