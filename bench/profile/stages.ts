@@ -23,18 +23,22 @@ export const stages: readonly Stage[] = [
   {
     name: 'batch and propose',
     goalUs: 0.2,
-    files: /^src\/replica\/(?:intake|proposals|forwarder|calls|log-clock)\b/,
+    files: /^src\/replica\/\w+\/(?:intake|proposals|proposer|forwarder|calls|log-clock)\b/,
   },
   { name: 'consensus', goalUs: 0.1, files: /^consensus\// },
-  { name: 'log: records, write, witness', goalUs: 0.2, files: /^src\/storage\/log\/|^src\/replica\/log-writer\b/ },
-  { name: 'replicate: peer messages', goalUs: 0.1, files: /^src\/replica\/(?:outbox|links|peer-messages)\b/ },
+  {
+    name: 'log: records, write, witness',
+    goalUs: 0.2,
+    files: /^src\/storage\/log\/|^src\/replica\/raft\/log-writer\b/,
+  },
+  { name: 'replicate: peer messages', goalUs: 0.1, files: /^src\/replica\/\w+\/(?:outbox|links|peer-messages)\b/ },
   {
     name: 'flush: blocks, state directory',
     goalUs: 0.4,
     files:
-      /^execution\/(?:flush|blocks)\b|^src\/replica\/(?:flusher|vault)\b|^src\/storage\/(?:state|adapters\/level)\b/,
+      /^execution\/keys\/(?:flush|blocks)\b|^src\/replica\/data\/(?:flusher|vault)\b|^src\/storage\/(?:state|adapters\/level)\b/,
   },
-  { name: 'apply', goalUs: 0.7, files: /^execution\/(?!entry\b)|^src\/replica\/applier\b/ },
+  { name: 'apply', goalUs: 0.7, files: /^execution\/(?!format\/entry\b)|^src\/replica\/commands\/applier\b/ },
   { name: 'driver and other replica', goalUs: 0.1, files: /^src\/replica\/|^src\/storage\/(?!adapters)/ },
   { name: 'server: metrics, logs, health', goalUs: 0, files: /^src\/server\/|\/(?:prom-client|pino)\// },
 ]
