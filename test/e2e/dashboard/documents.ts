@@ -138,8 +138,7 @@ async function madeAgain(report: Report, stage: Stage): Promise<void> {
     })
     await tab.shows(/^saved[^]*"later"/m)
     expect((await tab.page.getByLabel('body').inputValue()) === wanted[0], 'the page has another text')
-    // Playwright passes on what the page sent just before the cut, to the real socket that is closing by then.
-    tab.expectQuiet(/^console: WebSocket is already in CLOSING/)
+    tab.expectQuiet()
   })
   await tab.close()
 }
