@@ -2,7 +2,7 @@
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import { createStreams } from '../store/streams.ts'
-import { scheduleOf } from '../sync/cron.ts'
+import { cronOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
 import { started } from './client.ts'
 import type { Client } from './client.ts'
@@ -14,7 +14,7 @@ import { connectOn } from './whole-client.ts'
 
 export const nodePlatform: Platform = {
   transport: wsTransport,
-  scheduleOf,
+  cronOf,
   streams: createStreams,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),

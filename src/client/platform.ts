@@ -22,7 +22,7 @@ export interface BarePlatform {
 
 /** And what the parts on top of a client take. */
 export interface Platform extends BarePlatform {
-  readonly scheduleOf: SyncPorts['scheduleOf']
+  readonly cronOf: SyncPorts['cronOf']
   readonly streams: (engine: Engine) => EventStreams
 }
 

@@ -1,7 +1,7 @@
 /** Clients in web pages. */
 import type { Program } from '../../execution/index.ts'
 import { lazyStreams } from '../store/index.ts'
-import { scheduleLater } from '../sync/index.ts'
+import { cronLater } from '../sync/index.ts'
 import { barePlatform } from './bare.ts'
 import type { Client } from './client.ts'
 import type { ConnectOptions } from './options.ts'
@@ -10,7 +10,7 @@ import { connectOn } from './whole-client.ts'
 
 const webPlatform: Platform = {
   ...barePlatform,
-  scheduleOf: scheduleLater,
+  cronOf: cronLater,
   streams: lazyStreams,
   openStorage: async (name) => (await import('../documents/database/index.ts')).openDatabase(name),
 }

@@ -37,7 +37,7 @@ export class WholeClient<List extends readonly Program[]> extends RemoteClient i
     const session = (this.session = this.sessions.open)
     this.sync = createSync({
       ...settings.ports,
-      ...{ engine, session, scheduleOf: platform.scheduleOf, context: systemAsyncContext },
+      ...{ engine, session, cronOf: platform.cronOf, context: systemAsyncContext },
     })
     this.programs = createPrograms<List>(engine, programs)
   }

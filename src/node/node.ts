@@ -30,7 +30,7 @@ import { nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
 import { Sessions, createLeases, createPrograms, createStore, holderMs } from '../store/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
 import { createStreams } from '../store/streams.ts'
-import { scheduleOf } from '../sync/cron.ts'
+import { cronOf } from '../sync/cron.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { atMost } from '../waiting/index.ts'
@@ -390,5 +390,5 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
 
 function syncOver(engine: Engine, session: OpenSession, { clock, scheduler, random }: ReplicaPorts): EngineSync {
   const context = systemAsyncContext
-  return createSync({ engine, session, clock, scheduler, random, holderMs, scheduleOf, context })
+  return createSync({ engine, session, clock, scheduler, random, holderMs, cronOf, context })
 }

@@ -2,13 +2,10 @@
 import { Cron } from 'croner'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { OnceOptions } from '../api/index.ts'
-import { hasCron, intervalOf } from './schedule.ts'
 import type { Schedule } from './schedule.ts'
 
-/** Makes the schedule that the options describe. Throws `InvalidArgument`. */
-export function scheduleOf(options: OnceOptions): Schedule {
-  if (!hasCron(options)) return intervalOf(options)
-  const { cron = '', timeZone = 'UTC' } = options
+/** Makes the schedule of a cron expression. Throws `InvalidArgument`. */
+export function cronOf({ cron = '', timeZone = 'UTC' }: OnceOptions): Schedule {
   try {
     const pattern = new Cron(cron, { timezone: timeZone, paused: true })
     const next: Schedule = (afterMs) => pattern.nextRun(new Date(afterMs))?.getTime()

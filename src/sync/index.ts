@@ -2,5 +2,5 @@
 export { groupOf } from './names.ts'
 export { plainSync } from './plain.ts'
 export { EngineSync, createSync } from './sync.ts'
-export { scheduleLater } from './schedule.ts'
+export { cronLater } from './schedule.ts'
 export type { SyncPorts } from './ports.ts'

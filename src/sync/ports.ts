@@ -11,8 +11,8 @@ export interface SyncPorts {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly context: AsyncContext
-  /** The times of a job: `scheduleOf` of `cron.ts`, or `scheduleLater` where every byte is loaded. */
-  readonly scheduleOf: (options: OnceOptions) => Schedule | Promise<Schedule>
+  /** The times of a cron expression: `cronOf` of `cron.ts`, or `cronLater` where every byte is loaded. */
+  readonly cronOf: (options: OnceOptions) => Schedule | Promise<Schedule>
   /** For a duration by the cluster's clock, how long it surely lasts by the local clock. */
   readonly holderMs: (ms: number) => number
 }

@@ -6,19 +6,17 @@ import { checkMs } from './names.ts'
 /** Gives the first scheduled time after `afterMs`, both in ms since 1970; undefined after the last scheduled time. */
 export type Schedule = (afterMs: number) => number | undefined
 
-/** Whether a job has a cron expression, or else an interval. Throws `InvalidArgument` if it has neither or both. */
-export function hasCron({ every, cron }: OnceOptions): boolean {
-  if ((every === undefined) !== (cron === undefined)) return cron !== undefined
-  throw new NitroError('InvalidArgument', 'a job needs `every` or `cron`, and not both')
-}
-
-/** Makes the schedule of an interval. Throws `InvalidArgument`. */
-export function intervalOf({ every }: OnceOptions): Schedule {
+/** Makes the schedule that the options describe, that of a cron expression by `cronOf`. Throws `InvalidArgument`. */
+export function scheduleOf<Cron>(options: OnceOptions, cronOf: (options: OnceOptions) => Cron): Schedule | Cron {
+  const { every, cron } = options
+  if ((every === undefined) === (cron === undefined))
+    throw new NitroError('InvalidArgument', 'a job needs `every` or `cron`, and not both')
+  if (cron !== undefined) return cronOf(options)
   const intervalMs = checkMs(every, 'every', 1) as number
   return (afterMs) => (Math.floor(afterMs / intervalMs) + 1) * intervalMs
 }
 
-/** As `scheduleOf` of `cron.ts`, which it loads with the first cron expression. So a wrong expression is told to `onError` alone. */
-export function scheduleLater(options: OnceOptions): Schedule | Promise<Schedule> {
-  return hasCron(options) ? import('./cron.ts').then(({ scheduleOf }) => scheduleOf(options)) : intervalOf(options)
+/** As `cronOf` of `cron.ts`, which it loads with the first cron expression. So a wrong expression is told to `onError` alone. */
+export async function cronLater(options: OnceOptions): Promise<Schedule> {
+  return (await import('./cron.ts')).cronOf(options)
 }

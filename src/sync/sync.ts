@@ -61,6 +61,7 @@ import { ScheduledJob } from './once.ts'
 import { checkAcquire, checkFunction, checkOptions, checkSignal, waitOver } from './options.ts'
 import type { SyncPorts } from './ports.ts'
 import { refuseReentrant, runUnder } from './reentrancy.ts'
+import { scheduleOf } from './schedule.ts'
 
 /** How many resources of a list are requested at once. */
 const pageSize = 500
@@ -158,7 +159,8 @@ export class EngineSync implements Sync {
     }
     const resource = resourceFor('once', options.name, options.namespace)
     checkAcquire({}, options)
-    return new ScheduledJob(this.acquirer, { resource, options, schedule: this.ports.scheduleOf(options), job })
+    const schedule = scheduleOf(options, this.ports.cronOf)
+    return new ScheduledJob(this.acquirer, { resource, options, schedule, job })
   }
 
   assign(options: AssignOptions, work: (item: OwnedItem) => unknown): Assignment {

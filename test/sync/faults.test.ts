@@ -7,7 +7,7 @@ import type { Engine, Lock } from '../../src/api/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { Sessions, createLeases, holderMs, put } from '../../src/store/index.ts'
-import { scheduleOf } from '../../src/sync/cron.ts'
+import { cronOf } from '../../src/sync/cron.ts'
 import { createSync } from '../../src/sync/index.ts'
 import type { EngineSync } from '../../src/sync/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
@@ -86,7 +86,7 @@ class Box {
     // Ids of acquisitions are drawn from it, and the node remembers those of earlier boxes for a while.
     const random = seededRandom(names)
     this.sync = createSync({
-      ...{ engine, session, clock: process, scheduler: process, random, holderMs, scheduleOf },
+      ...{ engine, session, clock: process, scheduler: process, random, holderMs, cronOf },
       context: systemAsyncContext,
     })
   }

@@ -5,7 +5,8 @@ import type { Assignment, OnceRun, OwnedItem } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { put } from '../../src/store/index.ts'
-import { scheduleOf } from '../../src/sync/cron.ts'
+import { cronOf } from '../../src/sync/cron.ts'
+import { scheduleOf } from '../../src/sync/schedule.ts'
 import { sharesOf } from '../../src/sync/shares.ts'
 import { World } from '../node/world.ts'
 import { members } from '../support/protocol.ts'
@@ -25,13 +26,13 @@ afterAll(async () => {
 
 describe('a schedule', () => {
   test('of an interval has its times at multiples, whenever one asks', () => {
-    const next = scheduleOf({ name: 'x', every: 60_000 })
+    const next = scheduleOf({ name: 'x', every: 60_000 }, cronOf)
     expect([next(0), next(59_999), next(60_000), next(60_001)]).toEqual([60_000, 60_000, 120_000, 120_000])
   })
 
   test('of a cron expression goes by its time zone, over a change of clocks as well', () => {
     const times = (cron: string, timeZone: string | undefined, from: string, count: number): string[] => {
-      const next = scheduleOf({ name: 'x', cron, timeZone })
+      const next = scheduleOf({ name: 'x', cron, timeZone }, cronOf)
       const out: string[] = []
       for (let at = Date.parse(from); out.length < count;) {
         at = next(at) as number
@@ -51,10 +52,12 @@ describe('a schedule', () => {
 
   test('that is none is refused', () => {
     for (const options of [{}, { every: 0 }, { every: 5, cron: '* * * * *' }, { cron: 'soon' }, { cron: '* * *' }]) {
-      expect(() => scheduleOf({ name: 'x', ...options })).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))
+      expect(() => scheduleOf({ name: 'x', ...options }, cronOf)).toThrow(
+        expect.objectContaining({ code: 'InvalidArgument' }),
+      )
     }
     const nowhere = { name: 'x', cron: '* * * * *', timeZone: 'Nowhere/None' }
-    expect(() => scheduleOf(nowhere)).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))
+    expect(() => scheduleOf(nowhere, cronOf)).toThrow(expect.objectContaining({ code: 'InvalidArgument' }))
   })
 })
 
