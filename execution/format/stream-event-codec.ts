@@ -3,8 +3,7 @@
  *
  *   event    u8 bits (1 key, 2 id, 4 buried), [blob key], [blob id], [uint sequence, uint attempts, blob reason], blob value
  */
-import { NitroError, checksum32 } from '../../base/index.ts'
-import type { ByteReader, ByteWriter } from '../../base/index.ts'
+import type { ByteWriter } from '../../base/index.ts'
 
 /** Limits of streams. They are no limits of the machine's manifest, which members compare, because flag 5 alone switches them on. */
 export const streamLimits = {
@@ -74,61 +73,4 @@ export function writeStreamRecord(writer: ByteWriter, { key, id, value, burial }
     writer.blob(burial.reason)
   }
   writer.blob(value)
-}
-
-/** Where the parts of an event lie. One object is used again for every event. */
-export class EventPlaces {
-  at = 0
-  end = 0
-  /** Where the key lies; -1 for an event without one. */
-  keyAt = -1
-  keyEnd = -1
-  /** As for the key. */
-  idAt = -1
-  idEnd = -1
-  isBuried = false
-  reasonBytes = 0
-  valueBytes = 0
-
-  /** Passes over an event. Throws `MalformedFrame`. */
-  read(reader: ByteReader): void {
-    this.at = reader.at
-    const bits = readEventBits(reader)
-    this.keyAt = this.keyEnd = this.idAt = this.idEnd = -1
-    if ((bits & eventBits.key) !== 0) {
-      const length = reader.uint()
-      this.keyAt = reader.pass(length)
-      this.keyEnd = reader.at
-    }
-    if ((bits & eventBits.id) !== 0) {
-      const length = reader.uint()
-      this.idAt = reader.pass(length)
-      this.idEnd = reader.at
-    }
-    this.isBuried = (bits & eventBits.buried) !== 0
-    this.reasonBytes = 0
-    if (this.isBuried) {
-      reader.uint()
-      reader.uint()
-      this.reasonBytes = reader.uint()
-      reader.pass(this.reasonBytes)
-    }
-    this.valueBytes = reader.uint()
-    reader.pass(this.valueBytes)
-    this.end = reader.at
-  }
-
-  /** The partition in which the event lies. */
-  partition(bytes: Uint8Array, sequence: number, partitions: number): number {
-    return this.keyAt < 0 ? sequence % partitions : checksum32(bytes, this.keyAt, this.keyEnd) % partitions
-  }
-}
-
-/** Reads the first byte of an event. Throws `MalformedFrame`. */
-export function readEventBits(reader: ByteReader): number {
-  const bits = reader.u8()
-  if (bits > (eventBits.key | eventBits.id | eventBits.buried)) {
-    throw new NitroError('MalformedFrame', `stream: an event with options ${bits}`)
-  }
-  return bits
 }

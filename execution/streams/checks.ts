@@ -1,6 +1,7 @@
 /** What names and events must be like before they enter a stream. */
 import { ByteReader, NitroError, latin1 } from '../../base/index.ts'
-import { EventPlaces, streamLimits } from '../format/stream-event-codec.ts'
+import { streamLimits } from '../format/stream-event-codec.ts'
+import { EventPlaces } from '../format/stream-record-codec.ts'
 import type { NewEvents } from './streams.ts'
 
 const event = new EventPlaces()

@@ -1,6 +1,6 @@
 /** Restores streams from stored records, which come in key order: all blocks, then of each stream its head, groups and pieces. */
 import { ByteReader, concatBytes, equalHash, latin1 } from '../../base/index.ts'
-import { EventPlaces } from '../format/stream-event-codec.ts'
+import { EventPlaces } from '../format/stream-record-codec.ts'
 import { damaged } from '../keys/record.ts'
 import { stored } from './blocks.ts'
 import type { StreamBlock } from './blocks.ts'

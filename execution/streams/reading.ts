@@ -1,7 +1,8 @@
 /** Finds the events that a read asks for, and copies them into its answer. */
 import { ByteReader } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
-import { EventPlaces, streamLimits } from '../format/stream-event-codec.ts'
+import { streamLimits } from '../format/stream-event-codec.ts'
+import { EventPlaces } from '../format/stream-record-codec.ts'
 import type { StreamReadArgs } from '../format/stream-query-codec.ts'
 import type { StreamBlock, StreamBlocks } from './blocks.ts'
 import { RunCursor } from './runs.ts'
