@@ -2,7 +2,7 @@
 import type { Value } from '../../base/index.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Dot } from '../kernel/dot.ts'
-import { allInserts, eachTarget } from '../text/effects.ts'
+import { allInserts, eachTarget, markedBy } from '../text/effects.ts'
 import type { Mark } from '../text/marks.ts'
 import type { MarkOptions } from '../text/rich-text.ts'
 import { handleAt } from './places.ts'
@@ -56,7 +56,7 @@ class SequenceRedoer {
     this.putIn([...come])
     if (source instanceof TextContent)
       for (let i = 0; i < ranges.length; i += 2)
-        for (const mark of source.markedBy(ranges[i] as number, ranges[i + 1] as number)) this.mark(source, mark)
+        for (const mark of markedBy(source, ranges[i] as number, ranges[i + 1] as number)) this.mark(source, mark)
     this.takeOut([...gone.values()])
   }
 

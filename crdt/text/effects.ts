@@ -1,6 +1,8 @@
 /** What operations did to the units of a sequence. The walker must hold the whole tree. */
+import type { Mark } from './marks.ts'
 import { opKind } from './op-log.ts'
 import type { OpLog } from './op-log.ts'
+import type { RichText } from './rich-text.ts'
 import type { Walker } from './walker.ts'
 
 /**
@@ -39,4 +41,9 @@ export function allInserts(log: OpLog, { tree }: Walker): number[] {
 export function isDecidedIn(log: OpLog, { takeBacks }: Walker, lv: number, start: number, end: number): boolean {
   const last = log.takesBack ? takeBacks.latest(lv) : lv
   return last >= start && last < end
+}
+
+/** The marks that operations with LVs in `[start, end)` made, removed, took back or brought back. */
+export function markedBy(text: RichText, start: number, end: number): Mark[] {
+  return text.marks.items.filter(({ lv }) => isDecidedIn(text.log, text.wholeTree(), lv, start, end))
 }

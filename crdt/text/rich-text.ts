@@ -8,7 +8,6 @@ import type { GroundLvs, NameRun } from '../graph/ground.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Anchor } from './anchors.ts'
 import { endAnchor, startAnchor } from './anchors.ts'
-import { isDecidedIn } from './effects.ts'
 import type { Forgotten } from './erasure.ts'
 import type { LvOf } from './exchange.ts'
 import type { Marked } from './followed.ts'
@@ -43,7 +42,7 @@ export interface ReadRichText extends ReadOperations<Uint8Array | Uint16Array> {
 const nothing = { marks: new Map<string, Value>(), many: new Map<string, never[]>() }
 
 export class RichText extends TextSequence implements Marked {
-  private readonly marks = new SideLog<Mark>()
+  readonly marks: SideLog<Mark> = new SideLog()
   /** Created when marks are first followed. */
   private followed: FollowedMarks | undefined
 
@@ -93,11 +92,6 @@ export class RichText extends TextSequence implements Marked {
     const index = this.marks.lvs.floor(lv)
     const mark = this.marks.items[index]
     return mark?.lv === lv && mark.name?.rid === name.rid && mark.name.seq === name.seq ? mark : undefined
-  }
-
-  /** The marks that operations with LVs in `[start, end)` made, removed, took back or brought back. */
-  markedBy(start: number, end: number): Mark[] {
-    return this.marks.items.filter(({ lv }) => isDecidedIn(this.log, this.wholeTree(), lv, start, end))
   }
 
   /** The marked stretches, in order. */

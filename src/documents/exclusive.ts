@@ -1,10 +1,11 @@
 /** Changes of a document that are made only if nobody else changes it in between. */
-import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
+import { NitroError, fraction, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, ReadOptions, RequestOptions } from '../api/index.ts'
+import { pause } from '../waiting/index.ts'
 import type { Anchoring } from './anchoring.ts'
 import { checkFunction, checkRequest, runChange } from './checks.ts'
 import type { OpeningParts } from './live.ts'
-import { Turns, pauseAmongMany } from './patience.ts'
+import type { DocumentPorts } from './sender.ts'
 
 const attemptsMax = 100
 
@@ -87,6 +88,29 @@ export class Exclusive {
         // The answer is lost, but the log knows a change that it has: ask once more.
         if (error.code !== 'SessionEvicted' && error.code !== 'Superseded') throw error
       }
+    }
+  }
+}
+
+/** After so many lost attempts: whoever lost more often leaves the others more time. */
+async function pauseAmongMany(ports: DocumentPorts, attempts: number): Promise<void> {
+  if (attempts > 2) await pause(ports.scheduler, fraction(ports.random) * Math.min(500, 25 * attempts))
+}
+
+/** Works that are done one after the other. */
+class Turns {
+  private last: Promise<void> = Promise.resolve()
+
+  /** Does `work` after all earlier ones. `wait` may give up waiting for them. */
+  async take<T>(wait: (before: Promise<void>) => Promise<void>, work: () => Promise<T>): Promise<T> {
+    const before = this.last
+    let done: () => void = () => undefined
+    this.last = new Promise((resolve) => (done = resolve))
+    try {
+      await wait(before)
+      return await work()
+    } finally {
+      void before.then(done)
     }
   }
 }

@@ -1,33 +1,10 @@
 /** Waiting, by the ports of whoever owns the time. */
-import { NitroError, fraction, isNitroError } from '../../base/index.ts'
-import { inTime, pause } from '../waiting/index.ts'
+import { NitroError, isNitroError } from '../../base/index.ts'
+import { inTime } from '../waiting/index.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const pauseMinMs = 50
 const pauseMaxMs = 10_000
-
-/** After so many lost attempts: whoever lost more often leaves the others more time. */
-export async function pauseAmongMany(ports: DocumentPorts, attempts: number): Promise<void> {
-  if (attempts > 2) await pause(ports.scheduler, fraction(ports.random) * Math.min(500, 25 * attempts))
-}
-
-/** Works that are done one after the other. */
-export class Turns {
-  private last: Promise<void> = Promise.resolve()
-
-  /** Does `work` after all earlier ones. `wait` may give up waiting for them. */
-  async take<T>(wait: (before: Promise<void>) => Promise<void>, work: () => Promise<T>): Promise<T> {
-    const before = this.last
-    let done: () => void = () => undefined
-    this.last = new Promise((resolve) => (done = resolve))
-    try {
-      await wait(before)
-      return await work()
-    } finally {
-      void before.then(done)
-    }
-  }
-}
 
 /** Repeats something until it succeeds, with growing pauses. */
 export class Persistence {
