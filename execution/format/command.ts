@@ -84,10 +84,10 @@ const builtinCodes = new Map<string, { readonly program: number; readonly method
     { program: builtins[name], methods: new Map(Object.entries(methodCodes[name])) },
   ]),
 )
-const methodCounts = byCode((name) => Object.keys(methodCodes[name]).length)
+const methodCounts = /* @__PURE__ */ byCode((name) => Object.keys(methodCodes[name]).length)
 
 /** The flag that must be in force before a command of a program may be in the log, by the program's code; 0 for none. */
-export const flagOfProgram: readonly number[] = byCode((name) => programFlags[name])
+export const flagOfProgram: readonly number[] = /* @__PURE__ */ byCode((name) => programFlags[name])
 
 /** Makes a command execute at most once, however often it is sent. */
 export interface SessionHeader {
@@ -257,7 +257,7 @@ export function checkCommand(bytes: Uint8Array): CommandHeader {
   }
   return checked
 }
-const checked = new CommandHeader()
+const checked = /* @__PURE__ */ new CommandHeader()
 
 /** A decoded command, for tools and tests; names of built-ins are resolved. Throws as {@link decodeCommandHeader}. */
 export function decodeCommand(bytes: Uint8Array): Command {

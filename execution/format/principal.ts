@@ -14,7 +14,7 @@ export interface Principal {
 }
 
 /** Nobody in particular: a caller that has shown neither token nor password. */
-export const anonymous: Principal = Object.freeze({ user: '', authRevision: 0 })
+export const anonymous: Principal = /* @__PURE__ */ Object.freeze({ user: '', authRevision: 0 })
 
 /** A user, nobody in particular, or the owner of the process itself, who may do everything. */
 export type Caller = Principal | 'owner'

@@ -15,7 +15,7 @@ export function encodeSessionArgs(session: Uint8Array): Uint8Array {
   return session.slice()
 }
 
-const header = new CommandHeader()
+const header = /* @__PURE__ */ new CommandHeader()
 
 /** An `open` that says how often sessions were used before it was asked for. Any other command stays as it is. */
 export function datedOpen(command: Uint8Array, uses: number): Uint8Array {
