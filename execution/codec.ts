@@ -1,4 +1,7 @@
-/** The codecs and limits that a client needs to speak to the machine, without the machine itself. */
+/**
+ * The codecs and limits that a client needs to speak to the machine, without the machine itself. What web pages load later is not
+ * listed here: `format/document-codec.ts` and `format/stream-query-codec.ts`.
+ */
 export { answerBytes, answerLength, writeAnswer } from './format/answer-codec.ts'
 export type { Answer } from './format/answer-codec.ts'
 export {
@@ -39,8 +42,6 @@ export {
 export type { Command, SessionHeader } from './format/command.ts'
 export { cutReads, withReads } from './format/cut-reads.ts'
 export type { CutRead, RangeAnswer } from './format/cut-reads.ts'
-export * from './format/document-codec.ts'
-export { documentBounds, documentNames, documentsBounds, readDocumentKey } from './format/document-key.ts'
 export { decodeEvents, writeEvent } from './format/event-codec.ts'
 export type { DecodedEvent, DecodedRevision } from './format/event-codec.ts'
 export { EntryBuilder, entryHeaderBytes, forEachCommandOf, readEntryHeader, stampEntry } from './format/entry.ts'

@@ -17,6 +17,7 @@ export { authFlag, documentsFlag, flagsUpTo, knownFlags, streamsFlag, trustFlag 
 export type { Flag } from './format/flags.ts'
 export { Machine } from './machine/machine.ts'
 export type { AnswerSink, Flush, MachineOptions } from './machine/machine-types.ts'
+export * from './format/document-codec.ts'
 export * from './format/stream-query-codec.ts'
 export type { StreamSizes } from './streams/streams.ts'
 export { trustLimits } from './format/trust-limits.ts'

@@ -69,6 +69,7 @@ const besides = new Set([
   ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
   ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
   ...[
+    'execution/format/document-codec.ts',
     'execution/format/stream-query-codec.ts',
     'src/service/tools.ts',
     'src/service/gateway.ts',
@@ -277,8 +278,9 @@ describe('the client', () => {
     String.raw`^(?:consensus/(?!.*codec\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
   )
   const serverPackages = new Set(['classic-level', 'pino', 'prom-client', 'commander'])
-  // Compressed. What comes with the first document is over its budget; this keeps it from growing.
-  const documentsBytesMax = 65_000
+  // Compressed. The first load is within its budget and what comes with the first document is over; these keep both from growing.
+  const firstBytesMax = 58_300
+  const documentsBytesMax = 64_400
 
   test.skipIf(!existsSync(join(root, entry)))('bundled, it holds no consensus, storage, replica or node', async () => {
     const { metafile } = await build({
@@ -310,8 +312,9 @@ describe('the client', () => {
     const held = first.flatMap((path) => heldIn(outputs[path]))
     expect(held).toContain('src/client/web-client.ts')
     expect(held.filter((path) => serverOnly.test(path) || /\b(?:croner|ws|msgpackr)\b/.test(path))).toEqual([])
+    expect(held.filter((path) => /^(?:base\/hash|execution\/format\/document-.*)\.ts$/.test(path))).toEqual([])
     expect(Object.values(outputs).flatMap(heldIn).join(' ')).toContain('croner')
-    expect(sizeOf(first)).toBeLessThan(sizes.client.limit * 1000)
+    expect(sizeOf(first)).toBeLessThan(Math.min(firstBytesMax, sizes.client.limit * 1000))
   })
 
   test('in a web page the first document loads at most 65 KB, without what only devices, refused changes and servers need', async () => {
@@ -320,6 +323,7 @@ describe('the client', () => {
     expect(held).toContain('crdt/doc/plain-doc.ts')
     const later = [
       /^crdt\/doc\/(?:doc|redo.*|patches-between|ledger.*|difference)\.ts$/,
+      /^crdt\/(?:text|list)\/effects\.ts$/,
       /^src\/documents\/(?:remake|device\/(?:shelf|kept|memory)|observe|fold.*)\.ts$/,
     ]
     expect(held.filter((path) => later.some((one) => one.test(path)))).toEqual([])

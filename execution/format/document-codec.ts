@@ -16,6 +16,8 @@ import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../ba
 import type { DecodedEvent } from './event-codec.ts'
 import { readDocumentKey } from './document-key.ts'
 
+export { documentBounds, documentNames, documentsBounds, readDocumentKey } from './document-key.ts'
+
 /** What the bytes of a document are. */
 export const documentKinds = { nitro: 1, yjs: 2 } as const
 

@@ -4,8 +4,8 @@
  */
 import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { Doc, DocOptions } from '../../crdt/document.ts'
-import { documentLimits } from '../../execution/codec.ts'
-import type { DocumentState } from '../../execution/codec.ts'
+import { documentLimits } from '../../execution/format/document-codec.ts'
+import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions, Receipt, RefusedChange } from '../api/index.ts'
 import { loadAgain } from './again.ts'
 import type { Initial } from './initial.ts'

@@ -1,6 +1,6 @@
 /** What programs give: options, and functions that change a document. Web pages load this, so it says little. */
 import { NitroError } from '../../base/index.ts'
-import { documentLimits } from '../../execution/codec.ts'
+import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { DocumentOptions, RequestOptions } from '../api/index.ts'
 
 function check(isSound: boolean, message: string): void {

@@ -1,6 +1,7 @@
 /** The documents of a store, over any engine. */
 import { ByteReader, NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
-import { defaultLimits, encodeDocumentKey } from '../../execution/codec.ts'
+import { defaultLimits } from '../../execution/codec.ts'
+import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type {
   BytesLike,
   DocumentEntry,

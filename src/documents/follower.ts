@@ -1,6 +1,6 @@
 /** Follows a document by a watch from a revision on. When too much has come since, it is for its owner to read the document instead. */
 import { fromLatin1, isNitroError } from '../../base/index.ts'
-import { documentBounds, documentEventOf } from '../../execution/codec.ts'
+import { documentBounds, documentEventOf } from '../../execution/format/document-codec.ts'
 import type { Engine, WatchDelivery, WatchHandle } from '../api/index.ts'
 
 /** The owner of a follower. */

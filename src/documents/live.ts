@@ -4,7 +4,7 @@
  */
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Doc } from '../../crdt/document.ts'
-import type { DocumentState } from '../../execution/codec.ts'
+import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type {
   DocumentChange,
   DocumentChanges,

@@ -12,8 +12,14 @@ import {
   encodeDocumentList,
   encodeDocumentRead,
   encodeMergeArgs,
-} from '../../execution/codec.ts'
-import type { DocumentList, DocumentState, DocumentUpdate, MergeArgs, MergeResult } from '../../execution/codec.ts'
+} from '../../execution/format/document-codec.ts'
+import type {
+  DocumentList,
+  DocumentState,
+  DocumentUpdate,
+  MergeArgs,
+  MergeResult,
+} from '../../execution/format/document-codec.ts'
 import type { Engine, ReadOptions, RequestOptions } from '../api/index.ts'
 
 /** Names of documents are bytes as latin1, here and in all of this folder. */

@@ -2,7 +2,7 @@
 import { fromLatin1, isNitroError, latin1, text, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/document.ts'
 import type { Patch } from '../../crdt/index.ts'
-import { documentBounds, documentEventOf, documentsBounds } from '../../execution/codec.ts'
+import { documentBounds, documentEventOf, documentsBounds } from '../../execution/format/document-codec.ts'
 import type { Engine, RequestOptions, Store } from '../api/index.ts'
 import { DocumentLog, openState } from './log.ts'
 

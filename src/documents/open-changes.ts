@@ -5,7 +5,7 @@
  */
 import { updateOfLast } from '../../crdt/document.ts'
 import type { Doc } from '../../crdt/document.ts'
-import { documentLimits } from '../../execution/codec.ts'
+import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { Journal } from './device/journal.ts'
 import type { ChangeReceipt } from './receipt.ts'
 

@@ -2,12 +2,15 @@
 import { equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
 import { Redoer, patchesBetween, redo } from '../../crdt/again.ts'
 import type { Doc } from '../../crdt/document.ts'
-import { documentLimits } from '../../execution/codec.ts'
-import type { DocumentState } from '../../execution/codec.ts'
+import { documentLimits } from '../../execution/format/document-codec.ts'
+import type { DocumentState } from '../../execution/format/document-codec.ts'
 import { Exclusive } from './exclusive.ts'
 import { openState } from './log.ts'
 import type { DocumentLog } from './log.ts'
 import type { OpenChange, Writer } from './open-changes.ts'
+
+// Documents are loaded before this. Listed here, bundlers keep them in one piece, which compresses better.
+export * from './index.ts'
 
 /** A document knows the event counts of at least so many writers. Only beyond that it forgets some, so that it can't tell what it has. */
 const knownWriters = 1_000

@@ -9,8 +9,9 @@ import {
   documentKinds,
   writeDocumentState,
   writeDocuments,
-} from '../../execution/codec.ts'
-import type { DecodedEvent, DecodedRevision, DocumentUpdate, MergeArgs } from '../../execution/codec.ts'
+} from '../../execution/format/document-codec.ts'
+import type { DecodedEvent, DecodedRevision } from '../../execution/codec.ts'
+import type { DocumentUpdate, MergeArgs } from '../../execution/format/document-codec.ts'
 import { baseKey, holdKey, updateKey } from '../../execution/format/document-key.ts'
 import type { Engine, WatchHandle, WatchListener, WatchRequest } from '../../src/api/index.ts'
 import { again, provideAgain } from '../../src/documents/device/upkeep.ts'

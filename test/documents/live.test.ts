@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { NitroError } from '../../base/index.ts'
 import { isNitroError, utf8 } from '../../base/index.ts'
-import { encodeDocumentRead } from '../../execution/codec.ts'
+import { encodeDocumentRead } from '../../execution/format/document-codec.ts'
 import type { DocumentChange, DocumentChanges, Engine, LiveDocument } from '../../src/api/index.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'

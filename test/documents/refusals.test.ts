@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { Ledger } from '../../crdt/index.ts'
-import type { MergeArgs } from '../../execution/codec.ts'
+import type { MergeArgs } from '../../execution/format/document-codec.ts'
 import type { LiveDocument, Receipt, RefusedChange } from '../../src/api/index.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'

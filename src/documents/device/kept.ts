@@ -1,6 +1,6 @@
 /** A prefix that a device keeps: all its documents are brought, and brought again after changes. */
 import { fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
-import { documentEventOf, documentsBounds } from '../../../execution/codec.ts'
+import { documentEventOf, documentsBounds } from '../../../execution/format/document-codec.ts'
 import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { Keeper } from './keeper.ts'
