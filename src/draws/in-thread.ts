@@ -1,0 +1,30 @@
+/**
+ * The port over the real curve, in the caller's thread, which waits for milliseconds at each step. A node runs it in
+ * `worker.ts`.
+ */
+import { NitroError } from '../../base/index.ts'
+import type { Sharing } from '../../base/index.ts'
+import { deal, join, judge } from './dealing.ts'
+import { Commitments } from './polynomial.ts'
+import { Signing } from './signing.ts'
+
+export function inThreadSharing(): Sharing {
+  const known = new Commitments()
+  const signing = new Signing(known)
+  let isClosed = false
+  const run = async <Outcome>(step: () => Outcome): Promise<Outcome> => {
+    if (isClosed) throw new NitroError('Closed', 'the node is stopping')
+    return step()
+  }
+  return {
+    open: () => run(() => undefined),
+    deal: (task) => run(() => deal(task)),
+    judge: (task) => run(() => judge(task, known)),
+    join: (task) => run(() => join(task, known)),
+    parts: (task) => run(() => signing.parts(task)),
+    combine: (task) => run(() => signing.combine(task)),
+    close() {
+      isClosed = true
+    },
+  }
+}

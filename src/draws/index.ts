@@ -1,0 +1,7 @@
+/**
+ * `nitrostate/draws`: checks draws and beacons offline, in Node and in browsers. It needs the package `@noble/curves`.
+ */
+export { verifyBeacon } from './beacon.ts'
+export type { Beacon, BeaconChain } from './beacon.ts'
+export { keyOfProof, pick, verifyDraw } from './verify.ts'
+export type { ShownDraw } from './verify.ts'

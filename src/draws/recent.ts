@@ -1,0 +1,25 @@
+/**
+ * Results that are dear to compute, by the bytes that they were computed from. The one that was used longest ago goes
+ * first.
+ */
+import { latin1 } from '../../base/index.ts'
+
+export class Recent<Value> {
+  private readonly values = new Map<string, Value>()
+  private readonly capacity: number
+  private readonly compute: (bytes: Uint8Array) => Value
+
+  constructor(capacity: number, compute: (bytes: Uint8Array) => Value) {
+    this.capacity = capacity
+    this.compute = compute
+  }
+
+  of(bytes: Uint8Array): Value {
+    const key = latin1(bytes)
+    const value = this.values.get(key) ?? this.compute(bytes)
+    this.values.delete(key)
+    this.values.set(key, value)
+    if (this.values.size > this.capacity) this.values.delete(this.values.keys().next().value as string)
+    return value
+  }
+}

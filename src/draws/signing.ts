@@ -1,0 +1,95 @@
+/**
+ * Signing with shares (Boldyreva, 2003), arranged so that combining costs little.
+ *
+ * A part is the hashed name times `share / (count! · h)`, where h is what clearing the cofactor multiplies by. The
+ * combiner takes each part times `count!` and Lagrange's weight, which is a small whole number, and clears the cofactor
+ * of the sum. That gives the signature, and puts it in the group whatever the parts were: what a liar adds from outside
+ * the group vanishes, so no part needs a check of its own.
+ *
+ * One pairing verifies all signatures of a task, as a sum with random weights (Bellare, Garay and Rabin, 1998). False
+ * ones pass with a chance of 2^-64. If the sum is false, then so is the same sum of some place's parts.
+ */
+import { normalizeZ } from '@noble/curves/abstract/curve.js'
+import { bytesToNumberBE, randomBytes } from '@noble/curves/utils.js'
+import { assert, concatBytes, present, sharedKeyBytes } from '../../base/index.ts'
+import type { CombineTask, Combined, PartsTask } from '../../base/index.ts'
+import {
+  Fr,
+  G1,
+  cofactorCleared,
+  coordinatesBytes,
+  hashToG1,
+  readCoordinates,
+  readScalar,
+  verifierOf,
+  weighted,
+  writeCoordinates,
+  writeSignature,
+} from './curve.ts'
+import type { G2, Verifier } from './curve.ts'
+import { drawSuite } from './encoding.ts'
+import { keyAt, productOf, weightsAt } from './polynomial.ts'
+import type { Commitments } from './polynomial.ts'
+import { Recent } from './recent.ts'
+
+/** A member that is asked makes its parts and soon combines them. Some tasks may come between. */
+const namesKept = 512
+const keysKept = 2
+const weightBytes = 8
+
+export class Signing {
+  private readonly known: Commitments
+  private readonly hashed = new Recent(namesKept, (name) => hashToG1(name, drawSuite))
+  private readonly verifiers: Recent<Verifier>
+
+  constructor(known: Commitments) {
+    this.known = known
+    this.verifiers = new Recent(keysKept, (key) => verifierOf(this.read(key)[0]))
+  }
+
+  parts({ share, count, names }: PartsTask): Uint8Array {
+    const secret = present(readScalar(share), 'the share to sign with')
+    const factor = Fr.div(secret, Fr.mul(factorial(count), cofactorCleared))
+    return concatBytes(names.map((name) => writeCoordinates(this.hashed.of(name).multiply(factor))))
+  }
+
+  combine({ commitments, count, names, parts }: CombineTask): Combined {
+    const points = this.read(commitments)
+    const places = parts.map(({ place }) => place)
+    assert(places.length === points.length && Math.max(...places) <= count, 'parts are of a threshold of holders')
+    const scale = factorial(count)
+    const weights = weightsAt(places).map((weight) => Fr.mul(weight, scale))
+
+    const rows = parts.map((given) => readParts(given.parts, names.length))
+    if (!rows.every((row) => row !== undefined)) return { wrong: places.filter((_, i) => rows[i] === undefined) }
+    if (names.length === 0) return { signatures: [] }
+    const column = (name: number): G1[] => rows.map((row) => row[name] as G1)
+    const signatures = names.map((_, name) => weighted(column(name), weights).clearCofactor())
+
+    const random = names.map((_, i) => (i === 0 ? 1n : 1n + bytesToNumberBE(randomBytes(weightBytes))))
+    const hashes = names.map((name) => this.hashed.of(name))
+    const hashed = weighted(hashes, random)
+    if (this.verifiers.of(commitments.subarray(0, sharedKeyBytes))(weighted(signatures, random), hashed)) {
+      return { signatures: normalizeZ(G1, signatures).map(writeSignature) }
+    }
+    const sums = rows.map((row) => weighted(row, random).clearCofactor().multiplyUnsafe(scale))
+    return { wrong: places.filter((place, i) => !verifierOf(keyAt(points, place))(sums[i] as G1, hashed)) }
+  }
+
+  private read(commitments: Uint8Array): [G2, ...G2[]] {
+    return present(this.known.read(commitments), 'a commitment of the sharing')
+  }
+}
+
+function factorial(count: number): bigint {
+  return productOf(Array.from({ length: count }, (_, i) => i + 1))
+}
+
+/** Undefined unless the bytes are that many points on the curve. */
+function readParts(bytes: Uint8Array, count: number): G1[] | undefined {
+  if (bytes.length !== count * coordinatesBytes) return undefined
+  const points = Array.from({ length: count }, (_, i) =>
+    readCoordinates(bytes.subarray(i * coordinatesBytes, (i + 1) * coordinatesBytes)),
+  )
+  return points.every((point) => point !== undefined) ? points : undefined
+}

@@ -1,0 +1,55 @@
+/** The mathematics of draws in a thread of its own. Only that thread loads `@noble/curves`. */
+import { NitroError, messageOf } from '../../base/index.ts'
+import type { Sharing } from '../../base/index.ts'
+import { NotStarted, TaskThread } from './task-thread.ts'
+import type { ThreadOptions, Work } from './task-thread.ts'
+
+const work: Work = {
+  name: 'nitrostate draws',
+  does: 'computes draws',
+  path: 'draws/worker',
+  // A task takes less than a second, but the thread gives way to all others.
+  taskMs: 60_000,
+  // Little lives long here. Without a limit, the space for young objects alone would grow to most of what the thread
+  // may take.
+  resourceLimits: { maxYoungGenerationSizeMb: 6, maxOldGenerationSizeMb: 48 },
+}
+
+/** The thread starts at the first use. After `close`, all methods reject with `Closed`. */
+export function threadSharing(options: ThreadOptions): Sharing {
+  const thread = new TaskThread(work, options)
+  async function run<Answer>(step: keyof Sharing, task: object): Promise<Answer> {
+    const own = copyOf(task)
+    try {
+      return await thread.run(() => [[step, own]])
+    } catch (error) {
+      if (error instanceof NitroError && error.code === 'Internal') {
+        options.logger.warn({ step, reason: messageOf(error) }, 'a step of a draw failed')
+      }
+      throw error
+    }
+  }
+  return {
+    open: () => thread.open().then(() => undefined, reasonOf),
+    deal: (task) => run('deal', task),
+    judge: (task) => run('judge', task),
+    join: (task) => run('join', task),
+    parts: (task) => run('parts', task),
+    combine: (task) => run('combine', task),
+    close: () => thread.close(),
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (!(error instanceof NotStarted)) throw error
+  const isMissing = error.reason.startsWith("Cannot find package '@noble/curves'")
+  return isMissing ? 'the package @noble/curves is not installed' : (error.message.split('\n')[0] as string)
+}
+
+/** Bytes are often a view of a whole frame or entry, all of which would be posted with them. */
+function copyOf(value: unknown): unknown {
+  if (value instanceof Uint8Array) return new Uint8Array(value)
+  if (Array.isArray(value)) return value.map(copyOf)
+  if (typeof value !== 'object' || value === null) return value
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, copyOf(field)]))
+}
