@@ -92,9 +92,15 @@ async function madeAgain(report: Report, stage: Stage): Promise<void> {
   const tab = await stage.open(site)
   const sockets: WebSocketRoute[] = []
   let isCut = false
-  await tab.page.routeWebSocket(/v1\/link/, (socket) =>
-    isCut ? socket.close() : void sockets.push(socket.connectToServer()),
-  )
+  await tab.page.routeWebSocket(/v1\/link/, async (socket) => {
+    if (isCut) return socket.close()
+    const server = socket.connectToServer()
+    sockets.push(server)
+    // Left to itself, Playwright passes on what the page sent before it heard of the cut, to a real socket that is closing by then.
+    socket.onMessage((message) => {
+      if (!isCut) server.send(message)
+    })
+  })
   await tab.go('#/data/documents?key=plans/all')
   await tab.page.reload()
 
