@@ -7,6 +7,7 @@ import { boundsOf } from '../format/bounds.ts'
 import {
   byCode,
   documentMethods,
+  drawMethods,
   kvMethods,
   leaseMethods,
   streamMethods,
@@ -15,6 +16,7 @@ import {
 } from '../format/command.ts'
 import type { Builtin, CommandHeader } from '../format/command.ts'
 import { decodeDocumentKey, decodeMergeArgs } from '../format/document-codec.ts'
+import { drawnKey } from '../format/draw-codec.ts'
 import { readKeyRange } from '../format/kv-codec.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
@@ -48,6 +50,7 @@ export class CommandGate {
       trust: (caller, method, reader) => this.trust(caller, method, reader),
       documents: (caller, method, reader) => this.documents(caller, method, reader),
       streams: (caller, method, reader) => this.streams(caller, method, reader),
+      draws: (caller, method, reader) => this.draws(caller, method, reader),
     }
     this.byCode = byCode((name) => checks[name])
   }
@@ -151,6 +154,11 @@ export class CommandGate {
     const { stream, held } = method === streamMethods.move ? decodeMoveArgs(reader) : decodeBuryArgs(reader)
     this.gate.key(caller, 'read', streamPermissionKey(latin1(stream)))
     if (held !== undefined) this.gate.key(caller, 'read', resourcePermissionKey(held))
+  }
+
+  /** A draw counts as the key of its name. All else is signed by members, which nodes check before it enters the log. */
+  private draws(caller: KnownCaller, method: number, reader: ByteReader): void {
+    if (method === drawMethods.draw) this.gate.key(caller, 'write', drawnKey(reader.raw(reader.remaining)))
   }
 
   private sync(caller: KnownCaller, method: number, reader: ByteReader): void {

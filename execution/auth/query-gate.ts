@@ -3,6 +3,7 @@ import { ByteReader, latin1, prefixEnd } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import { builtins } from '../format/command.ts'
 import { decodeDocumentList, decodeDocumentRead } from '../format/document-codec.ts'
+import { drawnKey } from '../format/draw-codec.ts'
 import { decodeHistoryArgs, decodeRangeArgs } from '../format/kv-codec.ts'
 import { readResource } from '../format/sync-codec.ts'
 import { firstUserKey } from '../format/reserved.ts'
@@ -36,6 +37,7 @@ export class QueryGate {
     else if (program === 'auth') this.auth(caller, method, args)
     else if (program === 'documents') this.documents(caller, method, args)
     else if (program === 'streams') this.streams(caller, method, args)
+    else if (program === 'draws') this.draws(caller, method, args)
   }
 
   private kv(caller: KnownCaller, method: string, args: Uint8Array): void {
@@ -66,6 +68,12 @@ export class QueryGate {
     if (method !== 'list') return this.gate.key(caller, 'read', streamPermissionKey(name))
     const start = streamsPermissionPrefix(name)
     this.gate.range(caller, 'read', start, prefixEnd(start))
+  }
+
+  /** To ask for a value is part of drawing it. The key is public. */
+  private draws(caller: KnownCaller, method: string, args: Uint8Array): void {
+    if (method === 'value') this.gate.key(caller, 'write', drawnKey(args))
+    else this.gate.user(caller)
   }
 
   private sync(caller: KnownCaller, method: string, args: Uint8Array): void {

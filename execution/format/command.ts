@@ -19,10 +19,10 @@ export const sessionIdBytes = 16
 /** Bits of a command's first byte. */
 const commandFlags = { session: 1, caller: 2 } as const
 
-const { kv, session, lease, sync, system, auth, trust, documents, streams } = programNumbers
+const { kv, session, lease, sync, system, auth, trust, documents, streams, draws } = programNumbers
 
 /** The built-in programs of this release by code. */
-export const builtins = { kv, session, lease, sync, system, auth, trust, documents, streams } as const
+export const builtins = { kv, session, lease, sync, system, auth, trust, documents, streams, draws } as const
 
 /** The name of a built-in program. */
 export type Builtin = keyof typeof builtins
@@ -59,6 +59,9 @@ export const documentMethods = { merge: 1, delete: 2, hold: 3, fold: 4 } as cons
 /** Methods of the streams program by code. */
 export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5 } as const
 
+/** Methods of the draws program by code. `speak` is whatever a member says in the present phase of a round. */
+export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, settle: 6 } as const
+
 const methodCodes: Readonly<Record<Builtin, Readonly<Record<string, number>>>> = {
   kv: kvMethods,
   session: sessionMethods,
@@ -69,6 +72,7 @@ const methodCodes: Readonly<Record<Builtin, Readonly<Record<string, number>>>> =
   trust: trustMethods,
   documents: documentMethods,
   streams: streamMethods,
+  draws: drawMethods,
 }
 
 /** Makes a list in which a program's code finds what `make` made for it; 0 for codes that no program has. */

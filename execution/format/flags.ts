@@ -29,6 +29,9 @@ export const documentsFlag = flagNumbers.documents
 /** Streams of events, with groups. */
 export const streamsFlag = flagNumbers.streams
 
+/** Draws, and the dealing of their key. */
+export const drawsFlag = flagNumbers.draws
+
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
@@ -39,6 +42,7 @@ export const knownFlags: readonly Flag[] = [
   { number: trustFlag, summary: 'The cluster can have an authority, which invites, certifies and revokes.' },
   { number: documentsFlag, summary: 'The log takes documents that many change at once, and their folds.' },
   { number: streamsFlag, summary: 'The log takes events of streams and the places of groups, also in transactions.' },
+  { number: drawsFlag, summary: 'The log takes draws, and what members say when they deal the key of draws.' },
 ]
 
 /** The numbers of the flags that this release knows, up to `last`. */

@@ -27,6 +27,8 @@ export interface MachineOptions {
   readonly opensOnce?: boolean | undefined
   /** Other sizes for streams, for tests; the same on every node of the cluster. */
   readonly streamSizes?: Partial<StreamSizes> | undefined
+  /** Another limit for the names of draws, for tests; the same on every node of the cluster. */
+  readonly drawNamesMax?: number | undefined
   /** Bytes of stored blocks kept in memory; local to this node. Default 16 MiB. */
   readonly cacheBytes?: number
   /** Bytes of superseded records tolerated on disk beyond the size of the live ones; local to this node. Default 1 MiB. */

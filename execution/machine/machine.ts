@@ -67,6 +67,7 @@ export class Machine {
   private readonly retention: Parts['retention']
   readonly documents: Parts['documents']
   readonly streams: Parts['streams']
+  readonly draws: Parts['draws']
   private readonly parts: Parts
   private readonly garbageBytes: number
   private loader: Loader | undefined
@@ -90,6 +91,7 @@ export class Machine {
     this.state = parts.state
     this.documents = parts.documents
     this.streams = parts.streams
+    this.draws = parts.draws
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases

@@ -2,6 +2,7 @@
 import type { KvChange } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { Documents } from '../documents/documents.ts'
+import { Draws } from '../draws/draws.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { checkedCapacity } from '../keys/capacity.ts'
@@ -24,6 +25,7 @@ export interface Parts {
   readonly state: State
   readonly documents: Documents
   readonly streams: Streams
+  readonly draws: Draws
   readonly sessions: Sessions
   readonly leases: Leases
   readonly retention: Retention
@@ -45,7 +47,8 @@ export function partsOf(options: MachineOptions, limits: MachineLimits, readBloc
   const sessions = new Sessions(limits, capacity)
   sessions.opensOnce = options.opensOnce ?? false
   const streams = new Streams(readBlock, cacheBytes / 8, options.streamSizes)
-  return { state, documents, streams, sessions, leases, retention, sync, limits }
+  const draws = new Draws(state, options.drawNamesMax)
+  return { state, documents, streams, draws, sessions, leases, retention, sync, limits }
 }
 
 interface Rights {

@@ -10,6 +10,8 @@ import { queryAuth, runAuth } from './auth.ts'
 import { runTrust } from './trust.ts'
 import { listDocuments, readDocument } from './document-queries.ts'
 import { runDocuments } from './documents.ts'
+import { queryDraws, runDraws } from './draws.ts'
+import type { Draws } from '../draws/draws.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from './kv.ts'
 import { listLeases, runLease, timeToLive } from './lease.ts'
 import { runSession } from './session.ts'
@@ -20,7 +22,7 @@ import { runSync } from './sync.ts'
 import { activate } from './system.ts'
 import { kvRemove, kvTxn, kvWrite } from './txn.ts'
 import type { TxnContext } from './txn.ts'
-import { documentsFlag, groundFlag, streamsFlag } from '../format/flags.ts'
+import { documentsFlag, drawsFlag, groundFlag, streamsFlag } from '../format/flags.ts'
 import { errorResult } from '../format/result.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 
@@ -30,20 +32,22 @@ interface Rights {
   readonly trust: Trust
 }
 
+type Context = TxnContext & { readonly draws: Draws }
+
 /** Whether a command names the owner as its caller. */
 function isOwners({ callerAt, callerEnd }: CommandHeader): boolean {
   return callerAt >= 0 && callerAt === callerEnd
 }
 
 export class Builtins {
-  private readonly context: TxnContext
+  private readonly context: Context
   private readonly sessions: Sessions
   private readonly activation: Activation
   private readonly rights: Rights
   private readonly lends: boolean
 
   /** With `lends`, the next query may overwrite the answer of the query before. */
-  constructor(context: TxnContext, sessions: Sessions, activation: Activation, rights: Rights, lends = false) {
+  constructor(context: Context, sessions: Sessions, activation: Activation, rights: Rights, lends = false) {
     this.lends = lends
     this.rights = rights
     this.context = context
@@ -74,6 +78,8 @@ export class Builtins {
         return runDocuments(this.context, method, entry, argsAt, argsEnd)
       case builtins.streams:
         return runStreams(this.context, method, entry, argsAt, argsEnd)
+      case builtins.draws:
+        return runDraws(this.context.draws, method, entry.subarray(argsAt, argsEnd))
       default:
         return runSession(this.sessions, method, entry, argsAt, argsEnd)
     }
@@ -103,6 +109,10 @@ export class Builtins {
 
   private querySome(program: string, method: string, args: Uint8Array): Uint8Array | undefined {
     if (program === 'auth') return queryAuth(this.rights.auth, method, args)
+    if (program === 'draws') {
+      if (!this.activation.flagOn(drawsFlag)) throw unknownProgram(program)
+      return queryDraws(this.context.draws, method, args)
+    }
     if (program !== 'streams') return undefined
     if (!this.activation.flagOn(streamsFlag)) throw unknownProgram(program)
     return queryStreams(this.context.streams, method, args)

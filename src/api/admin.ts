@@ -29,6 +29,16 @@ export type ProvenLie = {
   readonly votes: readonly [string, string]
 }
 
+/** The key of draws, as one node knows it. */
+export type DrawsStatus = {
+  readonly hasShare: boolean
+  /** The names of the members that hold a share, and how many of them a draw needs; none and 0 while there is no key. */
+  readonly holders: readonly string[]
+  readonly threshold: number
+  /** Why this node can't hold a share, such as a missing package; empty if it can, or has not tried yet. */
+  readonly unable: string
+}
+
 /** Facts of one node, all cheap to get. */
 export interface NodeStatus {
   readonly name: string
@@ -71,6 +81,8 @@ export interface NodeStatus {
   readonly certificateEndMs?: number
   /** On BFT clusters: which members are proven to have lied. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
+  /** Undefined until somebody has asked the cluster for a draw, or for its key. */
+  readonly draws?: DrawsStatus
 }
 
 /** The term, leader and revisions that a node knows. */
@@ -157,12 +169,17 @@ export interface Admin {
   promoteMember(name: string, options?: RequestOptions): Promise<void>
   /** Sets the address at which other members and clients reach this member. Throws `MemberUnknown`, `InvalidArgument`. */
   updateMember(name: string, address: string, options?: RequestOptions): Promise<void>
-  /** Removes a member from the cluster. Throws `MemberUnknown`, `UnsafeMembershipChange`. */
+  /** Removes a member. Throws `MemberUnknown`; `UnsafeMembershipChange` if the quorum or the key of draws would be lost. */
   removeMember(name: string, options?: RequestOptions): Promise<void>
   /** Removes the old process of this name and reserves its place for a new process, in one change. */
   replaceMember(name: string, address?: string, options?: RequestOptions): Promise<void>
   /** Hands leadership to `to`, by default to the connected voter whose log is furthest. Resolves with the new leader's name. */
   transferLeadership(to?: string, options?: RequestOptions): Promise<string>
+  /**
+   * Makes a new key for draws, for when too few holders of the present one are left, or its shares may be known. What was drawn stays, with
+   * the key that it belongs to. Throws `Unavailable`.
+   */
+  newDrawKey(options?: RequestOptions): Promise<void>
   hash(options?: RequestOptions): Promise<HashInfo>
   /** The watches that are open at the answering node; it needs no majority. For root only. Older releases throw `UnknownMethod`. */
   watches(options?: RequestOptions): Promise<WatchList>

@@ -53,6 +53,9 @@ export function createAdmin(calls: Calls, openStream: OpenStream): Admin {
       if (typeof leader !== 'string') throw malformed('transferLeadership')
       return leader
     },
+    async newDrawKey(options) {
+      await calls.change('newDrawKey', {}, options)
+    },
     async hash(options) {
       return checked<HashInfo>(await calls.read('hash', {}, options), hashFields)
     },
@@ -66,7 +69,7 @@ export function createAdmin(calls: Calls, openStream: OpenStream): Admin {
 type FieldType = 'string' | 'number' | 'boolean' | 'object'
 type Fields<T> = { readonly [K in keyof T]-?: FieldType }
 
-const statusFields: Fields<Omit<NodeStatus, 'heldBack' | 'evidence' | 'certificateEndMs'>> = {
+const statusFields: Fields<Omit<NodeStatus, 'heldBack' | 'evidence' | 'certificateEndMs' | 'draws'>> = {
   name: 'string',
   id: 'number',
   role: 'string',

@@ -5,6 +5,7 @@ import type { Program } from '../../execution/index.ts'
 import type {
   Admin,
   Auth,
+  Draws,
   Engine,
   EventStreams,
   Leases,
@@ -43,6 +44,8 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly leases: Leases
   /** Ordered events that stay for a while. */
   readonly streams: EventStreams
+  /** Random values that no member can predict or steer. */
+  readonly draws: Draws
   /** Opens a session: a lease that is kept alive until the session is closed. The session tells when it can't keep the lease alive. */
   readonly session: OpenSession
   /** Locks, elections, semaphores, barriers and the like. */
@@ -67,7 +70,7 @@ export interface Client<List extends readonly Program[] = readonly []> {
 }
 
 /** A client without the parts that stand on top of it. A page that needs no more than this has none of their code. */
-export type BareClient = Omit<Client, 'streams' | 'session' | 'sync' | 'programs'>
+export type BareClient = Omit<Client, 'streams' | 'draws' | 'session' | 'sync' | 'programs'>
 
 /** Connects a client that runs on this platform; see `connect`. */
 export async function connectBareOn(platform: BarePlatform, options: ConnectOptions): Promise<BareClient> {

@@ -1,6 +1,7 @@
 /** Clients in Node. */
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
+import { createDraws } from '../store/draws.ts'
 import { createStreams } from '../store/streams.ts'
 import { cronOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
@@ -16,6 +17,7 @@ export const nodePlatform: Platform = {
   transport: wsTransport,
   cronOf,
   streams: createStreams,
+  draws: createDraws,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),
 }

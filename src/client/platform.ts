@@ -1,8 +1,9 @@
 /** What differs between the places where clients run: `node-client.ts` and `web-client.ts` each have one. */
 import type { DeviceKeys, Scheduler } from '../../base/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
-import type { Engine, EventStreams } from '../api/index.ts'
+import type { Draws, Engine, EventStreams } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
+import type { UpdatePorts } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
 import type { ClientSettings } from './options.ts'
@@ -24,6 +25,7 @@ export interface BarePlatform {
 export interface Platform extends BarePlatform {
   readonly cronOf: SyncPorts['cronOf']
   readonly streams: (engine: Engine) => EventStreams
+  readonly draws: (engine: Engine, ports: UpdatePorts) => Draws
 }
 
 export interface PlatformTransportOptions {

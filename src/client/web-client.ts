@@ -1,6 +1,6 @@
 /** Clients in web pages. */
 import type { Program } from '../../execution/index.ts'
-import { lazyStreams } from '../store/index.ts'
+import { lazyDraws, lazyStreams } from '../store/index.ts'
 import { cronLater } from '../sync/index.ts'
 import { barePlatform } from './bare.ts'
 import type { Client } from './client.ts'
@@ -12,6 +12,7 @@ const webPlatform: Platform = {
   ...barePlatform,
   cronOf: cronLater,
   streams: lazyStreams,
+  draws: lazyDraws,
   openStorage: async (name) => (await import('../documents/database/index.ts')).openDatabase(name),
 }
 

@@ -1,7 +1,7 @@
-/** The client with the parts that stand on top of it: streams, sessions, locks and programs. */
+/** The client with the parts that stand on top of it: streams, draws, sessions, locks and programs. */
 import { systemAsyncContext } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
-import type { EventStreams, OpenSession, ProgramsOf } from '../api/index.ts'
+import type { Draws, EventStreams, OpenSession, ProgramsOf } from '../api/index.ts'
 import { Sessions, createPrograms } from '../store/index.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
@@ -24,6 +24,7 @@ export async function connectOn<const List extends readonly Program[] = readonly
 
 export class WholeClient<List extends readonly Program[]> extends RemoteClient implements Client<List> {
   readonly streams: EventStreams
+  readonly draws: Draws
   readonly session: OpenSession
   readonly sync: EngineSync
   readonly programs: ProgramsOf<List>
@@ -33,6 +34,7 @@ export class WholeClient<List extends readonly Program[]> extends RemoteClient i
     super(settings, agreement)
     const { engine, leases } = this
     this.streams = platform.streams(engine)
+    this.draws = platform.draws(engine, { ...settings.ports, defaultTimeoutMs: settings.timeoutMs })
     this.sessions = new Sessions({ ...settings.ports, leases })
     const session = (this.session = this.sessions.open)
     this.sync = createSync({

@@ -80,6 +80,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     keys: given.keys,
     certificates: given.certificates,
     folding: given.folding ?? threadFolding({ scheduler, logger }),
+    sharing: given.sharing ?? (async () => (await import('./sharing-thread.ts')).threadSharing({ scheduler, logger })),
     guard: given.guard ?? (options.checkPrograms === true ? strictMethodGuard : methodGuard),
   }
 }

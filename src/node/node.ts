@@ -8,6 +8,7 @@ import type {
   Actor,
   Admin,
   Deed,
+  Draws,
   Engine,
   EventStreams,
   Leases,
@@ -29,6 +30,7 @@ import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
 import { Sessions, createLeases, createPrograms, createStore, holderMs } from '../store/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
+import { createDraws } from '../store/draws.ts'
 import { createStreams } from '../store/streams.ts'
 import { cronOf } from '../sync/cron.ts'
 import { createSync } from '../sync/index.ts'
@@ -61,6 +63,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly leases: Leases
   /** Ordered events that stay for a while. */
   readonly streams: EventStreams
+  /** Random values that no member can predict or steer. */
+  readonly draws: Draws
   /** Opens a session: a lease that is kept alive until the session is closed. The session tells when it can't keep the lease alive. */
   readonly session: OpenSession
   /** Locks, elections, semaphores, barriers and the like. */
@@ -161,6 +165,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   readonly store: Store
   readonly leases: Leases
   readonly streams: EventStreams
+  readonly draws: Draws
   readonly session: OpenSession
   readonly sync: EngineSync
   readonly programs: ProgramsOf<List>
@@ -220,6 +225,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     }
     this.store = createStore(this.engine, timing)
     this.streams = createStreams(this.engine)
+    this.draws = createDraws(this.engine, timing)
     this.leases = createLeases(this.engine, scheduler)
     this.sessions = new Sessions({ leases: this.leases, clock, scheduler, holderMs })
     this.session = this.sessions.open
@@ -309,16 +315,9 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       return made
     }
     return new ActingNode({
-      principal,
-      auth,
-      commands,
-      queries,
-      watches,
+      ...{ principal, auth, commands, queries, watches, session, sync, programs },
       timing: this.timing,
-      session,
       admin: localAdmin(service),
-      sync,
-      programs,
     })
   }
 

@@ -11,6 +11,7 @@ export {
   memberRole,
 } from './members/configuration.ts'
 export type { Configuration, Founder, Member } from './members/configuration.ts'
+export { provideDraws } from './draws/member-draws.ts'
 export type { Group } from './group/group.ts'
 export type { GroupParts } from './data/group-parts.ts'
 export { MemberKeys } from './data/member-keys.ts'

@@ -211,6 +211,7 @@ export class Replica {
       links: this.links,
       keys: () => this.publicKeys(),
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
+      home: this,
       directory,
       newMachine: (readBlock) => this.vault.newMachine(readBlock),
       events: {
@@ -360,7 +361,7 @@ export class Replica {
   }
 
   private end(reason: NitroError | undefined): Promise<void> {
-    this.ending ??= this.shutDown().then(
+    this.ending ??= this.shutDown(reason).then(
       () => this.settle(reason),
       (error: unknown) => {
         this.ports.logger.error({ reason: messageOf(error), stack: stackOf(error) }, 'the shutdown met an error')
@@ -370,12 +371,12 @@ export class Replica {
     return this.ending
   }
 
-  private async shutDown(): Promise<void> {
+  private async shutDown(reason: NitroError | undefined): Promise<void> {
     this.changed()
     this.handshakes.bootstrap?.fail(new NitroError('Closed', 'the node was closed while forming the cluster'))
     this.links.close()
     try {
-      await this.group?.stop()
+      await this.group?.stop(reason)
     } finally {
       await this.vault.close(this.group === undefined)
     }

@@ -1,5 +1,5 @@
 /** Whole nodes on a memory network under virtual time. */
-import type { KvFactory, Secrets } from '../../base/index.ts'
+import type { KvFactory, Secrets, Sharing } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -29,6 +29,8 @@ export class World {
   usual: NodeOptions = { consensus }
   /** What folds documents. Default: a thread, which this time does not wait for. */
   folding: Folding | undefined
+  /** What computes draws for a node. Default: a thread, too. */
+  sharing: ((name: string) => Sharing) | undefined
   private readonly random = seededRandom(5)
   private running = true
   private end: () => void = () => undefined
@@ -68,10 +70,12 @@ export class World {
   /** Opens a node on its disk, listening at `name:1`. */
   open(name: string, options: NodeOptions = {}): Promise<Node> {
     const files = this.disk(name)
+    const { sharing } = this
     const ports = {
       ...{ clock: this.time, scheduler: this.time, random: this.random, crypto: nodeCrypto },
       ...{ files, kv: this.kv(name), transport: this.network.transport(name), secrets: this.secrets },
       ...(this.folding && { folding: this.folding }),
+      ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),
     }
     const sizes = { logSegmentBytes: 1 << 20 }
     return openNode({ name, dataDir: 'data', listen: `${name}:1`, sizes, ports, ...this.usual, ...options })

@@ -159,5 +159,7 @@ function tableRow({ endpoint, answer }: Probe<NodeStatus>, name: string | undefi
 }
 
 function fullRow({ endpoint, answer, error }: Probe<NodeStatus>): Row {
-  return answer === undefined ? { endpoint, error } : { endpoint, ...answer }
+  if (answer === undefined) return { endpoint, error }
+  const { draws, ...facts } = answer
+  return { endpoint, ...facts, ...(draws && { hasShare: draws.hasShare, holders: draws.holders }) }
 }

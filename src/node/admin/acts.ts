@@ -31,6 +31,7 @@ const fields = {
   removeMember: ['name'],
   replaceMember: ['name', 'address'],
   transferLeadership: ['to'],
+  newDrawKey: [],
 } as const satisfies Record<string, readonly string[]>
 
 /** The administrative act that a call is; undefined for all other calls. */

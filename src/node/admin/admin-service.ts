@@ -91,6 +91,7 @@ export class AdminService {
       case 'removeMember':
       case 'replaceMember':
       case 'transferLeadership':
+      case 'newDrawKey':
       case 'join':
         return this.onLeader(method, params)
       default:
@@ -164,6 +165,8 @@ export class AdminService {
 
   private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
     const { ordering } = group
+    const takeOut: typeof ordering.change = (plan) =>
+      group.draws.without(count(params, 'id'), () => ordering.change(plan))
     switch (method) {
       case 'addMember':
         await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
@@ -175,10 +178,14 @@ export class AdminService {
         await ordering.change((view) => planPromote(view, text(params, 'name')))
         return null
       case 'removeMember':
-        await ordering.change((view) => planRemove(view, text(params, 'name'), count(params, 'id')))
+        await takeOut((view) => planRemove(view, text(params, 'name'), count(params, 'id')))
         return null
       case 'replaceMember':
-        await ordering.change((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
+        await takeOut((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
+        return null
+      case 'newDrawKey':
+        group.intake.mustHaveDraws()
+        await group.draws.renew()
         return null
       case 'transferLeadership':
         return ordering.transfer(optionalText(params, 'to'))
@@ -228,6 +235,7 @@ export class AdminService {
     const offer = decodeOffer(replica.own.bytes)
     const evidence = group?.ordering.evidence
     const certificateEndMs = this.certificateEndMs()
+    const draws = group?.draws.status()
     return {
       name: options.name,
       id: identity.raftId ?? 0,
@@ -259,6 +267,7 @@ export class AdminService {
       waiting: replica.waitingFor,
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
+      ...(draws === undefined ? {} : { draws }),
     }
   }
 

@@ -34,6 +34,7 @@ export function localAdmin(service: AdminService, during: During = untold): Admi
       if (typeof leader !== 'string') throw new NitroError('MalformedFrame', 'the leader gave no name')
       return leader
     },
+    newDrawKey: async (options) => void (await change('newDrawKey', {}, options)),
     snapshot: () => service.snapshot(),
   }
 }

@@ -44,6 +44,7 @@ export function guardedAdmin(admin: Admin, check: (needed: Needed) => void): Adm
     removeMember: (...args) => guarded(() => admin.removeMember(...args)),
     replaceMember: (...args) => guarded(() => admin.replaceMember(...args)),
     transferLeadership: (...args) => guarded(() => admin.transferLeadership(...args)),
+    newDrawKey: (options) => guarded(() => admin.newDrawKey(options)),
     hash: (options) => guarded(() => admin.hash(options)),
     watches: (options) => guarded(() => admin.watches(options)),
     async *snapshot(options) {

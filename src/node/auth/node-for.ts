@@ -6,6 +6,7 @@ import type { Caller, Principal, Program } from '../../../execution/index.ts'
 import type {
   Admin,
   Auth,
+  Draws,
   Engine,
   EventStreams,
   Leases,
@@ -18,6 +19,7 @@ import type {
 } from '../../api/index.ts'
 import { createLeases, createPrograms, createStore } from '../../store/index.ts'
 import type { UpdatePorts } from '../../store/index.ts'
+import { createDraws } from '../../store/draws.ts'
 import { createStreams } from '../../store/streams.ts'
 import type { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import { guardedAdmin } from './guarded-admin.ts'
@@ -29,6 +31,7 @@ export interface NodeFor<List extends readonly Program[] = readonly []> {
   readonly store: Store
   readonly leases: Leases
   readonly streams: EventStreams
+  readonly draws: Draws
   readonly session: OpenSession
   readonly sync: Sync
   readonly programs: ProgramsOf<List>
@@ -54,8 +57,7 @@ export class ActingNode<List extends readonly Program[]> implements NodeFor<List
   readonly engine: Engine
   readonly session: OpenSession
   private readonly options: NodeForOptions<List>
-  private parts: Partial<Pick<NodeFor<List>, 'store' | 'leases' | 'streams' | 'sync' | 'programs' | 'admin' | 'auth'>> =
-    {}
+  private parts: Partial<Omit<NodeFor<List>, 'engine' | 'session'>> = {}
 
   constructor(options: NodeForOptions<List>) {
     this.options = options
@@ -73,6 +75,10 @@ export class ActingNode<List extends readonly Program[]> implements NodeFor<List
 
   get streams(): EventStreams {
     return this.part('streams', () => createStreams(this.engine))
+  }
+
+  get draws(): Draws {
+    return this.part('draws', () => createDraws(this.engine, this.options.timing))
   }
 
   get sync(): Sync {

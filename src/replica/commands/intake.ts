@@ -2,7 +2,16 @@
  * Where commands and reads enter a group. Commands are checked and wait for the next turn; reads wait for their read barrier.
  */
 import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
-import { authFlag, builtinName, checkCommand, datedOpen, flagOfProgram, streamsFlag } from '../../../execution/index.ts'
+import {
+  authFlag,
+  builtinName,
+  builtins,
+  checkCommand,
+  datedOpen,
+  drawsFlag,
+  flagOfProgram,
+  streamsFlag,
+} from '../../../execution/index.ts'
 import type { Caller, CommandHeader } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
@@ -12,11 +21,26 @@ import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
 import { StreamReads } from './stream-reads.ts'
 
+/** What draws need of commands and queries on their way in. */
+export interface DrawsIntake {
+  /** Throws unless a command may enter the log. */
+  check(method: number, args: Uint8Array): void
+  /** Gives whom the machine shall answer in place of `owner`. */
+  begin(
+    method: string,
+    args: Uint8Array,
+    timeoutMs: number,
+    owner: CommandOwner,
+    unflagged: () => NitroError,
+  ): CommandOwner
+}
+
 export interface IntakeOptions {
   readonly standing: Standing
   readonly proposals: Proposals
   readonly reads: ReadBarrier
   readonly ports: ReplicaPorts
+  readonly draws: DrawsIntake
   /** Programs that this cluster can't have. */
   readonly impossible: ReadonlySet<string>
   /** Whether a member is known to lack a flag. */
@@ -111,7 +135,9 @@ export class Intake {
     if (this.options.impossible.size > 0) this.refuseImpossible(header.program)
     if (header.callerAt >= 0) this.refuseUnflagged(authFlag, 'auth')
     const flag = flagOfProgram[header.program] ?? 0
-    if (flag !== 0) this.refuseUnflagged(flag, builtinName(header.program))
+    if (flag === 0) return header
+    this.refuseUnflagged(flag, builtinName(header.program))
+    if (header.program === builtins.draws) this.options.draws.check(header.method, command.subarray(header.argsAt))
     return header
   }
 
@@ -142,6 +168,14 @@ export class Intake {
     return new NitroError('UnknownProgram', message, { details: { program } })
   }
 
+  /** Throws unless the log takes draws. */
+  mustHaveDraws(): void {
+    this.refuseImpossible(builtins.draws)
+    this.refuseUnflagged(drawsFlag, 'draws')
+  }
+
+  private readonly withoutDraws = (): NitroError => this.unflagged(drawsFlag, 'draws')
+
   /** Runs a query at the wished consistency; `owner` hears of the outcome exactly once. */
   query(
     program: string,
@@ -154,8 +188,9 @@ export class Intake {
     caller: Caller,
   ): void {
     const { impossible, ports, reads, standing, wake } = this.options
-    const owner =
-      program === 'streams' ? this.streamReads.begin({ method, args, consistency, timeoutMs, caller }, asker) : asker
+    let owner = asker
+    if (program === 'streams') owner = this.streamReads.begin({ method, args, consistency, timeoutMs, caller }, asker)
+    else if (program === 'draws') owner = this.options.draws.begin(method, args, timeoutMs, asker, this.withoutDraws)
     if (standing.halted) return owner.failed(tag, stopping())
     // Whoever asks is told that there are no users.
     if (program !== 'auth' && impossible.has(program)) return owner.failed(tag, notWithBft(program))

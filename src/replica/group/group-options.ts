@@ -1,6 +1,7 @@
 /** What a group member needs beside its parts, and what it tells the replica. */
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
+import type { DrawsHome } from '../draws/options.ts'
 import type { Directory } from '../members/directory.ts'
 import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
@@ -18,6 +19,7 @@ export interface GroupOptions {
   readonly links: Links
   /** This node's public keys; undefined while it does not offer the flag that brings them. */
   readonly keys: () => Uint8Array | undefined
+  readonly home: DrawsHome
   /** Names and addresses, by the newest table known. */
   readonly directory: Directory
   /** An empty machine that reads its blocks through the function given. */

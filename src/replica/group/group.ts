@@ -12,6 +12,7 @@ import { Applier } from '../commands/applier.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
 import { Folds } from '../documents/folds.ts'
 import { documentsOf } from '../documents/machine-documents.ts'
+import { MemberDraws } from '../draws/member-draws.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -47,6 +48,7 @@ export class Group implements Standing {
   readonly watches: Watches
   /** Undefined without a port that folds. */
   readonly folds: Folds | undefined
+  readonly draws: MemberDraws
   readonly peers: Peers
   readonly parts: GroupParts
   private readonly options: GroupOptions
@@ -80,16 +82,8 @@ export class Group implements Standing {
     this.applier.machine = machine
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
     this.ordering = order({
-      ...{
-        parts,
-        ports,
-        timing,
-        sizes,
-        standing: this,
-        peers: this.peers,
-        proposals: this.proposals,
-        keys: options.keys,
-      },
+      ...{ parts, ports, timing, sizes, keys: options.keys },
+      ...{ standing: this, peers: this.peers, proposals: this.proposals },
       admit: (command, owner, tag) => this.intake.admit(command, owner, tag),
       check: (command) => void this.intake.check(command),
       newestSnapshot: () => this.flusher.newestSnapshot(),
@@ -139,8 +133,14 @@ export class Group implements Standing {
       send: (to, note) => this.peers.send(to, 'control', frameKinds.hash, note),
       diverged: (index) => this.fail(diverged(index)),
     })
+    this.draws = new MemberDraws({
+      ...{ standing: this, ports, peers: this.peers, home: options.home },
+      submit: (command, owner) => this.intake.submit(command, owner, 0),
+      barrier: (waiter) => this.barrier(waiter),
+      damaged: (error) => this.fail(error),
+    })
     this.intake = new Intake({
-      ...{ standing: this, proposals: this.proposals, reads: this.reads, ports },
+      ...{ standing: this, proposals: this.proposals, reads: this.reads, draws: this.draws, ports },
       impossible: this.ordering.impossible,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
       now: () => this.ordering.now(),
@@ -254,6 +254,7 @@ export class Group implements Standing {
     this.reads.tick()
     this.snapshots.tick()
     this.folds?.tick()
+    this.draws.tick()
     if (this.applier.tick()) this.parts.log.rest()
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
     if (this.ordering.reachesLeader) this.leaderlessSinceMs = ports.clock.monotonicMs()
@@ -298,6 +299,7 @@ export class Group implements Standing {
     this.reads.applied()
     this.watches.wake()
     this.folds?.applied(entry.index)
+    this.draws.applied()
     const { active } = machine.activation
     if (machine.trust.version === this.trustVersion && active === this.active) return
     this.trustVersion = machine.trust.version
@@ -371,10 +373,11 @@ export class Group implements Standing {
     this.changed()
   }
 
-  /** Stops in order: flushes, then closes log and state. */
-  async stop(): Promise<void> {
+  /** Stops in order: flushes, then closes log and state. `reason`: why the node can't go on. */
+  async stop(reason?: NitroError): Promise<void> {
     const healthy = !this.stopped
     this.halt()
+    await this.draws.stop(reason?.code === 'Removed')
     await this.ordering.idle()
     if (healthy && this.applier.atBoundary) await this.flusher.flushAll()
     await this.flusher.pause()

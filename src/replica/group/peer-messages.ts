@@ -2,6 +2,7 @@
 import { NitroError } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Folds } from '../documents/folds.ts'
+import type { MemberDraws } from '../draws/member-draws.ts'
 import type { HashExchange } from '../snapshots/hash-check.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 
@@ -9,6 +10,7 @@ export interface AddressedParts {
   readonly hashes: HashExchange
   readonly snapshots: Snapshots
   readonly folds: Folds | undefined
+  readonly draws: MemberDraws
 }
 
 /** Handles one message of member `from`. Throws `MalformedFrame`. */
@@ -25,6 +27,9 @@ export function takePeerMessage(parts: AddressedParts, from: number, kind: numbe
       return
     case frameKinds.fold:
       parts.folds?.message(from, payload)
+      return
+    case frameKinds.draws:
+      parts.draws.message(from, payload)
       return
     default:
       throw new NitroError('MalformedFrame', `message of kind ${kind} from member ${from}`)

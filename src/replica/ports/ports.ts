@@ -11,6 +11,7 @@ import type {
   Random,
   Scheduler,
   Secrets,
+  Sharing,
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
 import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
@@ -69,6 +70,8 @@ export interface ReplicaPorts {
   readonly mustEncrypt?: (() => boolean) | undefined
   /** Folds documents and compares folds. Without it this member does neither, so a member that may lead needs one. */
   readonly folding?: Folding | undefined
+  /** Gives the mathematics of draws, when the cluster first has to do with them. Without it this member takes no part. */
+  readonly sharing?: (() => Promise<Sharing>) | undefined
   /** Keeps program methods away from everything that differs between nodes. */
   readonly guard?: MethodGuard | undefined
 }

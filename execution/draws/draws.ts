@@ -1,0 +1,124 @@
+/**
+ * What the state keeps of draws, all as keys behind `\0t`:
+ *
+ *   `n` + name     nothing while the name waits for its signature; then the number of a key (uint) and the signature
+ *   `k` + number   a public key
+ *   `s`            the ceremony, as a canonical value
+ */
+import {
+  ByteReader,
+  ByteWriter,
+  NitroError,
+  concatBytes,
+  decodeValue,
+  emptyBytes,
+  encodeValue,
+  fromLatin1,
+  keyTags,
+  latin1,
+  sharedSignatureBytes,
+} from '../../base/index.ts'
+import { drawLimits } from '../format/draw-codec.ts'
+import type { Settle } from '../format/draw-codec.ts'
+import { damaged } from '../keys/record.ts'
+import type { State } from '../keys/state.ts'
+import { keyOf, noCeremony } from './ceremony.ts'
+import type { Ceremony } from './ceremony.ts'
+
+const tag = `\0${keyTags.draw}`
+const ceremonyKey = `${tag}s`
+const namesTag = `${tag}n`
+const afterNames = `${tag}o`
+
+/** Whatever reads a value throws `StateDamaged`. */
+export class Draws {
+  /** Hears of each name that gets its signature, in the middle of a command. */
+  settled: ((name: string) => void) | undefined
+  /** Rises with each change of the ceremony in this process. */
+  version = 0
+  private readonly state: State
+  private readonly namesMax: number
+  private known: Ceremony | undefined
+
+  constructor(state: State, namesMax: number = drawLimits.names) {
+    this.state = state
+    this.namesMax = namesMax
+  }
+
+  /** Whether anybody has ever wanted a key. */
+  get isBegun(): boolean {
+    return this.state.index.get(ceremonyKey) !== undefined
+  }
+
+  get count(): number {
+    return this.state.index.count(namesTag, afterNames)
+  }
+
+  get ceremony(): Ceremony {
+    if (this.known !== undefined) return this.known
+    const bytes = this.read(ceremonyKey)
+    return (this.known = bytes === undefined ? noCeremony : (decodeValue(bytes) as Ceremony))
+  }
+
+  change(next: Ceremony): void {
+    const before = this.ceremony
+    if (next === before) return
+    if (next.keys > before.keys && next.shared !== null) this.write(`${tag}k${next.keys}`, keyOf(next.shared))
+    this.write(ceremonyKey, encodeValue(next))
+    this.known = next
+    this.version++
+  }
+
+  /** Whether a name is in the log, with its signature or without. */
+  has(name: string): boolean {
+    return this.state.index.get(namesTag + name) !== undefined
+  }
+
+  /** Whether a name is in the log and has no signature yet. */
+  waits(name: string): boolean {
+    return this.read(namesTag + name)?.length === 0
+  }
+
+  /** The signature of a name and then its public key; undefined while there is none. */
+  proofOf(name: string): Uint8Array | undefined {
+    const stored = this.read(namesTag + name)
+    if (stored === undefined || stored.length === 0) return undefined
+    const reader = new ByteReader(stored)
+    const key = this.read(`${tag}k${reader.uint()}`)
+    if (key === undefined) throw damaged('a draw names a key that is not there')
+    return concatBytes([reader.raw(sharedSignatureBytes), key])
+  }
+
+  /** Notes a name, unless it is known. Throws `LimitExceeded`. */
+  add(name: string): void {
+    if (this.has(name)) return
+    const limit = this.namesMax
+    if (this.count >= limit) throw new NitroError('LimitExceeded', '', { details: { name: 'drawNames', limit } })
+    this.write(namesTag + name, emptyBytes)
+  }
+
+  /** The first signature of a name stays for ever. Throws `Conflict` if another key has come meanwhile. */
+  settle({ key, drawn }: Settle): void {
+    if (this.ceremony.shared?.key !== key) throw new NitroError('Conflict', '')
+    for (const one of drawn) {
+      const name = latin1(one.name)
+      if (!this.waits(name)) continue
+      const writer = new ByteWriter(64)
+      writer.uint(key)
+      writer.raw(one.signature)
+      this.write(namesTag + name, writer.take())
+      this.settled?.(name)
+    }
+  }
+
+  private read(key: string): Uint8Array | undefined {
+    const entry = this.state.index.get(key)
+    return entry && this.state.readValue(entry).slice()
+  }
+
+  private write(key: string, value: Uint8Array): void {
+    const { state } = this
+    state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, state.revision + 1, 0)
+    state.revision++
+  }
+}

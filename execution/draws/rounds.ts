@@ -1,0 +1,109 @@
+/**
+ * How a round goes from phase to phase. The machine computes nothing on curves: it counts what members say. Fewer than a threshold of them
+ * cheat, so what a threshold says is true. Each function gives the next ceremony, or the same object if nothing changes.
+ */
+import { equalBytes, sharedKeyBytes } from '../../base/index.ts'
+import type { Begin, Want } from '../format/draw-codec.ts'
+import { awaitedIn, ceremonyOf, dealersOf, keyOf, receiversOf, thresholdOf } from './ceremony.ts'
+import type { Ceremony, Round } from './ceremony.ts'
+
+export function wanted(before: Ceremony, by: number, { cluster, rounds, lost }: Want): Ceremony {
+  let ceremony = ceremonyOf(before, cluster)
+  const { shared } = ceremony
+  if (shared?.round === lost && shared.holders.includes(by)) {
+    ceremony = { ...ceremony, shared: { ...shared, holders: shared.holders.filter((id) => id !== by) } }
+  }
+  const isNews = rounds === ceremony.rounds && ceremony.round === null && !ceremony.isWanted
+  return isNews ? { ...ceremony, isWanted: true } : ceremony
+}
+
+export function begun(before: Ceremony, { cluster, round, members, isNew }: Begin): Ceremony {
+  if (round !== before.rounds + 1) return before
+  const ceremony = ceremonyOf(before, cluster)
+  const nothing = { entries: [], dealings: [], verdicts: [], accusations: [], revealed: [], held: [] }
+  return {
+    ...{ ...ceremony, rounds: round, isWanted: false },
+    round: { ...nothing, phase: 'enter', members, isNew: isNew || ceremony.shared === null },
+  }
+}
+
+/** Notes what a member says, if it is awaited, and ends the phase if it was the last. */
+export function heard(ceremony: Ceremony, by: number, add: (round: Round) => Partial<Round>): Ceremony {
+  const { round } = ceremony
+  if (round === null || !awaitedIn(ceremony).includes(by)) return ceremony
+  const next = { ...ceremony, round: { ...round, ...add(round) } }
+  return awaitedIn(next).length === 0 ? closed(next) : next
+}
+
+/** Ends the present phase, whoever is still awaited. A round that can't go on ends, and leaves the key as it is. */
+export function closed(ceremony: Ceremony): Ceremony {
+  const { round } = ceremony
+  if (round === null) return ceremony
+  const next = round.phase === 'hold' ? undefined : after(ceremony, round)
+  if (next !== undefined) return { ...ceremony, round: next }
+  const unable = round.entries.filter((one) => one.unable !== '').map(({ by, unable }) => ({ by, unable }))
+  return { ...ceremony, ...(round.phase === 'hold' && outcomeOf(ceremony, round)), round: null, unable }
+}
+
+function after(ceremony: Ceremony, round: Round): Round | undefined {
+  const { shared } = ceremony
+  // One of so many dealers is honest, and so many shares of the old key are needed to deal it again.
+  const needed = thresholdOf(round.isNew || shared === null ? round : shared)
+  switch (round.phase) {
+    case 'enter': {
+      const areEnough = receiversOf(round).length >= thresholdOf(round) && dealersOf(ceremony, round).length >= needed
+      return areEnough ? { ...round, phase: 'deal' } : undefined
+    }
+    case 'deal':
+      return round.dealings.length >= needed ? { ...round, phase: 'judge' } : undefined
+    case 'judge': {
+      const accused = withAccusations(round)
+      return accused.accusations.length > 0 ? { ...accused, phase: 'reveal' } : qualified(accused, needed)
+    }
+    case 'reveal': {
+      const silent = awaitedIn(ceremony)
+      const answered = { ...round, dealings: round.dealings.filter(({ by }) => !silent.includes(by)) }
+      return round.revealed.length > 0 ? { ...answered, phase: 'rejudge', verdicts: [] } : qualified(answered, needed)
+    }
+    default:
+      return qualified(round, needed)
+  }
+}
+
+/** A dealer whom a threshold accuses is out at once: so many shares would show what it has dealt. */
+function withAccusations(round: Round): Round {
+  const all = round.dealings.map(({ by: dealer }) => ({
+    dealer,
+    accusers: round.verdicts.filter(({ good }) => !good.includes(dealer)).map(({ by }) => by),
+  }))
+  const left = all.filter(({ accusers }) => accusers.length < thresholdOf(round))
+  return {
+    ...round,
+    dealings: round.dealings.filter(({ by }) => left.some(({ dealer }) => dealer === by)),
+    accusations: left.filter(({ accusers }) => accusers.length > 0),
+  }
+}
+
+function qualified(round: Round, needed: number): Round | undefined {
+  const votesFor = (dealer: number): number => round.verdicts.filter(({ good }) => good.includes(dealer)).length
+  const dealings = round.dealings.filter(({ by }) => votesFor(by) >= thresholdOf(round))
+  if (dealings.length < needed) return undefined
+  return { ...round, phase: 'hold', dealings: round.isNew ? dealings : dealings.slice(0, needed) }
+}
+
+/** The sharing that a threshold of members has on its disks; undefined if there is none. */
+function outcomeOf({ keys, rounds, shared }: Ceremony, round: Round): Pick<Ceremony, 'keys' | 'shared'> | undefined {
+  const { held, isNew, members } = round
+  const threshold = thresholdOf(round)
+  for (const { commitments } of held) {
+    const holders = members.filter((id) =>
+      held.some((one) => one.by === id && equalBytes(one.commitments, commitments)),
+    )
+    const isSameKey = shared !== null && equalBytes(keyOf(shared), keyOf({ commitments }))
+    if (holders.length < threshold || commitments.length !== threshold * sharedKeyBytes || !(isNew || isSameKey))
+      continue
+    const key = isNew ? keys + 1 : keys
+    return { keys: key, shared: { round: rounds, key, members, holders, commitments } }
+  }
+  return undefined
+}

@@ -1,0 +1,149 @@
+/**
+ * Arguments of the draws program. Those of `draw` are the name. All others are *statements* of members:
+ *
+ *   64 bytes         the member's signature, which a node checks before the command may enter the log
+ *   canonical map    `by`, the member's id, and the fields of the method
+ */
+import { Fields, NitroError, decodeValue, latin1, sharedKeyBytes, sharedSignatureBytes } from '../../base/index.ts'
+
+export const drawLimits = {
+  nameBytes: 1024,
+  names: 1_000_000,
+  /** A larger cluster shares its key among the voters with the lowest ids. */
+  holders: 15,
+  /** Names that are signed and settled together. */
+  batch: 64,
+} as const
+
+export const statementSignatureBytes = 64
+
+/** A member that wants a dealing. */
+export type Want = {
+  readonly cluster: Uint8Array
+  /** The rounds that it knows of: a later one has answered the wish. */
+  readonly rounds: number
+  /** The round whose share it has lost; 0 for none. */
+  readonly lost: number
+}
+
+/** The leader begins a round, and ends the one under way. */
+export type Begin = {
+  readonly cluster: Uint8Array
+  readonly round: number
+  /** Who shall get a share, in the order of their places. */
+  readonly members: readonly number[]
+  readonly isNew: boolean
+}
+
+/** A member takes part in a round, or tells why it can't. */
+export type Entry = {
+  readonly by: number
+  /** Public keys for this round alone, for which its shares are sealed; empty if it gets none. */
+  readonly keys: Uint8Array
+  readonly deals: boolean
+  readonly unable: string
+}
+
+export type SealedDealing = {
+  readonly by: number
+  readonly commitments: Uint8Array
+  readonly proof: Uint8Array
+  /** By place; empty for a member that has not entered. */
+  readonly sealed: readonly Uint8Array[]
+}
+
+/** The dealers that a member finds good. It accuses the others. */
+export type Verdict = { readonly by: number; readonly good: readonly number[] }
+
+/** The shares of a dealer's accusers, in the order of the accusation. */
+export type Revealed = { readonly by: number; readonly shares: readonly Uint8Array[] }
+
+/** A member has its share of these commitments on its disk. */
+export type Held = { readonly by: number; readonly commitments: Uint8Array }
+
+/** Signatures of names, by the key of that number. */
+export type Settle = {
+  readonly key: number
+  readonly drawn: readonly { readonly name: Uint8Array; readonly signature: Uint8Array }[]
+}
+
+/** The key that a name counts as. Throws `InvalidArgument` if nothing can be drawn for it. */
+export function drawnKey(name: Uint8Array): string {
+  const limit = drawLimits.nameBytes
+  if (name.length === 0 || name.length > limit) {
+    const message = `the name of a draw has ${name.length} bytes; it must have 1 to ${limit}`
+    throw new NitroError('InvalidArgument', message, { details: { bytes: name.length, limit } })
+  }
+  if (name[0] === 0) throw new NitroError('InvalidArgument', 'names that begin with a zero byte are reserved')
+  return latin1(name)
+}
+
+/** The fields of a statement, apart from the bytes that it came in. Throws `MalformedFrame`, `NotCanonical`. */
+export function statementFields(args: Uint8Array): Fields {
+  return new Fields(decodeValue(Uint8Array.from(args.subarray(statementSignatureBytes))), 'a statement about draws')
+}
+
+const pieceBytesMax = 256
+
+/** Each reads one kind of statement, and throws `MalformedFrame`. No statement can make the state large. */
+export const statements = {
+  want: (fields: Fields): Want => ({
+    cluster: short(fields.bytes('cluster')),
+    rounds: fields.count('rounds'),
+    lost: fields.count('lost'),
+  }),
+  begin(fields: Fields): Begin {
+    const members = ids(fields, 'members')
+    if (members.length === 0) throw malformed()
+    const [cluster, round, isNew] = [short(fields.bytes('cluster')), fields.count('round'), fields.isTrue('isNew')]
+    return { cluster, round, members, isNew }
+  },
+  enter: (fields: Fields): Entry => ({
+    by: fields.count('by'),
+    keys: short(fields.bytes('keys')),
+    deals: fields.isTrue('deals'),
+    unable: short(fields.text('unable')),
+  }),
+  deal: (fields: Fields): SealedDealing => ({
+    by: fields.count('by'),
+    commitments: commitments(fields),
+    proof: short(fields.bytes('proof')),
+    sealed: pieces(fields, 'sealed'),
+  }),
+  judge: (fields: Fields): Verdict => ({ by: fields.count('by'), good: ids(fields, 'good') }),
+  reveal: (fields: Fields): Revealed => ({ by: fields.count('by'), shares: pieces(fields, 'shares') }),
+  hold: (fields: Fields): Held => ({ by: fields.count('by'), commitments: commitments(fields) }),
+  settle(fields: Fields): Settle {
+    const drawn = fields.list('drawn', (item) => {
+      const one = new Fields(item, 'a drawn name')
+      const signature = one.bytes('signature')
+      if (signature.length !== sharedSignatureBytes) throw malformed()
+      return { name: one.bytes('name'), signature }
+    })
+    return { key: fields.count('key'), drawn: short(drawn, drawLimits.batch) }
+  },
+}
+
+function ids(fields: Fields, name: string): readonly number[] {
+  const list = fields.list(name, (id) => new Fields({ id }, 'a member').count('id'))
+  if (new Set(list).size !== list.length) throw malformed()
+  return short(list, drawLimits.holders)
+}
+
+function pieces(fields: Fields, name: string): readonly Uint8Array[] {
+  const list = fields.list(name, (piece) => short(new Fields({ piece }, 'a share').bytes('piece')))
+  return short(list, drawLimits.holders)
+}
+
+function commitments(fields: Fields): Uint8Array {
+  return short(fields.bytes('commitments'), drawLimits.holders * sharedKeyBytes)
+}
+
+function short<T extends { readonly length: number }>(value: T, most = pieceBytesMax): T {
+  if (value.length > most) throw malformed()
+  return value
+}
+
+function malformed(): NitroError {
+  return new NitroError('MalformedFrame', 'a statement about draws has a field of an impossible size')
+}

@@ -1,0 +1,103 @@
+/** Has the names signed that somebody waits for at this member, in batches, and writes the signatures into the log. */
+import { fromLatin1, messageOf } from '../../../base/index.ts'
+import { drawLimits } from '../../../execution/index.ts'
+import type { Shared } from '../../../execution/index.ts'
+import { atMost, pause } from '../../waiting/index.ts'
+import type { Collector } from './collector.ts'
+import type { Seat } from './seat.ts'
+
+/** Names that wait at one member. */
+export const waitingMax = 10_000
+/** While one batch is combined here, the other holders work on the next. */
+const batchesMax = 2
+const afterFailureMs = 200
+const settleMs = 2_000
+/** How long a holder has for names that were passed to it, before another one gets them. */
+const relayMs = 1_000
+
+export class Batcher {
+  private readonly seat: Seat
+  private readonly collector: Collector
+  /** Names in the order of their coming, each with the time until which it is wanted. */
+  private readonly wanted = new Map<string, number>()
+  private readonly underWay = new Set<string>()
+  private batches = 0
+  private relays = 0
+  private isPlanned = false
+
+  constructor(seat: Seat, collector: Collector) {
+    this.seat = seat
+    this.collector = collector
+  }
+
+  want(name: string, untilMs: number): void {
+    const known = this.wanted.get(name)
+    if (known === undefined && this.wanted.size >= 2 * waitingMax) return
+    this.wanted.set(name, Math.max(known ?? 0, untilMs))
+    this.wake()
+  }
+
+  /** Begins batches at the end of the turn, with all names that the turn has brought. */
+  wake(): void {
+    if (this.isPlanned || this.wanted.size === 0) return
+    this.isPlanned = true
+    this.seat.ports.scheduler.endOfTurn(() => {
+      this.isPlanned = false
+      this.begin()
+    })
+  }
+
+  private begin(): void {
+    while (this.batches < batchesMax) {
+      const names = this.next()
+      const shared = this.seat.ceremony?.shared ?? undefined
+      // Each batch costs a check of its own, so a second one is worth it only when it is full.
+      if (shared === undefined || names.length < (this.batches === 0 ? 1 : drawLimits.batch)) return
+      void this.run(shared, names)
+    }
+  }
+
+  /** The oldest names that are wanted and not under way. */
+  private next(): readonly string[] {
+    const { seat } = this
+    const { nowMs } = seat
+    const names: string[] = []
+    for (const [name, untilMs] of this.wanted) {
+      if (this.underWay.has(name)) continue
+      if (untilMs <= nowMs || seat.read((draws) => draws.waits(name)) !== true) this.wanted.delete(name)
+      else if (names.push(name) === drawLimits.batch) break
+    }
+    return names
+  }
+
+  private async run(shared: Shared, names: readonly string[]): Promise<void> {
+    const { seat } = this
+    const { logger, scheduler } = seat.ports
+    this.batches++
+    for (const name of names) this.underWay.add(name)
+    const bytes = names.map(fromLatin1)
+    const signatures = await this.sign(shared, bytes).catch((error: unknown) => {
+      logger.debug({ reason: messageOf(error) }, 'draws were not signed')
+    })
+    if (signatures === undefined) await pause(scheduler, seat.unable === '' ? afterFailureMs : relayMs)
+    this.batches--
+    this.wake()
+    if (signatures !== undefined) {
+      const drawn = signatures.map((signature, at) => ({ name: bytes[at] as Uint8Array, signature }))
+      if (await atMost(scheduler, settleMs, seat.say('settle', { key: shared.key, drawn }))) {
+        seat.ports.metrics.add('nitrostate_draws_signed_total', names.length)
+        for (const name of names) this.wanted.delete(name)
+      }
+    }
+    for (const name of names) this.underWay.delete(name)
+  }
+
+  private async sign(shared: Shared, names: readonly Uint8Array[]): Promise<readonly Uint8Array[] | undefined> {
+    const { seat } = this
+    if (await seat.isAble()) return this.collector.signatures(shared, names)
+    const holders = seat.holdersOf(shared).filter((id) => id !== seat.self && seat.isNear(id))
+    const holder = holders[this.relays++ % holders.length]
+    if (holder !== undefined) seat.send(holder, { kind: 'relay', names })
+    return undefined
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Callers that wait at this member for a value or for the key. Each is answered with a canonical map: `value` and `proof`, or `key`; or
+ * `why` there is none yet, and whether that `isFinal`.
+ */
+import { NitroError, encodeValue, hex, latin1, sharedSignatureBytes } from '../../../base/index.ts'
+import type { Timer, ValueMap } from '../../../base/index.ts'
+import { keyOf, okResult } from '../../../execution/index.ts'
+import { waitingMax } from './batcher.ts'
+import type { Batcher } from './batcher.ts'
+import { isHopeless, whyNoDraw } from './reasons.ts'
+import { stopping } from './seat.ts'
+import type { Seat } from './seat.ts'
+
+/** A caller is told after this time at the latest, and asks again: one that has gone leaves no work behind. */
+const waitMsMax = 5_000
+/** The share of its deadline for which a caller waits here. The rest is for the way of the answer. */
+const waitShare = 0.9
+/** For so much longer a name keeps its place in the queue. */
+const graceMs = 1_000
+/** Stands for the key: no draw has this name. */
+const theKey = ''
+
+interface Caller {
+  /** The rounds that were begun before it came. */
+  readonly rounds: number
+  readonly timer: Timer
+  readonly resolve: (result: Uint8Array) => void
+  readonly reject: (error: NitroError) => void
+}
+
+export class Callers {
+  private readonly seat: Seat
+  private readonly batcher: Batcher
+  private readonly waiting = new Map<string, Set<Caller>>()
+  private count = 0
+
+  constructor(seat: Seat, batcher: Batcher) {
+    this.seat = seat
+    this.batcher = batcher
+  }
+
+  get areWaiting(): boolean {
+    return this.count > 0
+  }
+
+  /** Resolves with the result for a name, or without one for the key. Throws `Overloaded`, `Closed`. */
+  async wait(bytes: Uint8Array | undefined, startedMs: number, timeoutMs: number): Promise<Uint8Array> {
+    const { seat } = this
+    if (seat.halted) throw stopping()
+    const name = bytes === undefined ? theKey : latin1(bytes)
+    const known = this.answerFor(name)
+    if (known !== undefined) return okResult(encodeValue(known))
+    if (this.count >= waitingMax) throw new NitroError('Overloaded', `${waitingMax} draws are already waiting`)
+    const untilMs = startedMs + Math.min(waitMsMax, waitShare * timeoutMs)
+    if (name !== theKey) this.batcher.want(name, untilMs + graceMs)
+    return new Promise((resolve, reject) => {
+      const late = (): void => this.tell(name, caller, this.answerFor(name) ?? { why: whyNoDraw(seat), isFinal: false })
+      const timer = seat.ports.scheduler.after(Math.max(0, untilMs - seat.nowMs), late)
+      const caller: Caller = { rounds: seat.ceremony?.rounds ?? Infinity, timer, resolve, reject }
+      this.waiting.set(name, (this.waiting.get(name) ?? new Set<Caller>()).add(caller))
+      this.count++
+    })
+  }
+
+  private answerFor(name: string): ValueMap | undefined {
+    const { seat } = this
+    if (name === theKey) {
+      const shared = seat.ceremony?.shared ?? undefined
+      return shared && { key: hex(keyOf(shared)) }
+    }
+    const proof = seat.read((draws) => draws.proofOf(name))
+    return proof && { value: seat.ports.crypto.sha256(proof.subarray(0, sharedSignatureBytes)), proof }
+  }
+
+  /** Answers those who wait for a name, if it has its signature. */
+  settled(name: string): void {
+    const callers = this.waiting.get(name)
+    const answer = callers && this.answerFor(name)
+    if (callers !== undefined && answer !== undefined)
+      for (const caller of [...callers]) this.tell(name, caller, answer)
+  }
+
+  /** To be called when the ceremony has changed, or another state is in place. */
+  review(): void {
+    const { seat } = this
+    for (const name of [...this.waiting.keys()]) this.settled(name)
+    const { ceremony } = seat
+    if (ceremony === undefined || !isHopeless(seat, ceremony)) return
+    const refusal = { why: whyNoDraw(seat), isFinal: true }
+    // An earlier round says nothing: the members may have got what they lacked.
+    for (const [name, caller] of this.all()) if (caller.rounds < ceremony.rounds) this.tell(name, caller, refusal)
+  }
+
+  stop(): void {
+    for (const [name, caller] of this.all()) {
+      this.forget(name, caller)
+      caller.reject(stopping())
+    }
+  }
+
+  private all(): readonly (readonly [string, Caller])[] {
+    return [...this.waiting].flatMap(([name, callers]) => [...callers].map((caller) => [name, caller] as const))
+  }
+
+  private tell(name: string, caller: Caller, answer: ValueMap): void {
+    this.forget(name, caller)
+    caller.resolve(okResult(encodeValue(answer)))
+  }
+
+  private forget(name: string, caller: Caller): void {
+    caller.timer.cancel()
+    const callers = this.waiting.get(name)
+    if (callers?.delete(caller) === true) this.count--
+    if (callers?.size === 0) this.waiting.delete(name)
+  }
+}

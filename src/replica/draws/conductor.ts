@@ -1,0 +1,130 @@
+/** What the leader does for the key: it begins rounds, ends phases in which somebody stays silent, and sees that no removal loses the key. */
+import { NitroError } from '../../../base/index.ts'
+import type { ValueMap } from '../../../base/index.ts'
+import { awaitedIn, thresholdOf, withPhaseClosed } from '../../../execution/index.ts'
+import type { Ceremony, Round } from '../../../execution/index.ts'
+import { atMost, pause } from '../../waiting/index.ts'
+import { whyNoDealing } from './reasons.ts'
+import type { Seat } from './seat.ts'
+
+/** How long a phase waits for silent members, by whether the round can do without them. A link may be about to come. */
+const patienceMs = { spare: { away: 0, linked: 1_500 }, needed: { away: 3_000, linked: 10_000 } }
+/** How long an operator's call waits for rounds. It is shorter than such a call may take. */
+const callMs = 8_000
+const lookAgainMs = 20
+const statementMs = 1_000
+
+export class Conductor {
+  private readonly seat: Seat
+  private phase = { name: '', sinceMs: 0 }
+  private isSpeaking = false
+  /** Whether an operator's call is under way. No wish begins a round meanwhile. */
+  private isBusy = false
+
+  constructor(seat: Seat) {
+    this.seat = seat
+  }
+
+  /** To be called after each change of the state, and once a tick. */
+  step(): void {
+    const { seat } = this
+    if (!seat.isLeader) this.phase = { name: '', sinceMs: 0 }
+    const ceremony = seat.isLeader && !this.isSpeaking ? seat.ceremony : undefined
+    if (ceremony === undefined) return
+    const { round } = ceremony
+    if (round === null) {
+      if (ceremony.isWanted && !this.isBusy) void this.begin(ceremony, seat.meant(), false)
+    } else if (!seat.fits(round.members)) void this.begin(ceremony, seat.meant(), round.isNew)
+    else if (this.isOver(ceremony, round)) void this.say('close', { round: ceremony.rounds, phase: round.phase })
+  }
+
+  private isOver(ceremony: Ceremony, round: Round): boolean {
+    const { seat } = this
+    const name = `${ceremony.rounds} ${round.phase}`
+    if (name !== this.phase.name) this.phase = { name, sinceMs: seat.nowMs }
+    const waitedMs = seat.nowMs - this.phase.sinceMs
+    const next = withPhaseClosed(ceremony)
+    const canDoWithout = next.round !== null || next.shared?.round === ceremony.rounds
+    const isLinked = awaitedIn(ceremony).some((id) => seat.isNear(id))
+    return waitedMs >= patienceMs[canDoWithout ? 'spare' : 'needed'][isLinked ? 'linked' : 'away']
+  }
+
+  private begin({ cluster, rounds }: Ceremony, members: readonly number[], isNew: boolean): Promise<void> {
+    return this.say('begin', { cluster, round: rounds + 1, members, isNew })
+  }
+
+  /** The state shows whether it was heard. */
+  private async say(method: 'begin' | 'close', fields: ValueMap): Promise<void> {
+    this.isSpeaking = true
+    await atMost(this.seat.ports.scheduler, statementMs, this.seat.say(method, fields))
+    this.isSpeaking = false
+  }
+
+  /** Makes a change that takes a member out. If too few holders would stay, the key is first dealt to the others. */
+  without<T>(member: number, change: () => Promise<T>): Promise<T> {
+    const { seat } = this
+    const isLost = ({ shared }: Ceremony): boolean => {
+      const holders = shared === null ? [] : seat.holdersOf(shared)
+      return shared !== null && holders.includes(member) && holders.length === thresholdOf(shared)
+    }
+    return this.alone('MembershipChangePending', async (quiet) => {
+      let ceremony = await quiet()
+      const others = seat.meant(member)
+      if (isLost(ceremony) && others.length > 0) {
+        await this.begin(ceremony, others, false)
+        ceremony = await quiet()
+        if (isLost(ceremony)) throw unsafe(seat, ceremony, member)
+      }
+      return change()
+    })
+  }
+
+  /** Makes a new key. Throws `Unavailable`. */
+  renew(): Promise<void> {
+    const { seat } = this
+    return this.alone('Unavailable', async (quiet) => {
+      const before = await quiet()
+      await this.begin(before, seat.meant(), true)
+      const after = await quiet()
+      if (after.keys > before.keys) return
+      throw new NitroError('Unavailable', `no new key was made: ${whyNoDealing(seat, after)}`, { retryable: false })
+    })
+  }
+
+  /** Runs one call at a time. `quiet` resolves with the newest state, once no round is under way. */
+  private async alone<T>(
+    late: 'MembershipChangePending' | 'Unavailable',
+    work: (quiet: () => Promise<Ceremony>) => Promise<T>,
+  ): Promise<T> {
+    const { seat } = this
+    const untilMs = seat.nowMs + callMs
+    const wait = (): Promise<void> => {
+      if (!seat.isLeader || seat.halted) throw new NitroError('NotLeader', 'the leader has changed')
+      if (seat.nowMs >= untilMs) throw new NitroError(late, 'the members are still dealing the key of draws')
+      return pause(seat.ports.scheduler, lookAgainMs)
+    }
+    while (this.isBusy) await wait()
+    this.isBusy = true
+    try {
+      return await work(async () => {
+        for (;;) {
+          const wasSilent = !this.isSpeaking
+          await seat.catchUp()
+          const { ceremony } = seat
+          if (wasSilent && ceremony?.round === null) return ceremony
+          await wait()
+        }
+      })
+    } finally {
+      this.isBusy = false
+    }
+  }
+}
+
+function unsafe(seat: Seat, ceremony: Ceremony, member: number): NitroError {
+  const name = seat.nameOf(member)
+  const message =
+    `without ${name} too few members hold the key of draws, and it could not be dealt to the others: ` +
+    `${whyNoDealing(seat, ceremony)}. If ${name} is lost for good, give the key up first: nitrostate draw --new-key`
+  return new NitroError('UnsafeMembershipChange', message, { details: { name, reason: 'draws' } })
+}

@@ -1,0 +1,117 @@
+/** A member's part in draws, as the group sees it. Its code is loaded when the cluster first has to do with draws. */
+import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
+import { decodeResult } from '../../../execution/index.ts'
+import type { DrawsStatus } from '../../api/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { DrawsIntake } from '../commands/intake.ts'
+import type { Drawing } from './index.ts'
+import type { DrawsOptions } from './options.ts'
+import { checkStatement } from './statements.ts'
+
+type DrawsCode = typeof import('./index.ts')
+
+let provided: DrawsCode | undefined
+
+/** Gives the code at once: loading it takes real time, which a simulation does not wait for. */
+export function provideDraws(code: DrawsCode): void {
+  provided = code
+}
+
+export class MemberDraws implements DrawsIntake {
+  private readonly options: DrawsOptions
+  private loading: Promise<Drawing> | undefined
+  private drawing: Drawing | undefined
+
+  constructor(options: DrawsOptions) {
+    this.options = options
+  }
+
+  private get isBegun(): boolean {
+    return this.options.standing.machine?.draws.isBegun === true
+  }
+
+  private loaded(): Promise<Drawing> {
+    return (this.loading ??= this.load())
+  }
+
+  private async load(): Promise<Drawing> {
+    const { ports } = this.options
+    try {
+      if (ports.sharing === undefined) throw new NitroError('Unavailable', 'this node has no port that shares a key')
+      const { Drawing } = provided ?? (await import('./index.ts'))
+      const drawing = (this.drawing = new Drawing(this.options, await ports.sharing()))
+      drawing.tick()
+      return drawing
+    } catch (error) {
+      ports.logger.warn({ reason: messageOf(error) }, 'this node takes no part in draws')
+      throw error
+    }
+  }
+
+  /** To be called once a tick. */
+  tick(): void {
+    if (this.drawing !== undefined) this.drawing.tick()
+    else if (this.loading === undefined && this.isBegun) this.loaded().catch(() => undefined)
+  }
+
+  /** To be called after each entry. */
+  applied(): void {
+    this.drawing?.applied()
+  }
+
+  /** Takes a message of another member. Throws `MalformedFrame`. One that comes before the code is lost, and its sender asks again. */
+  message(from: number, payload: Uint8Array): void {
+    this.drawing?.message(from, payload)
+  }
+
+  check(method: number, args: Uint8Array): void {
+    const { home, peers, standing } = this.options
+    const hasSigned = (id: number, text: Uint8Array, signature: Uint8Array): boolean =>
+      home.hasSigned(peers.nameOf(id), text, signature)
+    checkStatement({ cluster: standing.configuration.clusterId, leaderId: standing.leaderId, hasSigned }, method, args)
+  }
+
+  /** An answer that the machine does not have yet is waited for. */
+  begin(
+    method: string,
+    args: Uint8Array,
+    timeoutMs: number,
+    owner: CommandOwner,
+    unflagged: () => NitroError,
+  ): CommandOwner {
+    const startedMs = this.options.ports.clock.monotonicMs()
+    const name = method === 'value' ? Uint8Array.from(args) : undefined
+    const completed = (tag: number, bytes: Uint8Array): void => {
+      const result = decodeResult(bytes)
+      if (!result.ok) return owner.failed(tag, result.error.code === 'UnknownProgram' ? unflagged() : result.error)
+      this.loaded()
+        .then((drawing) => drawing.answer(name, startedMs, timeoutMs))
+        .then(
+          (answer) => owner.completed(tag, answer),
+          (error: unknown) => owner.failed(tag, asNitroError(error)),
+        )
+    }
+    return { completed, failed: (tag, error) => owner.failed(tag, error) }
+  }
+
+  /** Makes a change that takes a member out, as the leader, so that the key stays. Throws `UnsafeMembershipChange` if it would be lost. */
+  async without<T>(member: number | undefined, change: () => Promise<T>): Promise<T> {
+    return member === undefined || !this.isBegun ? change() : (await this.loaded()).without(member, change)
+  }
+
+  /** Makes a new key, as the leader. Throws `Unavailable`, `NotLeader`. */
+  async renew(): Promise<void> {
+    return (await this.loaded()).renew()
+  }
+
+  /** Undefined as long as the cluster has had nothing to do with draws. */
+  status(): DrawsStatus | undefined {
+    return this.drawing?.status()
+  }
+
+  /** To be called when the member has halted. Resolves when nothing is written any more. A member that was removed erases its share. */
+  async stop(isRemoved: boolean): Promise<void> {
+    const drawing = await this.loading?.catch(() => undefined)
+    await drawing?.stop(isRemoved)
+  }
+}

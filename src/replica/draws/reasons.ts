@@ -1,0 +1,43 @@
+/** Why a draw or a dealing does not come about, in words for whoever waits. */
+import { thresholdOf } from '../../../execution/index.ts'
+import type { Ceremony } from '../../../execution/index.ts'
+import type { Seat } from './seat.ts'
+
+const namesOf = (seat: Seat, ids: readonly number[]): string => ids.map((id) => seat.nameOf(id)).join(', ')
+
+/** Whether so many members could not compute in the last round that no key can be made. */
+export function isHopeless(seat: Seat, { round, shared, unable }: Ceremony): boolean {
+  const members = seat.meant()
+  const able = members.filter((id) => !unable.some(({ by }) => by === id))
+  return round === null && shared === null && able.length < thresholdOf({ members })
+}
+
+export function whyNoDealing(seat: Seat, ceremony: Ceremony): string {
+  const unable = ceremony.unable.filter(({ by }) => seat.voters.includes(by))
+  const away = seat.meant().filter((id) => !seat.isNear(id))
+  const reasons = [...new Set(unable.map((one) => one.unable))].map((reason) => {
+    const ids = unable.filter((one) => one.unable === reason).map(({ by }) => by)
+    return `${reason} on ${namesOf(seat, ids)}`
+  })
+  if (away.length > 0) reasons.push(`${namesOf(seat, away)} can't be reached`)
+  return reasons.length > 0 ? reasons.join(', and ') : 'too few members have taken part in time'
+}
+
+export function whyNoDraw(seat: Seat): string {
+  const { ceremony } = seat
+  if (ceremony === undefined) return 'this node is repairing its state'
+  const { shared } = ceremony
+  if (shared === null) return `the key of draws is not made: ${whyNoDealing(seat, ceremony)}`
+  const holders = seat.holdersOf(shared)
+  const needs = `a draw needs ${thresholdOf(shared)} holders of the key`
+  if (holders.length < thresholdOf(shared)) {
+    const left =
+      holders.length === 0 ? 'none is' : `only ${namesOf(seat, holders)} ${holders.length === 1 ? 'is' : 'are'}`
+    return `${needs}, and ${left} left: "nitrostate draw --new-key" makes another key`
+  }
+  const away = holders.filter((id) => !seat.isNear(id))
+  if (!seat.reaches(shared)) return `${needs} (${namesOf(seat, holders)}), and ${namesOf(seat, away)} can't be reached`
+  if (seat.unable !== '' && holders.includes(seat.self))
+    return `${needs}, and ${seat.unable} on ${seat.nameOf(seat.self)}`
+  return `${needs} (${namesOf(seat, holders)}), and too few have signed in time`
+}

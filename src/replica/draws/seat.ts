@@ -1,0 +1,159 @@
+/** A member's view of draws, and its way into the log. */
+import { ByteWriter, NitroError, asNitroError, hex, utf8 } from '../../../base/index.ts'
+import type { Sharing, ValueMap } from '../../../base/index.ts'
+import { ceremonyOf, decodeResult, drawLimits, encodeCommand, thresholdOf } from '../../../execution/index.ts'
+import type { Ceremony, Machine, Shared } from '../../../execution/index.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+import { encodeDrawFrame } from './frames.ts'
+import type { DrawFrame } from './frames.ts'
+import type { DrawsOptions } from './options.ts'
+import { signStatement } from './statements.ts'
+import type { Statement } from './statements.ts'
+
+const barrierMs = 2_000
+/** For how long a member that could not compute does not try again. */
+const unableMs = 1_000
+
+export class Seat {
+  readonly ports: ReplicaPorts
+  readonly sharing: Sharing
+  /** Why this member can't compute, as it last found; empty if it can, or has not tried. */
+  unable = ''
+  private readonly options: DrawsOptions
+  private tryAtMs = 0
+
+  constructor(options: DrawsOptions, sharing: Sharing) {
+    this.options = options
+    this.ports = options.ports
+    this.sharing = sharing
+  }
+
+  get self(): number {
+    return this.options.standing.selfId
+  }
+
+  get isLeader(): boolean {
+    return this.options.standing.isLeader
+  }
+
+  get halted(): boolean {
+    return this.options.standing.halted
+  }
+
+  get nowMs(): number {
+    return this.ports.clock.monotonicMs()
+  }
+
+  get cluster(): Uint8Array {
+    return this.options.standing.configuration.clusterId
+  }
+
+  get voters(): readonly number[] {
+    return this.options.standing.configuration.confState.voters
+  }
+
+  /** Who should have a share, in the order of their places, if this member is left out. */
+  meant(without = 0): readonly number[] {
+    return this.voters
+      .filter((id) => id !== without)
+      .toSorted((a, b) => a - b)
+      .slice(0, drawLimits.holders)
+  }
+
+  /** Whether a round may give shares to these members: to the voters, or to all of them but one that is about to leave. */
+  fits(members: readonly number[]): boolean {
+    return [0, ...this.voters].some((without) => this.meant(without).join() === members.join())
+  }
+
+  /** The holders that are still members. */
+  holdersOf({ holders }: Shared): readonly number[] {
+    return holders.filter((id) => this.voters.includes(id))
+  }
+
+  /** Whether enough holders can be reached to sign, or to deal the key again. */
+  reaches(shared: Shared): boolean {
+    return this.holdersOf(shared).filter((id) => this.isNear(id)).length >= thresholdOf(shared)
+  }
+
+  isNear(id: number): boolean {
+    return id === this.self || this.options.peers.connected(id)
+  }
+
+  nameOf(id: number): string {
+    return this.options.peers.nameOf(id)
+  }
+
+  /** Reads the state of draws; undefined while this member has none. */
+  read<T>(look: (draws: Machine['draws']) => T): T | undefined {
+    const { machine, halted } = this.options.standing
+    if (machine === undefined || halted) return undefined
+    try {
+      return look(machine.draws)
+    } catch (error) {
+      this.options.damaged(error)
+      return undefined
+    }
+  }
+
+  get ceremony(): Ceremony | undefined {
+    return this.read(({ ceremony }) => ceremonyOf(ceremony, this.cluster))
+  }
+
+  /** Binds a dealing to its cluster, round and dealer. */
+  contextOf(round: number, dealer: number): Uint8Array {
+    return utf8(`${hex(this.cluster)} ${round} ${dealer}`)
+  }
+
+  /** Whether this member can compute. The first call starts whatever does that. */
+  async isAble(atOnce = false): Promise<boolean> {
+    if (this.unable !== '' && !atOnce && this.nowMs < this.tryAtMs) return false
+    const reason = (await this.sharing.open())?.slice(0, 200) ?? ''
+    if (reason !== '' && reason !== this.unable)
+      this.ports.logger.warn({ reason }, 'this member takes no part in draws')
+    this.unable = reason
+    this.tryAtMs = this.nowMs + unableMs
+    return reason === ''
+  }
+
+  /** Resolves when the log has a statement; rejects if it has not, or may not have. Every statement may be said twice. */
+  say(method: Statement, fields: ValueMap): Promise<void> {
+    const { pair } = this.options.home.vault.keys
+    const args = signStatement(this.cluster, method, { ...fields, by: this.self }, (text) => pair.sign(text))
+    const writer = new ByteWriter(args.length + 16)
+    encodeCommand(writer, { program: 'draws', method, args })
+    return new Promise((resolve, reject) => {
+      this.options.submit(writer.take(), {
+        completed(_, bytes) {
+          const result = decodeResult(bytes)
+          if (result.ok) resolve()
+          else reject(result.error)
+        },
+        failed: (_, error) => reject(error),
+      })
+    })
+  }
+
+  /** Resolves when this member has applied all that was committed before the call. */
+  catchUp(): Promise<void> {
+    if (this.halted) return Promise.reject(stopping())
+    return new Promise((resolve, reject) => {
+      const failed = (error: unknown): void => reject(asNitroError(error))
+      this.options.barrier({ deadlineMs: this.nowMs + barrierMs, run: resolve, failed })
+    })
+  }
+
+  send(to: number, frame: DrawFrame): boolean {
+    return this.options.peers.send(to, 'control', frameKinds.draws, encodeDrawFrame(frame))
+  }
+
+  /** Tells of a member that has given this one something false. */
+  found(member: number, what: string): void {
+    this.ports.metrics.add('nitrostate_draws_faults_total')
+    this.ports.logger.warn({ member: this.nameOf(member) }, what)
+  }
+}
+
+export function stopping(): NitroError {
+  return new NitroError('Closed', 'the node is stopping', { retryable: true })
+}

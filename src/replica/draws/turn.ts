@@ -1,0 +1,143 @@
+/** What a member says in one phase of a round, and the work behind it. */
+import { emptyBytes, equalBytes } from '../../../base/index.ts'
+import type { Dealing, KeyPair, Keys, PlacedShare, ValueMap } from '../../../base/index.ts'
+import { thresholdOf } from '../../../execution/index.ts'
+import type { Ceremony, Round, SealedDealing, Shared } from '../../../execution/index.ts'
+import { nodeKeys } from '../../storage/index.ts'
+import type { OwnShares } from './own-shares.ts'
+import type { Seat } from './seat.ts'
+
+export class Turn {
+  private readonly seat: Seat
+  private readonly own: OwnShares
+  private readonly keys: Keys
+  private readonly number: number
+  private readonly round: Round
+  /** The sharing that is dealt again; undefined for a new key. */
+  private readonly before: Shared | undefined
+
+  constructor(seat: Seat, own: OwnShares, { rounds, shared }: Ceremony, round: Round) {
+    this.seat = seat
+    this.own = own
+    this.keys = seat.ports.keys ?? nodeKeys
+    this.number = rounds
+    this.round = round
+    this.before = round.isNew ? undefined : (shared ?? undefined)
+  }
+
+  /** Undefined if this member has nothing to say. Rejects if its disk or its thread fails. */
+  async statement(): Promise<ValueMap | undefined> {
+    const { phase, entries } = this.round
+    if (phase === 'enter') return this.enter()
+    const seed = this.own.seedOf(this.number)
+    const pair = seed && this.pairOf(seed)
+    const entered = entries.find(({ by }) => by === this.seat.self)?.keys ?? emptyBytes
+    // A member that has lost its seed can open nothing. If it accused the dealers of that, they would make its share public.
+    if (seed === undefined || pair === undefined || !equalBytes(pair.publicKeys, entered)) return undefined
+    if (phase === 'deal') return this.deal(seed)
+    if (phase === 'reveal') return this.reveal(seed)
+    return phase === 'hold' ? this.hold(pair) : this.judge(pair)
+  }
+
+  private pairOf(seed: Uint8Array): KeyPair {
+    return this.keys.pair(this.keys.derive(seed, 'keys'))
+  }
+
+  private placeOf(member: number): number {
+    return this.round.members.indexOf(member) + 1
+  }
+
+  private async enter(): Promise<ValueMap> {
+    const { before, own, seat } = this
+    if (!(await seat.isAble(true))) return { keys: emptyBytes, deals: false, unable: seat.unable }
+    const { publicKeys } = this.pairOf(await own.enter(this.number))
+    return { keys: publicKeys, deals: before === undefined || own.shareOf(before.round) !== undefined, unable: '' }
+  }
+
+  /** The same dealing whenever it is asked for, also after a restart. */
+  private async dealing(seed: Uint8Array): Promise<Dealing | undefined> {
+    const { before, round, seat } = this
+    const share = before && this.own.shareOf(before.round)
+    if (before !== undefined && share === undefined) return undefined
+    return seat.sharing.deal({
+      ...{ seed: this.keys.derive(seed, 'dealing'), share },
+      ...{ threshold: thresholdOf(round), count: round.members.length },
+      context: seat.contextOf(this.number, seat.self),
+    })
+  }
+
+  private async deal(seed: Uint8Array): Promise<ValueMap | undefined> {
+    const dealing = await this.dealing(seed)
+    if (dealing === undefined) return undefined
+    const { entries, members } = this.round
+    const sealed = members.map((member, at) => {
+      const keys = entries.find(({ by }) => by === member)?.keys ?? emptyBytes
+      return this.sealed(keys, dealing.shares[at] ?? emptyBytes, this.keys.derive(seed, `seal ${member}`))
+    })
+    return { commitments: dealing.commitments, proof: dealing.proof, sealed }
+  }
+
+  /** Nothing for a member that has entered with bytes that are no keys. */
+  private sealed(keys: Uint8Array, share: Uint8Array, once: Uint8Array): Uint8Array {
+    try {
+      return keys.length === 0 ? emptyBytes : this.keys.seal(keys, share, once)
+    } catch {
+      return emptyBytes
+    }
+  }
+
+  private async reveal(seed: Uint8Array): Promise<ValueMap | undefined> {
+    const dealing = await this.dealing(seed)
+    const shareOf = (member: number): Uint8Array => dealing?.shares[this.placeOf(member) - 1] ?? emptyBytes
+    return dealing && { shares: this.accusersOf(this.seat.self).map(shareOf) }
+  }
+
+  private accusersOf(member: number): readonly number[] {
+    return this.round.accusations.find(({ dealer }) => dealer === member)?.accusers ?? []
+  }
+
+  /** The shares of a dealing that this member can see, its own first: a share that was revealed takes the place of the sealed one. */
+  private sharesOf({ by, sealed }: SealedDealing, pair: KeyPair): readonly [PlacedShare, ...PlacedShare[]] {
+    const shown = this.round.revealed.find((one) => one.by === by)?.shares ?? []
+    const revealed = this.accusersOf(by).map((id, at) => ({ place: this.placeOf(id), share: shown[at] ?? emptyBytes }))
+    const place = this.placeOf(this.seat.self)
+    const own = revealed.find((one) => one.place === place)?.share ?? pair.open(sealed[place - 1] ?? emptyBytes)
+    return [{ place, share: own ?? emptyBytes }, ...revealed.filter((one) => one.place !== place)]
+  }
+
+  private isGood(dealing: SealedDealing, pair: KeyPair): Promise<boolean> {
+    const { before, seat } = this
+    const { by, commitments, proof } = dealing
+    return seat.sharing.judge({
+      ...{ commitments, proof, threshold: thresholdOf(this.round), context: seat.contextOf(this.number, by) },
+      before: before && { commitments: before.commitments, place: before.members.indexOf(by) + 1 },
+      shares: this.sharesOf(dealing, pair),
+    })
+  }
+
+  private async judge(pair: KeyPair): Promise<ValueMap> {
+    const good: number[] = []
+    for (const dealing of this.round.dealings) {
+      if (await this.isGood(dealing, pair)) good.push(dealing.by)
+      else this.seat.found(dealing.by, 'a dealer of the key of draws has given a wrong share')
+    }
+    return { good }
+  }
+
+  private async hold(pair: KeyPair): Promise<ValueMap | undefined> {
+    const { before, round, seat } = this
+    // Others may have found a dealer good whom this member has not judged, or has judged otherwise.
+    const good = round.verdicts.find(({ by }) => by === seat.self)?.good ?? []
+    for (const dealing of round.dealings) {
+      if (!good.includes(dealing.by) && !(await this.isGood(dealing, pair))) return undefined
+    }
+    const dealings = round.dealings.map((dealing) => ({
+      commitments: dealing.commitments,
+      share: this.sharesOf(dealing, pair)[0].share,
+      place: (before ?? round).members.indexOf(dealing.by) + 1,
+    }))
+    const { commitments, share } = await seat.sharing.join({ isNew: before === undefined, dealings })
+    await this.own.hold(this.number, share)
+    return { commitments }
+  }
+}

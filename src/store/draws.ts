@@ -1,0 +1,52 @@
+/** Draws over any engine: the log takes the name, and then the node that is asked waits for its signature. */
+import { Fields, NitroError, checkTimeout, decodeValue, emptyBytes, isNitroError } from '../../base/index.ts'
+import { drawnKey } from '../../execution/format/draw-codec.ts'
+import type { Draws, Engine, RequestOptions } from '../api/index.ts'
+import type { UpdatePorts } from './conditional.ts'
+import { toBytes } from './input.ts'
+
+/** With less time left, a node is not asked again. */
+const leastMs = 20
+
+export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }: UpdatePorts): Draws {
+  /** Asks until a node has the answer. Asking twice does no harm, so a deadline that passes is `Unavailable` whatever was under way. */
+  async function answer(method: 'value' | 'key', name: Uint8Array, options: RequestOptions = {}): Promise<Fields> {
+    const { signal, timeoutMs = defaultTimeoutMs } = options
+    const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs)
+    const leftMs = (): number => Math.max(1, Math.floor(untilMs - clock.monotonicMs()))
+    let why: string | undefined
+    try {
+      if (method === 'value') await engine.command('draws', 'draw', name, { signal, timeoutMs })
+      do {
+        const bytes = await engine.query('draws', method, name, { signal, timeoutMs: leftMs() })
+        const fields = new Fields(decodeValue(Uint8Array.from(bytes)), "the node's answer")
+        if (!fields.has('why')) return fields
+        why = fields.text('why')
+        if (fields.isTrue('isFinal')) break
+      } while (leftMs() >= leastMs)
+    } catch (error) {
+      if (signal?.aborted === true || !isNitroError(error, 'Timeout')) throw error
+      const message = why ?? `the cluster did not answer within ${timeoutMs} ms: is a majority of members up?`
+      throw new NitroError('Unavailable', message, { executed: executed(method), cause: error })
+    }
+    throw new NitroError('Unavailable', why, { executed: executed(method) })
+  }
+  return {
+    async draw(name, options) {
+      const bytes = Uint8Array.from(checked(toBytes(name, 'name')))
+      const fields = await answer('value', bytes, options)
+      return { value: fields.bytes('value'), proof: fields.bytes('proof') }
+    },
+    key: async (options) => (await answer('key', emptyBytes, options)).text('key'),
+  }
+}
+
+function checked(name: Uint8Array): Uint8Array {
+  drawnKey(name)
+  return name
+}
+
+/** The name may be in the log, and then whoever asks next gets its value. */
+function executed(method: string): 'maybe' | 'no' {
+  return method === 'value' ? 'maybe' : 'no'
+}
