@@ -10,6 +10,7 @@ const work: Work = {
   path: 'draws/worker',
   // A task takes less than a second, but the thread gives way to all others.
   taskMs: 60_000,
+  mayUseTsx: true,
   // Little lives long here. Without a limit, the space for young objects alone would grow to most of what the thread
   // may take.
   resourceLimits: { maxYoungGenerationSizeMb: 6, maxOldGenerationSizeMb: 48 },

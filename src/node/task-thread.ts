@@ -24,6 +24,11 @@ export interface Work extends Required<Pick<WorkerOptions, 'name' | 'resourceLim
   readonly path: string
   /** A task that takes longer ends the thread. */
   readonly taskMs: number
+  /**
+   * Whether the thread's sources go through tsx where Node can't run them. That takes long, so it is for work that has
+   * no other way.
+   */
+  readonly mayUseTsx?: boolean
 }
 
 /** A task as it is posted, and the memory that is handed over with it. */
@@ -47,6 +52,20 @@ interface Waiting {
 }
 
 const isSource = import.meta.url.endsWith('.ts')
+
+function fileOf({ path, mayUseTsx }: Work): URL {
+  const file = new URL(`../${path}.${isSource ? 'ts' : 'js'}`, import.meta.url)
+  if (!isSource || mayUseTsx !== true || Reflect.get(process.features, 'typescript')) return file
+  // In Node 20 the loader of a process does not reach its threads.
+  const program = `import { createRequire } from 'node:module'
+    import { pathToFileURL } from 'node:url'
+    const file = ${JSON.stringify(file)}
+    const manifest = createRequire(file).resolve('tsx/package.json')
+    const { register } = await import(new URL('dist/esm/api/index.mjs', pathToFileURL(manifest)))
+    register()
+    await import(file)`
+  return new URL(`data:text/javascript,${encodeURIComponent(program)}`)
+}
 
 export class TaskThread {
   private readonly work: Work
@@ -101,8 +120,8 @@ export class TaskThread {
   private async start(): Promise<void> {
     const { Worker } = await import('node:worker_threads')
     if (this.isClosed) return
-    const { name, path, resourceLimits } = this.work
-    const file = this.options.file ?? new URL(`../${path}.${isSource ? 'ts' : 'js'}`, import.meta.url)
+    const { name, resourceLimits } = this.work
+    const file = this.options.file ?? fileOf(this.work)
     // Options of the process, such as the text of a program, are none of the thread's. Sources may need a loader,
     // though.
     const worker = new Worker(file, { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) })
