@@ -17,6 +17,7 @@ const long = [
   'test/node/loaded.test.ts',
   'test/cli/dev.test.ts',
   'test/compat/stored.test.ts',
+  'test/draws/large.test.ts',
 ]
 
 /**

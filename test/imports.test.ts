@@ -3,7 +3,7 @@
  * does not keep the layers apart; this list of direct imports does.
  */
 import { existsSync } from 'node:fs'
-import { dirname, join, normalize } from 'node:path'
+import { dirname, join, normalize, relative } from 'node:path'
 import { build } from 'esbuild'
 import type { Metafile } from 'esbuild'
 import { describe, expect, test } from 'vitest'
@@ -207,6 +207,16 @@ describe('imports', () => {
     expect(refused('execution/keys/state.ts', '../leases/leases.ts')).toBe(true)
     expect(refused('execution/keys/state.ts', '../index.ts')).toBe(true)
     expect(refused('base/hash.ts', '@noble/hashes/sha2.js')).toBe(false)
+  })
+
+  test('only src/draws may import the optional package of curves, and no other folder loads src/draws', () => {
+    const takers = (target: (folder: string) => string): string[] =>
+      Object.keys(allowed).filter(
+        (folder) =>
+          objection({ place: '', from: `${folder}/a.ts`, target: target(folder), typesOnly: false }) === undefined,
+      )
+    expect(takers(() => '@noble/curves/bls12-381.js')).toEqual(['src/draws'])
+    expect(takers((folder) => `./${relative(folder, 'src/draws/index.ts')}`)).toEqual(['src/draws'])
   })
 })
 

@@ -1,0 +1,95 @@
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build } from 'esbuild'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { silentLogger, systemScheduler, utf8 } from '../../base/index.ts'
+import type { Sharing } from '../../base/index.ts'
+import { inThreadSharing } from '../../src/draws/in-thread.ts'
+import { threadSharing } from '../../src/node/sharing-thread.ts'
+import { root } from '../sources.ts'
+
+let folder = ''
+const opened: Sharing[] = []
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'nitrostate-draws-'))
+})
+afterEach(() => opened.splice(0).forEach((sharing) => sharing.close()))
+afterAll(() => rm(folder, { recursive: true }))
+
+function thread(name?: string) {
+  const warnings: unknown[] = []
+  const logger = { ...silentLogger, warn: (fields: unknown) => void warnings.push(fields) }
+  const file = name === undefined ? undefined : pathToFileURL(join(folder, name))
+  const sharing = threadSharing({ scheduler: systemScheduler, logger, file })
+  opened.push(sharing)
+  return { sharing, warnings }
+}
+
+/** A thread that answers with the size of the memory behind the share, or dies if there is none. */
+async function measuring() {
+  const program = `import { parentPort } from 'node:worker_threads'
+    parentPort.on('message', ([, { share }]) =>
+      share.length === 0 ? process.exit(3) : parentPort.postMessage(share.buffer.byteLength))
+    parentPort.postMessage('ready')`
+  await writeFile(join(folder, 'measuring.mjs'), program)
+  return thread('measuring.mjs')
+}
+
+const task = { share: new Uint8Array(32).fill(1), count: 3, names: [utf8('a')] }
+
+test('the thread starts with the first task, answers each in turn, and fails one that throws', async () => {
+  const { sharing, warnings } = thread()
+  const tasks = [task, { ...task, names: [utf8('b'), utf8('c')] }]
+  const here = inThreadSharing()
+  expect(await Promise.all(tasks.map((one) => sharing.parts(one)))).toEqual(
+    await Promise.all(tasks.map((one) => here.parts(one))),
+  )
+  expect([await sharing.open(), warnings]).toEqual([undefined, []])
+  await expect(sharing.parts({ ...task, share: new Uint8Array(32) })).rejects.toThrow('the share to sign with')
+})
+
+test('a thread that dies fails only its task, and the log says so', async () => {
+  const { sharing, warnings } = await measuring()
+  const [first, second] = await Promise.allSettled([
+    sharing.parts({ ...task, share: new Uint8Array(0) }),
+    sharing.parts(task),
+  ])
+  const reason = 'the thread that computes draws failed: it ended with 3'
+  expect(first).toMatchObject({ reason: { code: 'Internal', message: reason } })
+  expect([second, warnings]).toEqual([{ status: 'fulfilled', value: 32 }, [{ step: 'parts', reason }]])
+})
+
+test('of a view only its own bytes reach the thread', async () => {
+  const { sharing } = await measuring()
+  expect(await sharing.parts({ ...task, share: Buffer.alloc(100_000).subarray(8, 40) })).toBe(32)
+})
+
+test('closing gives up what waits, and what comes later', async () => {
+  const { sharing } = await measuring()
+  const waiting = [sharing.open(), sharing.parts(task)]
+  sharing.close()
+  for (const one of await Promise.allSettled([...waiting, sharing.open()])) {
+    expect(one).toMatchObject({ reason: { code: 'Closed' } })
+  }
+})
+
+test('without its file the thread says why, and tasks are Unavailable', async () => {
+  const { sharing } = thread('missing.mjs')
+  expect(await sharing.open()).toMatch(/^the thread that computes draws could not be started: .*missing\.mjs.*$/)
+  await expect(sharing.parts(task)).rejects.toMatchObject({ code: 'Unavailable' })
+})
+
+test('a missing package is named, and is found once it is installed', async () => {
+  await build({
+    ...{ absWorkingDir: root, entryPoints: ['src/draws/worker.ts'], outfile: join(folder, 'worker.mjs') },
+    ...{ bundle: true, platform: 'node', format: 'esm', external: ['@noble/curves'], logLevel: 'silent' },
+  })
+  const { sharing } = thread('worker.mjs')
+  const reason = 'the package @noble/curves is not installed'
+  expect(await Promise.all([sharing.open(), sharing.open()])).toEqual([reason, reason])
+  await mkdir(join(folder, 'node_modules/@noble'), { recursive: true })
+  await symlink(join(root, 'node_modules/@noble/curves'), join(folder, 'node_modules/@noble/curves'))
+  expect(await sharing.open()).toBeUndefined()
+})
