@@ -16,7 +16,7 @@ const junk = [undefined, null, 7, '', 'zz', 'abc', {}, [], new Uint8Array(3)] as
 const signed = (name: string) => bls.shortSignatures.hash(utf8(name)).double()
 const keyBytes = bls.G2.Point.BASE.double().toBytes()
 const key = hex(keyBytes)
-const drawOf = (signature: Uint8Array, by = keyBytes) => ({
+const drawOf = (signature: Uint8Array, by: Uint8Array = keyBytes) => ({
   value: sha256(signature),
   proof: concatBytes([signature, by]),
 })
