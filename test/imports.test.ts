@@ -33,7 +33,8 @@ const allowed: Readonly<Record<string, string>> = {
   'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
-    'types:node:http types:node:net node:worker_threads',
+    // The last two stand in the program that runs a thread from sources.
+    'types:node:http types:node:net node:worker_threads node:module node:url',
   'src/gateway/grpc': 'base net/http2 types:node:stream',
   'src/gateway/etcd': 'base src/waiting types:execution net types:net/http2 src/api src/gateway/grpc protobufjs node:',
   'src/entry': 'base types:execution src/api src/identity src/client',
