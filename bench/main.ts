@@ -22,6 +22,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['peers', []],
   ['documents', []],
   ['streams', []],
+  ['draws', []],
   ['gateway', []],
   ['embedded', []],
   ['start', []],

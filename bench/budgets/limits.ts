@@ -84,6 +84,18 @@ export const streams = new Map([
 ])
 export const streamsMemory = below(20, 'MB', 'heap and buffers for 100 streams of 100,000 events')
 
+export const draws = {
+  first: atMost(3_000, 'ms', 'the first draw, which makes the key'),
+  later: atMost(100, 'ms', 'one draw after the other'),
+  rate: atLeast(100, '/s', 'draws in batches'),
+  memory: atMost(80, 'MB', 'resident memory that draws add to a server'),
+}
+/** By the clients that put. */
+export const putsBesideDraws = new Map([
+  [1, below(1.1, 'x', 'p99 of puts of one client meanwhile', 'without draws')],
+  [100, below(1.1, 'x', 'p99 of puts of 100 clients meanwhile', 'without draws')],
+])
+
 /** By the changes that each client has open. */
 export const documentRates = new Map(
   [1, 10, 30].map((open) => [open, atLeast(0.6, 'x', `changes of 1,000 clients, ${open} open each: rate`, 'puts')]),
