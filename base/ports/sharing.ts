@@ -2,8 +2,8 @@
  * The mathematics of a key that several hold shares of, as a port. It takes milliseconds for each step, so it runs apart from a node's
  * thread and never where the log is applied.
  *
- * A *sharing* is a polynomial of which each of `count` holders knows one value, its share, at its *place* from 1 to `count`. Any `threshold`
- * shares sign together. The *commitments* are public: `threshold` points of 96 bytes, of which the first is the public key.
+ * A *sharing* is a polynomial of which each of `count` holders knows one value, its share, at its *place* from 1 to `count`.
+ * Any `threshold` shares sign together. The *commitments* are public: `threshold` points of 96 bytes, the public key first.
  *
  * Bytes from other members may be anything. No method rejects for them: they are judged false. All reject when the work can't be done.
  */

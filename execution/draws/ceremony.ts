@@ -19,6 +19,7 @@ export type Phase = 'enter' | 'deal' | 'judge' | 'reveal' | 'rejudge' | 'hold'
 
 export type Accusation = { readonly dealer: number; readonly accusers: readonly number[] }
 
+/** A dealing under way, with all that members have said in it. */
 export type Round = {
   readonly phase: Phase
   /** Whether it makes a key, or deals the present one again. */
@@ -33,6 +34,7 @@ export type Round = {
   readonly held: readonly Held[]
 }
 
+/** All that the state knows of the key of draws. */
 export type Ceremony = {
   /** The cluster whose members the ids mean. */
   readonly cluster: Uint8Array

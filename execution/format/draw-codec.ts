@@ -6,6 +6,7 @@
  */
 import { Fields, NitroError, decodeValue, latin1, sharedKeyBytes, sharedSignatureBytes } from '../../base/index.ts'
 
+/** The limits of draws. They are the same in every cluster. */
 export const drawLimits = {
   nameBytes: 1024,
   names: 1_000_000,
@@ -15,6 +16,7 @@ export const drawLimits = {
   batch: 64,
 } as const
 
+/** Bytes of the signature that begins a statement. */
 export const statementSignatureBytes = 64
 
 /** A member that wants a dealing. */
@@ -44,6 +46,7 @@ export type Entry = {
   readonly unable: string
 }
 
+/** What a dealer gives all members of a round. */
 export type SealedDealing = {
   readonly by: number
   readonly commitments: Uint8Array
@@ -83,7 +86,7 @@ export function statementFields(args: Uint8Array): Fields {
   return new Fields(decodeValue(Uint8Array.from(args.subarray(statementSignatureBytes))), 'a statement about draws')
 }
 
-const pieceBytesMax = 256
+const fieldLengthMax = 256
 
 /** Each reads one kind of statement, and throws `MalformedFrame`. No statement can make the state large. */
 export const statements = {
@@ -139,7 +142,7 @@ function commitments(fields: Fields): Uint8Array {
   return short(fields.bytes('commitments'), drawLimits.holders * sharedKeyBytes)
 }
 
-function short<T extends { readonly length: number }>(value: T, most = pieceBytesMax): T {
+function short<T extends { readonly length: number }>(value: T, most = fieldLengthMax): T {
   if (value.length > most) throw malformed()
   return value
 }

@@ -1,4 +1,4 @@
-/** What the leader does for the key: it begins rounds, ends phases in which somebody stays silent, and sees that no removal loses the key. */
+/** What the leader does for the key: it begins rounds, ends phases that wait in vain, and sees that no removal loses the key. */
 import { NitroError } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn, thresholdOf, withPhaseClosed } from '../../../execution/index.ts'

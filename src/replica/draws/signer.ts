@@ -1,4 +1,4 @@
-/** A holder's parts of signatures. It gives none for a name that the log does not have: that is what keeps a value unknown before its draw. */
+/** A holder's parts of signatures. It gives none for a name that the log does not have, so no value is known before its draw. */
 import { emptyBytes, latin1, messageOf } from '../../../base/index.ts'
 import type { Ask } from './frames.ts'
 import type { OwnShares } from './own-shares.ts'
