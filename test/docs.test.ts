@@ -54,6 +54,7 @@ test('each TypeScript program in README.md and docs/coding and each example comp
           'nitrostate/execution': [join(root, 'execution/index.ts')],
           'nitrostate/service': [join(root, 'src/service/index.ts')],
           'nitrostate/testing': [join(root, 'src/testing/index.ts')],
+          'nitrostate/draws': [join(root, 'src/draws/index.ts')],
           'nitrostate/crdt': [join(root, 'crdt/index.ts')],
         },
       },

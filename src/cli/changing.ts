@@ -5,7 +5,7 @@ import { wordsOf } from './help.ts'
 /** By their first words, the second ones that do; empty for all. */
 const changing: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
-    ['put', 'del', 'txn', 'compact', 'import', 'lock', 'elect', 'invite', 'transfer', 'bench'].map((name) => [
+    ['put', 'del', 'txn', 'compact', 'import', 'lock', 'elect', 'invite', 'transfer', 'bench', 'draw'].map((name) => [
       name,
       [],
     ]),

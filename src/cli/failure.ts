@@ -4,6 +4,7 @@ import { asTyped, namesCommand } from '../server/process.ts'
 import { advice, lists, seeHelp } from './advice.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
+import { drawHint, drawMessage } from './draw-advice.ts'
 import { ExitWith } from './exit-codes.ts'
 import { shortMessage } from './unreachable.ts'
 
@@ -51,10 +52,11 @@ export function errorText(
   { words = [], hint, namespace, args = [] }: Occasion = {},
 ): string {
   const general = (text: string): string => text.replace('COMMAND --help', [...words, '--help'].join(' '))
-  const own = error instanceof Error ? ownHints.get(error) : undefined
+  const given = error instanceof Error ? ownHints.get(error) : undefined
   if (!isNitroError(error))
-    return `error: ${escapeText(messageOf(error))}\n${hintLine(own ?? general(seeHelp), invocation)}`
-  const whole = escapeText(withName(error) ?? withFlag(error) ?? shortMessage(error))
+    return `error: ${escapeText(messageOf(error))}\n${hintLine(given ?? general(seeHelp), invocation)}`
+  const own = given ?? drawHint(error, words)
+  const whole = escapeText(withName(error) ?? withFlag(error) ?? drawMessage(error) ?? shortMessage(error))
   const isQuoting = args.some((word) => word.includes('nitrostate '))
   const [message, remedy] = isQuoting ? [whole] : withoutRemedy(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
@@ -87,10 +89,11 @@ function withName({ code, details: { name } }: NitroError): string | undefined {
 
 /** A node's answer has code and details only, and the usual words for this code are about programs of the user. */
 function withFlag({ code, details }: NitroError): string | undefined {
-  if (code !== 'UnknownProgram' || details['program'] !== 'streams') return undefined
+  const { program } = details
+  if (code !== 'UnknownProgram' || (program !== 'streams' && program !== 'draws')) return undefined
   return (
-    'streams are not in force yet: every member must run a release that has them, without --flags-up-to; ' +
-    '"nitrostate status" shows who lacks flag 5'
+    `${program} are not in force yet: every member must run a release that has them, without --flags-up-to; ` +
+    `"nitrostate status" shows who lacks flag ${program === 'streams' ? 5 : 6}`
   )
 }
 

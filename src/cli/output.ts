@@ -10,7 +10,8 @@ export const outputFormats = ['table', 'json', 'jsonl', 'value'] as const
 export type OutputFormat = (typeof outputFormats)[number]
 
 /** A printable field: bytes become text or base64, undefined is left out of JSON and shown as `-`. */
-export type Field = string | number | boolean | undefined | Uint8Array | Measure | readonly (string | object)[]
+export type Field = string | number | boolean | undefined | Uint8Array | Measure | Nested
+type Nested = readonly (string | object)[] | Readonly<Record<string, unknown>>
 /** One record to print. Its field names are the names of the JSON members. */
 export type Row = Readonly<Record<string, Field>>
 
@@ -32,7 +33,7 @@ export function displayField(field: Field): string {
   if (field instanceof Uint8Array) return displayBytes(field)
   if (field instanceof Measure) return field.text
   if (typeof field === 'boolean') return field ? 'yes' : 'no'
-  return escapeText(typeof field === 'object' ? field.map(displayItem).join(', ') : String(field))
+  return escapeText(typeof field === 'object' ? [field].flat().map(displayItem).join(', ') : String(field))
 }
 
 function displayItem(item: string | object): string {

@@ -12,6 +12,7 @@ import { completeCommand, completionCommand } from './commands/completion.ts'
 import { delCommand } from './commands/del.ts'
 import { devCommand } from './commands/dev.ts'
 import { docCommand } from './commands/doc.ts'
+import { drawCommand } from './commands/draw.ts'
 import { envCommand } from './commands/env.ts'
 import { exportCommand } from './commands/export.ts'
 import { gatewayCommand } from './commands/gateway.ts'
@@ -95,6 +96,7 @@ export function buildProgram(context: CliContext, childWords: number): Command {
       ],
     ],
     ['Documents:', [docCommand(context)]],
+    ['Draws:', [drawCommand(context)]],
     [
       'Access:',
       [

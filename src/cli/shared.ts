@@ -68,7 +68,7 @@ function sharedOption(name: (typeof sharedNames)[number]): Option {
       )
     case 'output':
       return oneOf(
-        new Option('-o, --output <format>', 'output format; normally "table", but "value" for "get"'),
+        new Option('-o, --output <format>', 'output format; normally "table", but "value" for "get" and "draw"'),
         outputFormats,
       )
     case 'timeout':

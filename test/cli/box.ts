@@ -22,7 +22,7 @@ export interface BoxOptions {
   readonly down?: readonly string[]
   /** A real node's, for commands that need more than keys. */
   readonly node?: Pick<Client, 'store' | 'leases' | 'session'> &
-    Partial<Pick<Client, 'sync' | 'auth' | 'trust' | 'engine' | 'streams'>>
+    Partial<Pick<Client, 'sync' | 'auth' | 'trust' | 'engine' | 'streams' | 'draws'>>
   readonly time?: Clock & Scheduler
   readonly runChild?: CliContext['runChild']
   readonly obstacleOf?: CliContext['obstacleOf']
@@ -85,6 +85,7 @@ export function box(options: BoxOptions = {}): { context: CliContext; outcome: (
         store: options.node?.store ?? options.store ?? new FakeStore(),
         leases: options.node?.leases ?? unused(),
         streams: options.node?.streams ?? unused(),
+        draws: options.node?.draws ?? unused(),
         session: options.node?.session ?? (() => Promise.reject(new Error('no sessions here'))),
         sync: options.node?.sync ?? unused(),
         programs: unused(),

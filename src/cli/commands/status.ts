@@ -1,11 +1,14 @@
 /** `nitrostate status` */
 import { Command } from 'commander'
 import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
+import { asTyped } from '../../server/process.ts'
+import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { shortTime } from '../measures.ts'
 import { followMove } from '../moved.ts'
 import { printRows, type Row } from '../output.ts'
+import { shareNotes } from '../share-notes.ts'
 import { sharedOptions, usesCluster } from '../shared.ts'
 import { noteIfNobody, probeNodes, type Probe } from './node-probe.ts'
 
@@ -50,6 +53,7 @@ export function statusCommand(context: CliContext): Command {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
       for (const line of liesOf(probes)) await note(context, line)
+      for (const line of drawNotes(probes, members)) await note(context, asTyped(escapeText(line), context.invocation))
       const others = members.filter(({ address }) => !probes.some(({ endpoint }) => endpoint === address))
       const step = output === 'table' ? upgradeStep(probes, others.length === 0) : undefined
       if (step !== undefined) await note(context, step)
@@ -97,6 +101,15 @@ function liesOf(probes: readonly Probe<NodeStatus>[]): Iterable<string> {
     }
   }
   return lines.values()
+}
+
+function drawNotes(probes: readonly Probe<NodeStatus>[], members: readonly MemberInfo[]): readonly string[] {
+  const away = members.filter(({ address }) => probes.some((one) => one.endpoint === address && !answered(one)))
+  const answers = probes.flatMap(({ answer }) => answer ?? [])
+  return shareNotes(
+    answers,
+    away.map(({ name }) => name),
+  )
 }
 
 async function membersOf(admin: Admin, timeoutMs: number): Promise<readonly MemberInfo[]> {
@@ -159,7 +172,5 @@ function tableRow({ endpoint, answer }: Probe<NodeStatus>, name: string | undefi
 }
 
 function fullRow({ endpoint, answer, error }: Probe<NodeStatus>): Row {
-  if (answer === undefined) return { endpoint, error }
-  const { draws, ...facts } = answer
-  return { endpoint, ...facts, ...(draws && { hasShare: draws.hasShare, holders: draws.holders }) }
+  return answer === undefined ? { endpoint, error } : { endpoint, ...answer }
 }

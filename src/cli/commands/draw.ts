@@ -1,0 +1,48 @@
+/** `nitrostate draw NAME`, `draw --key` and `draw --new-key` */
+import { Command } from 'commander'
+import { NitroError, hex, sharedSignatureBytes } from '../../../base/index.ts'
+import { note, type CliContext } from '../context.ts'
+import { printRecord } from '../output.ts'
+import { usesCluster, withClient } from '../shared.ts'
+
+interface Options {
+  readonly key?: true
+  readonly newKey?: true
+}
+
+const examples = `
+A name has one value for ever, and nobody knows it before its first draw. Publish the key and the
+name beforehand: whoever may still choose the name can try many. Anybody can then check the value
+offline, with verifyDraw of nitrostate/draws. The members need the package @noble/curves.
+
+Examples:
+  nitrostate draw --key                # publish this once, before any draw
+  nitrostate draw lottery/7            # 32 bytes, in hexadecimal
+  nitrostate draw lottery/7 -o json    # with the proof, for others to check`
+
+const afterNewKey = `From now on, new names are drawn with this key. Publish it before the next draw.
+What was drawn before keeps its value, and is still checked with the key that it had.`
+
+/** Draws a value, or tells the key that checks it. */
+export function drawCommand(context: CliContext): Command {
+  return usesCluster(new Command('draw'))
+    .description('print the random value of a name, which anybody can check')
+    .argument('[name]', 'name to draw for; it needs write permission on the key of that name')
+    .option('--key', 'print the public key that checks draws; it is made if there is none')
+    .option('--new-key', 'give the present key up for good, and print a new one; for root')
+    .addHelpText('after', examples)
+    .action(async (name: string | undefined, { key, newKey }: Options, command: Command) => {
+      if ([name, key, newKey].filter((given) => given !== undefined).length !== 1)
+        throw new NitroError('InvalidArgument', 'give exactly one of a name, --key and --new-key')
+      await withClient(context, command, async ({ admin, draws }, { output = 'value', timeoutMs }) => {
+        if (name !== undefined) {
+          const { value, proof } = await draws.draw(name, { timeoutMs })
+          const row = { name, value: hex(value), proof: hex(proof), key: hex(proof.subarray(sharedSignatureBytes)) }
+          return printRecord(context, output, row, 'value')
+        }
+        if (newKey === true) await admin.newDrawKey({ timeoutMs })
+        await printRecord(context, output, { key: await draws.key({ timeoutMs }) }, 'key')
+        if (newKey === true) await note(context, afterNewKey)
+      })
+    })
+}

@@ -1,0 +1,140 @@
+/** The command `draw`, and what other commands say about its key, over links to nodes under virtual time. */
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { NitroError } from '../../base/index.ts'
+import type { DrawsStatus, NodeStatus } from '../../src/api/index.ts'
+import { errorText, runCli } from '../../src/cli/index.ts'
+import { shareNotes } from '../../src/cli/share-notes.ts'
+import { connect as connectTo } from '../../src/client/index.ts'
+import { verifyDraw } from '../../src/draws/index.ts'
+import { DrawingCluster, missing } from '../node/draws/cluster.ts'
+import { box, nodeStatus, runBoxed, type Outcome } from './box.ts'
+
+let cluster: DrawingCluster
+beforeEach(() => void (cluster = new DrawingCluster()))
+afterEach(() => cluster.end())
+
+async function run(line: string): Promise<Outcome> {
+  const { context, outcome } = box({ invocation: 'npx nitrostate' })
+  const connect: typeof context.connect = (options) => connectTo({ ...options, ports: cluster.world.clientPorts })
+  return outcome(await runCli([...line.split(' '), '--endpoints', 'a:1'], { ...context, connect }))
+}
+
+const install = /^hint: .*"npm install (@noble\/curves@2)".* npx.*"npm install -g \1".*no restart/m
+
+describe('draw', () => {
+  test('prints a value, and in JSON what verifyDraw takes, also after a new key', async () => {
+    await cluster.start('a', { listen: 'a:1' })
+    expect(await run('status')).toMatchObject({ code: 0, err: '' })
+    expect(JSON.parse((await run('status -o json')).out)[0]).not.toHaveProperty('draws')
+    const key = await run('draw --key')
+    expect(key).toMatchObject({ code: 0, out: expect.stringMatching(/^[0-9a-f]{192}\n$/), err: '' })
+    const plain = await run('draw größe/7')
+    const drawn = JSON.parse((await run('draw größe/7 -o json')).out)
+    expect(drawn).toEqual({ name: 'größe/7', value: plain.out.trim(), proof: expect.any(String), key: key.out.trim() })
+    expect(verifyDraw(drawn.key, drawn.name, drawn)).toBe(true)
+    expect(await run('export')).toMatchObject({ code: 0, out: '' })
+
+    const renewed = await run('draw --new-key')
+    expect(renewed.err).toMatch(/Publish it before the next draw[^]*keeps its value/)
+    expect(renewed.out).not.toBe(key.out)
+    expect(JSON.parse((await run('draw --key -o json')).out)).toEqual({ key: renewed.out.trim() })
+    expect(JSON.parse((await run('draw größe/7 -o json')).out)).toEqual(drawn)
+    expect(verifyDraw(renewed.out.trim(), 'next', JSON.parse((await run('draw next -o json')).out))).toBe(true)
+  })
+
+  test.each(['draw', 'draw a --key', 'draw a --new-key', 'draw --key --new-key'])('"%s" asks nobody', async (line) => {
+    const err = expect.stringContaining('hint: see "nitrostate draw --help"')
+    expect(await runBoxed(line.split(' '))).toMatchObject({ code: 2, err, connections: [] })
+  })
+
+  test('takes no name that is empty or too long', async () => {
+    await cluster.start('a', { listen: 'a:1' })
+    for (const name of ['', 'x'.repeat(1025)])
+      expect(await run(`draw ${name}`)).toMatchObject({ code: 2, err: expect.stringContaining('1 to 1024') })
+  })
+
+  test('says what to install, and so does status', async () => {
+    cluster.lacksPackage('a')
+    await cluster.start('a', { listen: 'a:1' })
+    for (const line of ['draw one', 'draw --key', 'draw --new-key']) {
+      const { code, out, err } = await run(line)
+      expect([code, out], line).toEqual([5, ''])
+      expect(err).toContain(`${missing} on a\n`)
+      expect(err).toMatch(install)
+    }
+    const { code, err } = await run('status')
+    expect([code, err.split('\n')[0]]).toEqual([0, `a holds no share of the key of draws: ${missing}.`])
+    expect(err).toMatch(install)
+  })
+
+  test.each([
+    [{ flagsUpTo: 5 }, /--flags-up-to\nhint: "npx nitrostate status" shows who lacks flag 6\n$/],
+    [{ consensus: 'bft' }, /BFT has no draws\nhint: draws need a cluster that runs Raft/],
+  ] as const)('explains why a cluster with %o has none', async (options, said) => {
+    await cluster.start('a', { listen: 'a:1', ...options })
+    for (const line of ['draw one', 'draw --key', 'draw --new-key'])
+      expect(await run(line), line).toMatchObject({ code: 1, err: expect.stringMatching(said) })
+  })
+
+  test('does not advise to delete names when there are too many', () => {
+    const full = new NitroError('LimitExceeded', '', { details: { name: 'drawNames', limit: 1_000_000 } })
+    expect(errorText(full, 'nitrostate', { words: ['draw'] })).toMatch(
+      /1,000,000 names.*\nhint: names are never deleted/,
+    )
+  })
+})
+
+test('when one of the last two holders is away, draw, status and member each say so', async () => {
+  cluster.lacksPackage('c')
+  await cluster.form('a', 'b', 'c')
+  await run('draw one')
+  await cluster.heldBy('a', 'b')
+  const all = JSON.parse((await run('status --cluster -o json')).out)
+  expect(all[2].draws).toEqual({ hasShare: false, holders: ['a', 'b'], threshold: 2, unable: missing })
+  await cluster.stop('b')
+  const away = "needs 2 holders of the key (a, b), and b can't be reached"
+  const { code, err } = await run('draw two')
+  expect([code, ...err.split('\n')]).toEqual([
+    ...[5, `error: Unavailable: a draw ${away}`],
+    ...[expect.stringMatching(/^hint: .*"npx nitrostate status --cluster"/), ''],
+  ])
+  expect((await run('status --cluster')).err).toContain(`\nA draw ${away}.\n`)
+  expect((await run('member remove b')).err).toMatch(install)
+  cluster.habits.clear()
+  for (const line of ['member remove b', 'member replace b']) {
+    const refused = await run(line)
+    expect([refused.code, ...refused.err.split('\n')]).toEqual([
+      ...[1, expect.stringMatching(/^error: UnsafeMembershipChange: without b too few .*: b can't be reached$/)],
+      ...[expect.stringMatching(/^hint: .*try again, or .* for good with "npx nitrostate draw --new-key"$/), ''],
+    ])
+  }
+})
+
+describe('the notes of status', () => {
+  const node = (name: string, draws: Partial<DrawsStatus>, more: Partial<NodeStatus> = {}): NodeStatus =>
+    nodeStatus({ name, draws: { hasShare: false, holders: ['a', 'b'], threshold: 2, unable: '', ...draws }, ...more })
+
+  test('are none while enough holders answer, and before there is a key', () => {
+    expect(shareNotes([node('a', { hasShare: true, holders: ['a', 'b', 'c'] })], ['c'])).toEqual([])
+    expect(shareNotes([node('a', { holders: [], threshold: 0 }), nodeStatus()], [])).toEqual([])
+  })
+
+  test('give each member without a share its reason', () => {
+    expect(shareNotes([node('c', {}), node('d', {}), node('e', {}, { role: 'learner' })], [])).toEqual([
+      'c, d hold no share of the key of draws: the next dealing gives one.',
+      'e holds no share of the key of draws: only voters do.',
+    ])
+    const holders = Array.from({ length: 15 }, (_, at) => `n${at}`)
+    expect(shareNotes([node('z', { holders })], [])).toEqual([expect.stringContaining('at most 15 voters')])
+  })
+
+  test('believe the member that has applied most that the key is lost', () => {
+    expect(
+      shareNotes([node('a', { hasShare: true }), node('b', { holders: ['a'] }, { appliedIndex: 11 })], []),
+    ).toEqual([
+      "b holds no share of the key of draws: it can't be dealt again.",
+      'A draw needs 2 holders of the key, and only a is left.',
+      'hint: "nitrostate draw --new-key" makes another key',
+    ])
+  })
+})
