@@ -177,7 +177,7 @@ export interface Admin {
   transferLeadership(to?: string, options?: RequestOptions): Promise<string>
   /**
    * Makes a new key for draws, for when too few holders of the present one are left, or its shares may be known. What was drawn stays, with
-   * the key that it belongs to. Throws `Unavailable`.
+   * the key that it belongs to. Throws `Unavailable`; if that says `executed: 'maybe'`, `draws.key()` tells whether the key has changed.
    */
   newDrawKey(options?: RequestOptions): Promise<void>
   hash(options?: RequestOptions): Promise<HashInfo>

@@ -1,5 +1,5 @@
 /** What the leader does for the key: it begins rounds, ends phases that wait in vain, and sees that no removal loses the key. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, messageOf } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn, thresholdOf, withPhaseClosed } from '../../../execution/index.ts'
 import type { Ceremony, Round } from '../../../execution/index.ts'
@@ -85,7 +85,11 @@ export class Conductor {
     return this.alone('Unavailable', async (quiet) => {
       const before = await quiet()
       await this.begin(before, seat.meant(), true)
-      const after = await quiet()
+      // The round goes on under another leader, so whoever asked again by itself would make a second key.
+      const after = await quiet().catch((cause: unknown) => {
+        const message = `the new key of draws may or may not be made: ${messageOf(cause)}`
+        throw new NitroError('Unavailable', message, { executed: 'maybe', retryable: false, cause })
+      })
       if (after.keys > before.keys) return
       throw new NitroError('Unavailable', `no new key was made: ${whyNoDealing(seat, after)}`, { retryable: false })
     })
