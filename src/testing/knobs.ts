@@ -23,6 +23,8 @@ import type {
   RunnerFaultKind,
 } from './reached/rows.ts'
 import type { DiskTiming } from './disk/disk.ts'
+import { knobsOfDraws } from './draws/knobs.ts'
+import type { DrawKnobs } from './draws/knobs.ts'
 import type { FoldSizes } from './folding.ts'
 import type { SeededRandom } from './random.ts'
 
@@ -30,7 +32,7 @@ import type { SeededRandom } from './random.ts'
 export type DamageRule = 'none' | 'minority' | 'any'
 
 /** A run's knobs. Times are in virtual milliseconds. */
-export interface Knobs {
+export interface Knobs extends DrawKnobs {
   readonly nodes: number
   /** What orders the log. */
   readonly consensus: 'raft' | 'bft'
@@ -133,9 +135,9 @@ export interface Knobs {
   readonly trustPauseMs: readonly [min: number, max: number]
 }
 
-/** The same knobs without apps, devices and runners. */
+/** The same knobs without apps, devices, runners and draws. */
 export function withoutGuests(knobs: Knobs): Knobs {
-  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0 }
+  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0 }
 }
 
 /** Ranges of the pause between faults, from long enough for normal work down to so short that there is hardly ever a quorum. */
@@ -212,6 +214,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
     ...drawStreams(random.split('streams')),
     ...drawDocuments(random.split('documents')),
     ...drawRunners(random.split('runners')),
+    ...knobsOfDraws(random.split('draws')),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
     everyMs: random.between(500, 1_000),
@@ -242,11 +245,8 @@ export function drawKnobs(random: SeededRandom): Knobs {
   // Runners take the time that a run without other guests has to spare.
   const runners = knobs.syncClients + knobs.instances + knobs.streamApps + knobs.devices > 0 ? 0 : knobs.runners
   // Disks stall after the faults, too. Then groups must get on, which they can't if one stall outlasts their grants.
-  return {
-    ...knobs,
-    runners,
-    consumerTtlMs: 2 * knobs.disk.stallMs > knobs.consumerTtlMs ? 3_000 : knobs.consumerTtlMs,
-  }
+  const consumerTtlMs = 2 * knobs.disk.stallMs > knobs.consumerTtlMs ? 3_000 : knobs.consumerTtlMs
+  return { ...knobs, runners, consumerTtlMs }
 }
 
 /** What is different where members may lie. Runs are shorter, since each message has signatures. Calls and documents are left to Raft. */

@@ -3,13 +3,15 @@ import { Ledger } from '../../crdt/index.ts'
 import { provideLedgers } from '../../execution/index.ts'
 import { Documents } from '../documents/index.ts'
 import { Upkeep, again, provideAgain } from '../documents/device/upkeep.ts'
-import { defaultTiming, provideSimplex } from '../replica/index.ts'
+import * as draws from '../replica/draws/index.ts'
+import { defaultTiming, provideDraws, provideSimplex } from '../replica/index.ts'
 import * as simplex from '../replica/simplex/index.ts'
 import { provideDocuments } from '../store/index.ts'
 import { smallSizes } from './cluster-options.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import type { Cluster } from './cluster.ts'
 import { defaultDiskTiming } from './disk/disk.ts'
+import { drawPorts } from './draws/habits.ts'
 import type { MemberWorld } from './member.ts'
 import { earFor } from './liars/ear.ts'
 import { Liar } from './liars/liar.ts'
@@ -50,6 +52,7 @@ export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWo
   provideDocuments({ Documents, Upkeep })
   provideAgain(again)
   provideSimplex(simplex)
+  provideDraws(draws)
   return {
     time,
     network,
@@ -73,6 +76,7 @@ export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWo
       const lied = (): void => coverage.hit(`liar: ${name as LieName}`)
       return name && new Liar({ random, lied, status: () => member.node?.status() }, lies[name])
     },
+    draws: (member, life, random) => drawPorts(cluster, member, life, random),
     said: (name, said) => checkers.said(name, said),
     foldDiffers: (name, difference) => violations.add('folds are right', `${name} says of a fold: ${difference}`),
     down: (name) => checkers.down(name),

@@ -9,6 +9,7 @@ import type { ReplicaObserver, ReplicaSizes } from '../replica/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
 import type { Said } from './checkers/said.ts'
 import type { OlderRelease } from './cluster-options.ts'
+import type { DrawPorts } from './draws/habits.ts'
 import { simulatedFolding } from './folding.ts'
 import type { FoldSizes } from './folding.ts'
 import { simulatedSecrets } from './secrets.ts'
@@ -19,6 +20,7 @@ import type { Life } from './process.ts'
 import { operatorKey, simulatedKeys } from './liars/keys.ts'
 import type { Liar } from './liars/liar.ts'
 import type { SeededRandom } from './random.ts'
+import type { Habit } from './reached/draw-rows.ts'
 import { socketTransport } from './socket.ts'
 import type { Mischief, SaysOn, Tongue } from './socket.ts'
 import { simulatedCertificates } from './trust/certificates.ts'
@@ -35,6 +37,8 @@ export interface MemberWorld {
   ear(name: string): Tongue
   /** What a member does in this life if it lies. */
   liar(member: Member, random: SeededRandom): Liar | undefined
+  /** A member's ports for draws in this life. */
+  draws(member: Member, life: Life, random: SeededRandom): DrawPorts
   readonly tls: 'on' | 'both' | undefined
   readonly certificateTtlMs: number | undefined
   readonly limits: Partial<MachineLimits>
@@ -98,6 +102,8 @@ export class Member {
   ruin: Ruin = 'no'
   /** The faults on the node's outgoing messages to its peers. */
   mischief: Mischief | undefined
+  /** What the node does in draws otherwise than an honest one. */
+  habits: readonly Habit[] = []
   /** The programs with which the node is started next. */
   programs: readonly Program[]
   private readonly world: MemberWorld
@@ -147,6 +153,7 @@ export class Member {
     this.running = true
     this.trace('start')
     const liar = world.liar(this, this.random.split(`lies ${number}`))
+    const { sharing, keys, tongue } = world.draws(this, life, this.random.split(`draws ${number}`))
     const log = { name, trace: time.trace, nowMs: () => time.nowMs }
     const { open, flags } = this.release(number)
     open({
@@ -169,12 +176,13 @@ export class Member {
         ...(world.tls === undefined
           ? {}
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
-        ...(consensus === 'bft' ? { keys: liar?.keys ?? simulatedKeys } : {}),
+        keys: consensus === 'bft' ? (liar?.keys ?? simulatedKeys) : keys,
+        sharing,
         transport: socketTransport(network.transport(name), life, log, {
           ...{
             mischief: () => this.mischief,
             says: this.ear(life),
-            tongue: liar ?? (consensus === 'bft' ? world.ear(name) : undefined),
+            tongue: liar ?? (consensus === 'bft' ? world.ear(name) : tongue),
           },
         }),
         logger: world.logger(name),

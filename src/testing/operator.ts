@@ -17,6 +17,7 @@ import { inviteFrom } from './trust/identities.ts'
 const sizes = { raft: [3, 4], bft: [4, 5] } as const
 
 const restStepMs = 500
+const callMs = 2_000
 
 export interface SavedSnapshot {
   readonly chunks: readonly Uint8Array[]
@@ -39,10 +40,16 @@ export class Operator {
   private readonly knobs: Knobs
   private readonly random: SeededRandom
   private readonly process: ClusterClient
+  /** Is told before the key of draws is given up. */
+  private readonly renews: (() => void) | undefined
+  /** How long a removal may take. The key of draws may have to be dealt first. */
+  private readonly removalMs: number
   private next: number
   private ended = false
 
-  constructor(cluster: Cluster, atlas: Atlas, knobs: Knobs) {
+  constructor(cluster: Cluster, atlas: Atlas, knobs: Knobs, renews?: () => void) {
+    this.renews = renews
+    this.removalMs = knobs.drawers === 0 ? callMs : 10_000
     this.cluster = cluster
     this.atlas = atlas
     this.knobs = knobs
@@ -163,8 +170,9 @@ export class Operator {
     this.note(`removes ${name}`)
     // The removed node ends by itself, perhaps before the answer arrives.
     this.cluster.release(name)
-    const remove = (admin: Admin): Promise<void> => admin.removeMember(name, { timeoutMs: 2_000 })
-    await this.persist(this.signs ? this.signed({ leaving: [name] }) : remove, 'MemberUnknown')
+    const remove = (admin: Admin): Promise<void> => admin.removeMember(name, { timeoutMs: this.removalMs })
+    if (this.signs) await this.persist(this.signed({ leaving: [name] }), 'MemberUnknown')
+    else await this.takeOut(remove, 'MemberUnknown')
     await this.sleep(this.random.between(0, 2_000))
     this.cluster.crash(name)
     this.cluster.coverage.hit('operator: member removed')
@@ -204,13 +212,32 @@ export class Operator {
     this.cluster.crash(name)
     // A repeated call does no harm. It only replaces the place that the first call made, which nobody has claimed.
     if (!this.signs)
-      await this.persist((admin) => admin.replaceMember(name, undefined, { timeoutMs: 2_000 }), 'none', name)
+      await this.takeOut((admin) => admin.replaceMember(name, undefined, { timeoutMs: this.removalMs }), 'none', name)
     if (this.cluster.tls === undefined) this.cluster.replace(name)
     else this.cluster.replace(name, await this.invite())
     if (this.signs) await this.persist(this.signed({ joining: [name], leaving: [name] }), 'MemberExists', name)
     await this.promotion(name)
     this.atlas.changing = false
     this.cluster.coverage.hit('repair: member replaced after damage')
+  }
+
+  /** Takes a member out. If that is refused twice since the key of draws would be lost, the key is given up, as the refusal says. */
+  private takeOut(change: (admin: Admin) => Promise<void>, done: string, except = ''): Promise<void> {
+    if (this.knobs.drawers === 0) return this.persist(change, done, except)
+    let refusals = 0
+    const attempt = async (admin: Admin): Promise<void> => {
+      if (refusals >= 2) {
+        refusals = 0
+        this.cluster.note('operator', 'gives the key of draws up')
+        this.renews?.()
+        await admin.newDrawKey({ timeoutMs: this.removalMs })
+      }
+      await change(admin).catch((error: unknown) => {
+        if (isNitroError(error, 'UnsafeMembershipChange') && error.details['reason'] === 'draws') refusals++
+        throw error
+      })
+    }
+    return this.persist(attempt, done, except, this.removalMs)
   }
 
   // ---- the rest
@@ -262,13 +289,18 @@ export class Operator {
   }
 
   /** Asks one node after the other until the change is made. The error code `done` shows that an earlier attempt has made it. */
-  private async persist(change: (admin: Admin) => Promise<void>, done: string, except = ''): Promise<void> {
+  private async persist(
+    change: (admin: Admin) => Promise<void>,
+    done: string,
+    except = '',
+    ms = callMs,
+  ): Promise<void> {
     for (;;) {
       const name = this.random.pick(this.cluster.names)
       const node = name === except ? undefined : this.cluster.node(name)
       try {
         if (node !== undefined) {
-          await this.within(change(node.admin))
+          await this.within(change(node.admin), ms)
           return
         }
       } catch (error) {
@@ -280,9 +312,9 @@ export class Operator {
   }
 
   /** Waits for an answer, but not forever, because a killed node never answers. */
-  private within(answer: Promise<unknown>): Promise<void> {
+  private within(answer: Promise<unknown>, ms = callMs): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.process.life.scheduler.after(4_000, () => reject(new Error('no answer')))
+      this.process.life.scheduler.after(ms + 2_000, () => reject(new Error('no answer')))
       answer.then(() => resolve(), reject)
     })
   }

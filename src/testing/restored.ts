@@ -2,7 +2,7 @@
  * Restores a snapshot that was saved during a run into a new cluster, in a simulated world of its own. The new cluster must have
  * all writes that were acknowledged up to the snapshot's revision, and must not give out any revision again.
  */
-import { isNitroError, latin1 } from '../../base/index.ts'
+import { isNitroError, latin1, messageOf } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
 import { saveSnapshotFile, nodeCrypto } from '../storage/index.ts'
 import { restoreSnapshot } from '../node/index.ts'
@@ -11,6 +11,7 @@ import { labelOf } from './checkers/streams/facts.ts'
 import type { StreamLog } from './checkers/streams/log.ts'
 import { cluster } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
+import type { DrawWork } from './draws/work.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from './member.ts'
 import type { SavedSnapshot } from './operator.ts'
@@ -27,6 +28,7 @@ export async function checkRestored(
   history: History,
   run: Cluster,
   knobs: Knobs,
+  drawWork: DrawWork,
 ): Promise<void> {
   const world = cluster(3, {
     ...{
@@ -69,6 +71,9 @@ export async function checkRestored(
     run.violations.add('no event is lost', `restored: ${what}`)
   const { revision: next } = await world.answer(client.store.put('new', 'value'))
   if (next <= revision + 1_000_000_000) report(`revision ${next} follows a backup of revision ${revision}`)
+  await world.answer(drawWork.restored(client, revision)).catch((error: unknown) => {
+    run.violations.add('draws come', `restored: ${messageOf(error)}`)
+  })
   await world.until(() => world.converged(), formMs)
   for (const { property, what } of world.violations.all) run.violations.add(property, `restored: ${what}`)
   run.coverage.hit('operator: restored into a new cluster')

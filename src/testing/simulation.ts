@@ -10,10 +10,14 @@ import type { Violation } from './checkers/violations.ts'
 import { cluster } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 import type { OlderRelease } from './cluster-options.ts'
+import { describeNodes } from './describe-nodes.ts'
+import { drawersOf } from './draws/knobs.ts'
+import { DrawWork } from './draws/work.ts'
 import { planAppFaults } from './faults/apps.ts'
 import { Atlas } from './faults/atlas.ts'
 import { planClientFaults } from './faults/clients.ts'
 import { planDeviceFaults } from './faults/devices.ts'
+import { planDrawFaults } from './faults/draws.ts'
 import { planRunnerFaults } from './faults/runners.ts'
 import { Faults, planFaults } from './faults/schedule.ts'
 import type { PlannedFault } from './faults/schedule.ts'
@@ -77,10 +81,13 @@ const fewSessions = 100
 /** The part of the time of faults during which members of an older release can start. */
 const upgradedAfter = 0.6
 
+const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFaults, planRunnerFaults, planDrawFaults]
+
 /** The knobs of a seed, with some overridden. */
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
-  const knobs = { ...drawKnobs(random), ...(given.consensus === 'bft' ? drawLiars(random, given.nodes) : {}), ...given }
+  const knobs = { ...drawKnobs(random), drawers: drawersOf(seed), ...given }
+  if (given.consensus === 'bft') Object.assign(knobs, drawLiars(random, given.nodes), given, { drawers: 0 })
   // Where sessions are few, so many more clients would take each other's all the time.
   return knobs.sessions < fewSessions ? withoutGuests(knobs) : knobs
 }
@@ -105,6 +112,7 @@ class Run {
   private readonly streamWork: StreamWork
   private readonly documentWork: DocumentWork
   private readonly runnerWork: RunnerWork
+  private readonly drawWork: DrawWork
   private readonly atlas: Atlas
   private readonly faults: Faults
   private readonly planned: readonly PlannedFault[]
@@ -146,14 +154,13 @@ class Run {
     this.streamWork = new StreamWork(this.world, knobs)
     this.documentWork = new DocumentWork(this.world, knobs)
     this.runnerWork = new RunnerWork(this.world, knobs)
+    this.drawWork = new DrawWork(this.world, knobs)
     this.atlas = new Atlas(this.world, knobs.damage)
     this.faults = new Faults(this.world, this.atlas)
     const all = planFaults(this.world, knobs)
-    for (const plan of [planClientFaults, planTrustFaults, planAppFaults, planDeviceFaults, planRunnerFaults]) {
-      all.push(...plan(this.world, knobs, all.length))
-    }
+    for (const plan of plans) all.push(...plan(this.world, knobs, all.length))
     this.planned = only === undefined ? all : all.filter(({ number }) => only.has(number))
-    this.operator = new Operator(this.world, this.atlas, knobs)
+    this.operator = new Operator(this.world, this.atlas, knobs, () => this.drawWork.key.renews())
     this.random = this.world.random.split('simulation')
     this.safetyOnly = knobs.damage === 'any'
   }
@@ -231,6 +238,7 @@ class Run {
     this.streamWork.begin(later)
     this.documentWork.start(later)
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
+    this.drawWork.start(later)
     void this.operator.begin()
     this.faults.begin(this.planned)
     await world.run(knobs.faultsMs)
@@ -242,6 +250,7 @@ class Run {
     operator.end()
     this.syncWork.hurry = true
     this.streamWork.calm()
+    this.drawWork.calm()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -260,6 +269,7 @@ class Run {
     await this.streamWork.settle()
     await this.documentWork.settle()
     await this.runnerWork.settle()
+    await this.drawWork.settle()
     await this.convergence('')
     await this.stateSettles()
     const finals = workload.busy === 0 ? await this.finals('late') : undefined
@@ -371,7 +381,7 @@ class Run {
     const { world, history, operator, knobs, seed } = this
     assert(operator.saved !== undefined, 'a snapshot')
     world.note('operator', 'restores the last snapshot into a new cluster')
-    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs)
+    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, this.drawWork)
   }
 }
 
@@ -379,16 +389,4 @@ type Finals = ReadonlyMap<string, Final | undefined>
 
 function textOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error)
-}
-
-export function describeNodes(world: Cluster): string {
-  const lines = world.names.map((name) => {
-    const status = world.node(name)?.status()
-    if (status === undefined) return `${name} is ${world.isRunning(name) ? 'not open' : 'down'}`
-    const { role, term, leader, ready, waiting, commitIndex, appliedIndex, firstIndex, lastIndex, stateHash } = status
-    const log = `log ${firstIndex}-${lastIndex}, commit ${commitIndex}, applied ${appliedIndex}`
-    const state = ready ? 'ready' : `waits (${waiting})`
-    return `${name} ${role} of term ${term} under ${leader || 'nobody'}, ${state}, ${log}, state ${stateHash}`
-  })
-  return lines.join('; ')
 }

@@ -9,6 +9,8 @@ import { Committed } from './committed.ts'
 import { CountedCopiesExist } from './counted-copies-exist.ts'
 import { addDocumentCheckers } from './documents/standard.ts'
 import type { DocumentCheckers } from './documents/standard.ts'
+import { addDrawCheckers } from './draws/standard.ts'
+import type { DrawCheckers } from './draws/standard.ts'
 import { ElectionSafety } from './election-safety.ts'
 import { EncryptionIsRequired } from './encryption-required.ts'
 import { EndedLeases } from './ended-leases.ts'
@@ -58,6 +60,7 @@ export interface StandardCheckers {
   readonly services: ServiceCheckers
   readonly streams: StreamCheckers
   readonly documents: DocumentCheckers
+  readonly draws: DrawCheckers
 }
 
 /** The facts about a run that checkers need in addition to reports. */
@@ -106,7 +109,8 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
   const streams = addStreamCheckers(checkers, history)
   const documents = addDocumentCheckers(checkers)
   addRunnerCheckers(checkers, history, sync.log)
-  return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents }
+  const draws = addDrawCheckers(checkers)
+  return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents, draws }
 }
 
 function addRaftCheckers(

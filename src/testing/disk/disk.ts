@@ -82,6 +82,11 @@ export class VirtualDisk {
     this.files.crash(keepsAll)
   }
 
+  /** The content of all files, by path. */
+  image(): ReadonlyMap<string, Uint8Array> {
+    return this.files.image()
+  }
+
   /** Makes the next record that is read from the state wrong. */
   rotState(): void {
     this.kv.rotten = true

@@ -8,6 +8,7 @@ import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
+import type { DrawFaultKind } from '../reached/draw-rows.ts'
 import type {
   AppFaultKind,
   ClientFaultKind,
@@ -21,16 +22,26 @@ import { appFaults } from './apps.ts'
 import type { Atlas } from './atlas.ts'
 import { clientFaults } from './clients.ts'
 import { deviceFaults } from './devices.ts'
+import { drawFaults } from './draws.ts'
 import { runnerFaults } from './runners.ts'
 import { standardFaults } from './standard.ts'
 import { trustFaults } from './trust.ts'
 import { Thief } from '../trust/thief.ts'
 
+const ofMembers = { ...standardFaults, ...drawFaults }
+
 export interface PlannedFault {
   readonly number: number
   /** When the fault happens, counted from the beginning of the time of faults. */
   readonly atMs: number
-  readonly kind: FaultKind | ClientFaultKind | TrustFaultKind | AppFaultKind | DeviceFaultKind | RunnerFaultKind
+  readonly kind:
+    | FaultKind
+    | ClientFaultKind
+    | TrustFaultKind
+    | AppFaultKind
+    | DeviceFaultKind
+    | RunnerFaultKind
+    | DrawFaultKind
   /** Whether the fault hits the leader of that moment, if there is one. */
   readonly atLeader: boolean
   /** Otherwise, the position of the hit node in the list of nodes, as a fraction. */
@@ -92,7 +103,7 @@ export class Faults {
     const struck =
       kind in trustFaults
         ? trustFaults[kind as TrustFaultKind]({ ...strike, thief: (this.thief ??= new Thief(cluster)) })
-        : standardFaults[kind as FaultKind](strike)
+        : ofMembers[kind as keyof typeof ofMembers](strike)
     if (struck === false) return
     cluster.note(name, `fault ${number}: ${kind}`)
     cluster.coverage.hit(`fault: ${kind}`)

@@ -1,4 +1,5 @@
 /** Which rows of the coverage table the runs of a protocol can reach. */
+import { drawRows } from './draw-rows.ts'
 import { coverageRows, deviceFaultKinds, runnerFaultKinds, trustFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
@@ -19,6 +20,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   'read: asked by a follower',
   'read: asked again',
   'operator: transfer',
+  ...drawRows,
   // What too few runs of BFT would reach.
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',

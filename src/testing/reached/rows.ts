@@ -5,6 +5,7 @@
  * A new row needs its name here, and a call of `hit` where the situation is seen. A row that comes from the nodes' log needs only a
  * line in {@link marks}; a row that comes from reports needs a handler in `picture.ts`.
  */
+import { drawRows } from './draw-rows.ts'
 
 /** The named durability points of nodes. A run may cut a node's power there. */
 export const durabilityPoints = [
@@ -303,6 +304,7 @@ export const coverageRows = [
   ...streamRows,
   ...documentRows,
   ...runnerRows,
+  ...drawRows,
   ...faultKinds.map((kind) => `fault: ${kind}` as const),
   ...clientFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...trustFaultKinds.map((kind) => `fault: ${kind}` as const),

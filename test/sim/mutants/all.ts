@@ -1,6 +1,7 @@
 /** Every mutant. */
 import { disk } from './disk.ts'
 import { documents } from './documents.ts'
+import { draws } from './draws.ts'
 import { elections } from './elections.ts'
 import { holders } from './holders.ts'
 import { liars } from './liars.ts'
@@ -37,6 +38,7 @@ export const mutants: readonly Mutant[] = [
   ...streams,
   ...documents,
   ...runners,
+  ...draws,
   ...liars,
   ...states,
 ]

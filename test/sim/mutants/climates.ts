@@ -3,6 +3,7 @@
  * and the product as it is has to pass the same seeds in the same climate.
  */
 import type { Knobs } from '../../../src/testing/knobs.ts'
+import { drawClimates } from './draw-climates.ts'
 import { guestClimates } from './guest-climates.ts'
 import { runnerClimates } from './runner-climates.ts'
 import { dense, only, steady } from './weather.ts'
@@ -323,6 +324,7 @@ export const climates = {
   },
   ...guestClimates,
   ...runnerClimates,
+  ...drawClimates,
   /** Answers to clients are late or lost, and hardly any session is. */
   callers,
   /** The machine keeps the answers of few clients. */

@@ -14,6 +14,7 @@ export const dense: Partial<Knobs> = {
   streamApps: 0,
   devices: 0,
   runners: 0,
+  drawers: 0,
   nodes: 3,
   faultsMs: 12_000,
   everyMs: 250,

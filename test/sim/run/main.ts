@@ -2,12 +2,12 @@
  * The simulator at the command line.
  *
  * ```
- * npm run sim -- --seed N [--trace] [--log] [--minimize] [--only 3,7] [--climate NAME] [--knobs JSON]
+ * npm run sim -- --seed N [--trace] [--log] [--minimize] [--only 3,7] [--climate NAME] [--knobs JSON] [--draws]
  * npm run sim -- --runs N [--jobs 2] [--from SEED] [--out FILE] [--minutes M] [--found] [--older] [--climate NAME] [--consensus bft]
  * ```
  * The first replays one run with a timeline. The second runs fresh seeds, with `--found` after those that once found a bug,
  * prints what they reached, and ends with `N passed, N failed`; with a file it can be broken off and goes on where it was.
- * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`).
+ * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`). With `--draws` every seed draws.
  */
 import type { Knobs, SimulationOptions } from '../../../src/testing/index.ts'
 import { climates } from '../mutants/climates.ts'
@@ -35,6 +35,7 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     out: { type: 'string' },
     found: { type: 'boolean', default: false },
     older: { type: 'boolean', default: false },
+    draws: { type: 'boolean', default: false },
     worker: { type: 'boolean', default: false },
   },
 })
@@ -59,6 +60,7 @@ const options: SimulationOptions = {
   knobs: {
     ...(values.consensus === 'bft' ? { consensus: 'bft' as const } : {}),
     ...climateOf(values.climate),
+    ...(values.draws ? { drawers: 2, sessions: 10_000 } : {}),
     ...(JSON.parse(values.knobs ?? '{}') as Partial<Knobs>),
   },
 }

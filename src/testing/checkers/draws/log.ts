@@ -1,0 +1,72 @@
+/** The common picture of draws: the ceremony as the first node applies it, the names in the log, and who is no honest member. */
+import type { Entry } from '../../../../consensus/index.ts'
+import type { Ceremony, Machine } from '../../../../execution/index.ts'
+import type { ObservedMember } from '../../../replica/index.ts'
+import type { Picture } from '../checker.ts'
+
+/** Hears of each change of the ceremony. */
+export type CeremonyListener = (before: Ceremony | undefined, after: Ceremony) => void
+
+/** The threshold as the design has it, apart from the product: one more than may fail, and at least two of several. */
+export const thresholdFor = (members: number): number => (members === 2 ? 2 : Math.ceil(members / 2))
+
+/** Members of older releases have none. */
+const drawsOf = (machine: Machine): Machine['draws'] | undefined => (machine as Partial<Machine>).draws
+
+export class DrawLog implements Picture {
+  /** Undefined until somebody wants a key. */
+  ceremony: Ceremony | undefined
+  /** The members that cheat at some time of the run. */
+  readonly cheaters: Set<string> = new Set()
+  /** The members whose disks were damaged or lost at some time. */
+  readonly harmed: Set<string> = new Set()
+  private readonly nodes = new Map<string, { readonly machine: Machine; version: number }>()
+  private readonly ids = new Map<number, string>()
+  private readonly names = new Set<string>()
+  private readonly listeners: CeremonyListener[] = []
+  private index = 0
+
+  listen(listener: CeremonyListener): void {
+    this.listeners.push(listener)
+  }
+
+  nameOf(id: number): string {
+    return this.ids.get(id) ?? `member ${id}`
+  }
+
+  /** Whether some node has applied the draw of this name. */
+  has(name: string): boolean {
+    for (const { machine } of this.nodes.values()) if (drawsOf(machine)?.has(name) === true) this.names.add(name)
+    return this.names.has(name)
+  }
+
+  /** The newest revision, also of an entry that is not through yet. */
+  get revision(): number {
+    return Math.max(0, ...[...this.nodes.values()].map(({ machine }) => machine.revision))
+  }
+
+  opened(node: string, { raftId }: ObservedMember): void {
+    this.ids.set(raftId, node)
+  }
+
+  damaged(node: string): void {
+    this.harmed.add(node)
+  }
+
+  loaded(node: string, machine: Machine): void {
+    this.nodes.set(node, { machine, version: drawsOf(machine)?.version ?? 0 })
+  }
+
+  applied(node: string, { index }: Entry, machine: Machine): void {
+    if (this.nodes.get(node)?.machine !== machine) this.nodes.set(node, { machine, version: 0 })
+    const [known, draws, isFirst] = [this.nodes.get(node), drawsOf(machine), index > this.index]
+    if (isFirst) this.index = index
+    if (known === undefined || draws === undefined || draws.version === known.version) return
+    known.version = draws.version
+    if (!isFirst || machine.damage !== undefined) return
+    // What has just changed is in memory: no value is read, which a fault could damage.
+    const before = this.ceremony
+    this.ceremony = draws.ceremony
+    for (const listener of this.listeners) listener(before, this.ceremony)
+  }
+}

@@ -1,0 +1,37 @@
+/** What rounds must keep: a threshold as high as the design has it, and every honest dealer that answers. */
+import { coefficientsOf } from '../../draws/sharing.ts'
+import type { Report } from '../checker.ts'
+import { thresholdFor } from './log.ts'
+import type { CeremonyListener, DrawLog } from './log.ts'
+
+/** Fewer than a threshold of members can neither sign nor have made the key among themselves. */
+export function fewAreNotEnough(report: Report): CeremonyListener {
+  return (before, { round, rounds, shared }) => {
+    if (round?.phase === 'hold' && round.isNew && round.dealings.length < thresholdFor(round.members.length))
+      report(`in round ${rounds}, ${round.dealings.length} of ${round.members.length} members make a key`)
+    if (shared === null || shared.round === before?.shared?.round) return
+    const enough = coefficientsOf(shared.commitments).findLastIndex((one) => one !== 0n) + 1
+    if (enough < thresholdFor(shared.members.length))
+      report(`after round ${shared.round}, ${enough} of ${shared.members.length} shares give the key`)
+  }
+}
+
+/** No honest member accuses an honest dealer, and one that others accuse is dropped only if it has had its turn and was silent. */
+export function honestDealersStay(log: Pick<DrawLog, 'cheaters' | 'nameOf'>, report: Report): CeremonyListener {
+  const isHonest = ({ by }: { readonly by: number }): boolean => !log.cheaters.has(log.nameOf(by))
+  return (before, { round, rounds }) => {
+    const earlier = before?.rounds === rounds ? before.round : null
+    if (round === null || earlier === null) return
+    const verdicts = round.verdicts.filter(isHonest)
+    for (const { by } of earlier.dealings.filter(isHonest)) {
+      const where = `in round ${rounds} the honest dealer ${log.nameOf(by)}`
+      const wasAccused = round.accusations.some(({ dealer }) => dealer === by)
+      if (earlier.phase === 'reveal' && wasAccused && !round.revealed.some((one) => one.by === by)) continue
+      const accuser = verdicts.find(({ good }) => !good.includes(by))
+      if (accuser !== undefined) report(`${where} is accused by ${log.nameOf(accuser.by)}, which is honest too`)
+      // In the end a dealer needs a threshold of verdicts, and a key is dealt again by no more dealers than it takes.
+      const mayGo = round.phase === 'hold' && (!round.isNew || verdicts.length < thresholdFor(round.members.length))
+      if (!mayGo && !round.dealings.some((one) => one.by === by)) report(`${where} is dropped`)
+    }
+  }
+}

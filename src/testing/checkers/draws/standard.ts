@@ -1,0 +1,21 @@
+/** The checkers of draws, over one picture of the log. */
+import type { Checkers } from '../checker.ts'
+import { DrawLog } from './log.ts'
+import { fewAreNotEnough, honestDealersStay } from './rounds.ts'
+import { PartsWait, SecretsAreErased } from './secrets.ts'
+
+/** The checkers of draws that the ports of members report to. Those of `values.ts` need a caller's reports. */
+export interface DrawCheckers {
+  readonly log: DrawLog
+  readonly parts: PartsWait
+  readonly erased: SecretsAreErased
+}
+
+export function addDrawCheckers(checkers: Checkers): DrawCheckers {
+  const report = checkers.reportOf.bind(checkers)
+  const log = checkers.add(new DrawLog())
+  log.listen(fewAreNotEnough(report('too few know nothing')))
+  log.listen(honestDealersStay(log, report('honest dealers stay')))
+  const parts = new PartsWait(log, report('no part before the commit'))
+  return { log, parts, erased: new SecretsAreErased(report('old secrets are erased')) }
+}

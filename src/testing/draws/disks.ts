@@ -1,0 +1,79 @@
+/** What the disks of members have of the key of draws. */
+import { ByteReader, checksum32, latin1 } from '../../../base/index.ts'
+import { thresholdFor } from '../checkers/draws/log.ts'
+import type { Cluster } from '../cluster.ts'
+import { dataDir } from '../member.ts'
+import { VirtualProcess } from '../process.ts'
+import { shareAt } from './sharing.ts'
+
+const lookMs = 250
+/** How many stalls of a disk may lie between the end of a round and the erasing. */
+const stalls = 4
+
+export class Disks {
+  private readonly cluster: Cluster
+  /** By member: its life and the round, and since when it has been running with that round applied. */
+  private readonly calm = new Map<string, { readonly state: string; sinceMs: number }>()
+  private readonly graceMs: number
+  /** An index at which the log had the present ceremony. */
+  private index = 0
+
+  constructor(cluster: Cluster, stallMs: number) {
+    this.cluster = cluster
+    this.graceMs = 1_500 + stalls * stallMs
+  }
+
+  /** From now on searches each disk for old secrets, whenever its member has had time to erase them. */
+  watch(): void {
+    const { cluster } = this
+    const { scheduler } = new VirtualProcess('disks', cluster.time).begin()
+    cluster.watched.draws.log.listen(() => (this.index = cluster.watched.machines.highest))
+    const look = (): void => {
+      for (const name of cluster.names) this.look(name)
+      scheduler.after(lookMs, look)
+    }
+    look()
+  }
+
+  /** Lets the time pass after which all are searched, if nothing happens. */
+  searchAll(): Promise<void> {
+    return this.cluster.run(this.graceMs + 2 * lookMs)
+  }
+
+  private look(name: string): void {
+    const { coverage, time, watched } = this.cluster
+    const { disk, lives, node, process } = this.cluster.member(name)
+    const { ceremony } = watched.draws.log
+    const state = `${lives} ${process.resumedMs} ${this.index}`
+    const isAble = ceremony?.round === null && !process.paused && !disk.full && !disk.failing
+    const calm = this.calm.get(name)
+    if (!isAble || (node?.status().appliedIndex ?? 0) < this.index) this.calm.delete(name)
+    else if (calm?.state !== state) this.calm.set(name, { state, sinceMs: time.nowMs })
+    else if (time.nowMs >= calm.sinceMs + this.graceMs) {
+      calm.sinceMs = Infinity
+      watched.draws.erased.search(name, disk.image(), this.shareOf(name))
+      coverage.hit('draw: disk searched for old secrets')
+    }
+  }
+
+  /** The share that a member should have. */
+  private shareOf(name: string): Uint8Array | undefined {
+    const { log } = this.cluster.watched.draws
+    const shared = log.ceremony?.shared
+    const id = shared?.holders.find((one) => log.nameOf(one) === name)
+    return shared && id !== undefined ? shareAt(shared.commitments, shared.members.indexOf(id) + 1) : undefined
+  }
+
+  /** Whether damage has left fewer than a threshold of shares. */
+  get isKeyLost(): boolean {
+    const { cluster } = this
+    const { log } = cluster.watched.draws
+    const members = log.ceremony?.shared?.members ?? []
+    const left = cluster.names.filter((name) => {
+      const [share, file] = [this.shareOf(name), cluster.member(name).disk.image().get(`${dataDir}/shares`)]
+      if (share === undefined || file === undefined || !latin1(file).includes(latin1(share))) return false
+      return new ByteReader(file, file.length - 4).u32() === checksum32(file, 0, file.length - 4)
+    })
+    return left.length < thresholdFor(members.length) && members.some((id) => log.harmed.has(log.nameOf(id)))
+  }
+}

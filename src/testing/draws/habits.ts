@@ -1,0 +1,95 @@
+/** A member's ports for draws. Checkers hear what passes them, and a member that cheats does so here: nothing in the product knows of it. */
+import { concatBytes, encodeValue, hex, latin1, utf8 } from '../../../base/index.ts'
+import type { DealTask, Dealing, Keys, Sharing } from '../../../base/index.ts'
+import { nodeKeys } from '../../storage/index.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { Cluster } from '../cluster.ts'
+import type { Member } from '../member.ts'
+import type { Life } from '../process.ts'
+import type { SeededRandom } from '../random.ts'
+import { falseDealings } from '../reached/draw-rows.ts'
+import type { Habit } from '../reached/draw-rows.ts'
+import type { Tongue } from '../socket.ts'
+import { simulatedSharing } from './sharing.ts'
+
+export interface DrawPorts {
+  readonly sharing: () => Promise<Sharing>
+  readonly keys: Keys
+  readonly tongue: Tongue
+}
+
+/** The name of the draw with this number. */
+export const lotName = (number: number): string => `lot/${number}`
+
+const stepMsMax = 8
+/** The share of its messages to peers with which a curious member asks for parts. */
+const askRate = 0.02
+
+const spoiled = (bytes: Uint8Array): Uint8Array => bytes.map((byte, at) => (at === 7 ? byte ^ 1 : byte))
+
+/** For one life of a member. */
+export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life, random: SeededRandom): DrawPorts {
+  const { log, parts, erased } = cluster.watched.draws
+  const honest = simulatedSharing(
+    () => new Promise((resolve) => void scheduler.after(random.between(0, stepMsMax), resolve)),
+  )
+  const does = (habit: Habit, rate = 1): boolean => {
+    const isSo = member.habits.includes(habit) && random.chance(rate)
+    if (isSo) cluster.coverage.hit(`draw: ${habit}`)
+    return isSo
+  }
+  const sharing: Sharing = {
+    ...honest,
+    open: () => (does('no package') ? Promise.resolve('the package is not installed') : honest.open()),
+    deal: (task) => (does('false dealer') ? falseDealing(cluster, honest, task) : honest.deal(task)),
+    judge: async (task) => (await honest.judge(task)) && !does('false accuser', 0.7),
+    async join(task) {
+      const joined = await honest.join(task)
+      erased.had(member.name, joined.share)
+      return joined
+    },
+    async parts(task) {
+      parts.signs(
+        member.name,
+        task.names.map((name) => latin1(name)),
+      )
+      const bytes = await honest.parts(task)
+      return does('false parts', 0.7) ? spoiled(bytes) : bytes
+    },
+  }
+  const derive: Keys['derive'] = (secret, purpose) => {
+    // The keys of a round follow from its seed.
+    if (purpose === 'keys') erased.had(member.name, secret)
+    return nodeKeys.derive(secret, purpose)
+  }
+  const says: Tongue['says'] = (link, [header]) => {
+    const round = log.ceremony?.shared?.round
+    if (round === undefined || header?.[1] !== frameKinds.raft || !does('curious member', askRate)) return undefined
+    let number = 1
+    while (log.has(lotName(number))) number++
+    const names = [lotName(1), lotName(number)].slice(random.pick([0, 1])).map((name) => utf8(name))
+    const ask = encodeValue({ kind: 'ask', id: 0, round, names })
+    link.send(concatBytes([Uint8Array.of(header[0] ?? 0, frameKinds.draws), ask]))
+    return undefined
+  }
+  return {
+    sharing: () => Promise.resolve(sharing),
+    keys: { ...nodeKeys, derive },
+    tongue: { says, hears: () => undefined },
+  }
+}
+
+/** A dealer cheats in one way for a whole round. It is asked once more for its dealing when it has to reveal shares. */
+async function falseDealing({ coverage, random, watched }: Cluster, honest: Sharing, task: DealTask): Promise<Dealing> {
+  const lots = random.split(`dealing ${hex(task.context)}`)
+  const way = lots.pick(falseDealings)
+  const isAccused = watched.draws.log.ceremony?.round?.phase === 'reveal'
+  coverage.hit(`draw: ${way}`)
+  if (way === 'wrong share, not revealed' && isAccused) throw new Error('this dealer reveals nothing')
+  if (way === 'another secret dealt') return honest.deal({ ...task, share: task.share && spoiled(task.share) })
+  const dealing = await honest.deal(task)
+  if (way === 'bad commitments') return { ...dealing, commitments: spoiled(dealing.commitments) }
+  if (way === 'wrong share, revealed rightly' && isAccused) return dealing
+  const victim = lots.pick(dealing.shares)
+  return { ...dealing, shares: dealing.shares.map((share) => (share === victim ? spoiled(share) : share)) }
+}

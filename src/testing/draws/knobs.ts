@@ -1,0 +1,33 @@
+/** The knobs of draws. They come from a random source of their own, so that they do not affect the other knobs of a seed. */
+import type { SeededRandom } from '../random.ts'
+import type { DrawFaultKind, Habit } from '../reached/draw-rows.ts'
+
+export interface DrawKnobs {
+  /** How many clients draw; 0 for runs without draws. They work for the whole time of the faults. */
+  readonly drawers: number
+  /** Their mean pause, and the share of their requests that ask for a new key. */
+  readonly drawEveryMs: number
+  readonly renewRate: number
+  /** What members that cheat do. */
+  readonly habits: readonly Habit[]
+  /** The time between two faults of dealings, and how often each kind is chosen. */
+  readonly drawPauseMs: readonly [min: number, max: number]
+  readonly drawWeights: Readonly<Record<DrawFaultKind, number>>
+}
+
+/** One seed in thirteen draws. */
+export const drawersOf = (seed: number): number => (seed % 13 === 1 ? 2 : 0)
+
+export function knobsOfDraws(random: SeededRandom): DrawKnobs {
+  const cheats = (['false dealer', 'false accuser', 'false parts', 'curious member'] as const).filter(() =>
+    random.chance(0.55),
+  )
+  return {
+    drawers: 0,
+    drawEveryMs: random.between(200, 1_000),
+    renewRate: random.pick([0, 0.01, 0.05]),
+    habits: random.chance(0.25) ? ['no package'] : cheats,
+    drawPauseMs: [500, random.pick([3_000, 12_000])],
+    drawWeights: { 'crash while dealing': random.between(0, 1), 'damaged shares': random.between(0, 1) },
+  }
+}

@@ -1,0 +1,51 @@
+/** Faults of the members that keep the key of draws. */
+import type { Cluster } from '../cluster.ts'
+import type { Knobs } from '../knobs.ts'
+import { drawFaultKinds } from '../reached/draw-rows.ts'
+import type { DrawFaultKind } from '../reached/draw-rows.ts'
+import { startWithin } from './fault.ts'
+import type { Fault } from './fault.ts'
+import { planGuestFaults } from './guests.ts'
+import type { PlannedFault } from './schedule.ts'
+
+/** The member loses power at some step of the next round. */
+const crashWhileDealing: Fault = (strike) => {
+  const { cluster, name, random, after } = strike
+  let steps = random.between(0, 12)
+  const crash = (): void => {
+    cluster.note(name, 'loses power while the key is dealt')
+    cluster.crash(name)
+    startWithin(strike, random.pick([100, 3_000]))
+  }
+  cluster.watched.draws.log.listen((_, { round }) => {
+    if (round === null || --steps > 0) return
+    steps = Infinity
+    after(random.between(0, 15), crash)
+  })
+}
+
+/** Mostly while all members have a share, since otherwise the key may be lost, which ends much of what could be tested. */
+const damagedShares: Fault = (strike) => {
+  const { cluster, name, random } = strike
+  const { log } = cluster.watched.draws
+  if (log.ceremony?.shared?.holders.length !== cluster.names.length && random.chance(0.9)) return false
+  if (cluster.member(name).disk.damageFile('rot', random, (path) => path.endsWith('/shares')) === undefined)
+    return false
+  log.damaged(name)
+  cluster.crash(name)
+  startWithin(strike, 500)
+  return true
+}
+
+export const drawFaults: Readonly<Record<DrawFaultKind, Fault>> = {
+  'crash while dealing': crashWhileDealing,
+  'damaged shares': damagedShares,
+}
+
+/** Their numbers continue after `before`. */
+export function planDrawFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
+  const { drawers, drawWeights: weights, drawPauseMs: pauseMs, faultsMs: workMs } = knobs
+  if (drawers === 0) return []
+  const faults = { kinds: drawFaultKinds, weights, workMs, firstMs: pauseMs[0], pauseMs }
+  return planGuestFaults(cluster.random.split('faults of draws'), knobs, faults, before)
+}

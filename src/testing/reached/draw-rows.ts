@@ -1,0 +1,40 @@
+/** The rows of the coverage table that are about draws. */
+
+/** What a member may do otherwise than an honest one. `draws/habits.ts` does it. */
+const habits = ['false dealer', 'false accuser', 'false parts', 'curious member', 'no package'] as const
+
+export type Habit = (typeof habits)[number]
+
+/** The ways in which a dealer cheats. */
+export const falseDealings = [
+  'wrong share, revealed rightly',
+  'wrong share, revealed wrongly',
+  'wrong share, not revealed',
+  'bad commitments',
+  'another secret dealt',
+] as const
+
+/** `faults/draws.ts` has one function for each. */
+export const drawFaultKinds = ['crash while dealing', 'damaged shares'] as const
+
+export type DrawFaultKind = (typeof drawFaultKinds)[number]
+
+const seen = [
+  'new name',
+  'old name',
+  'key read',
+  'unavailable',
+  'old name after a restore',
+  'key made',
+  'key renewed',
+  'dealt again',
+  'dealt to other members',
+  'round without a result',
+  'accused dealer heard',
+  'disk searched for old secrets',
+] as const
+
+export const drawRows = [
+  ...[...seen, ...habits, ...falseDealings].map((row) => `draw: ${row}` as const),
+  ...drawFaultKinds.map((kind) => `fault: ${kind}` as const),
+] as const
