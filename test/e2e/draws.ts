@@ -1,0 +1,17 @@
+/**
+ * Draws on three and five real servers, checked in Node and in a browser. Needs Debian's `chromium`, and for the
+ * beacons of drand NITROSTATE_TEST_DATA.
+ *
+ * Parts: three, beacons, cheat, five, closed. Name some to run only those.
+ */
+import { join } from 'node:path'
+import { cheat, closed, five } from './draws/others.ts'
+import { three } from './draws/three.ts'
+import { beacons } from './draws/verifying.ts'
+import { chosenParts, main } from './harness/index.ts'
+
+const { chosen } = chosenParts('draws', { three, beacons, cheat, five, closed })
+
+await main('draws', async (scene) => {
+  for (const [name, part] of chosen) await part({ ...scene, directory: join(scene.directory, name) })
+})

@@ -1,0 +1,59 @@
+/** What the parts ask of a cluster that draws. */
+import { hex } from '../../../base/index.ts'
+import { verifyDraw } from '../../../src/draws/index.ts'
+import { expect, nitrostate, until } from '../harness/index.ts'
+import type { CliRun, Cluster } from '../harness/index.ts'
+
+/** A draw as the command line prints it in JSON. */
+export interface Printed {
+  readonly name: string
+  readonly value: string
+  readonly proof: string
+  readonly key: string
+}
+
+/** Runs a command line at the servers that run. */
+export function typed(cluster: Cluster, line: string): Promise<CliRun> {
+  return nitrostate([...line.split(' '), '--endpoints', cluster.endpoints(cluster.running).join(',')])
+}
+
+/** What a command line prints that must succeed. */
+export async function printed(cluster: Cluster, line: string): Promise<string> {
+  const { code, out, err } = await typed(cluster, line)
+  expect(code === 0, `nitrostate ${line}: exit code ${code}\n${err}`)
+  return out.trim()
+}
+
+/** Asks all running servers at once, each by itself. Resolves with the one value, which must verify under the key. */
+export async function sameOnAll(cluster: Cluster, key: string, name: string): Promise<string> {
+  const draws = await Promise.all(cluster.running.map(async (one) => (await cluster.only(one)).draws.draw(name)))
+  const values = new Set(draws.map(({ value }) => hex(value)))
+  expect(values.size === 1, `${name} has the values ${[...values].join(', ')}`)
+  expect(
+    draws.every((draw) => verifyDraw(key, name, draw)),
+    `${name} does not verify`,
+  )
+  return [...values].join()
+}
+
+/** Waits until all running servers know these holders, and have a share if they are one. */
+export async function heldBy(cluster: Cluster, holders: readonly string[]): Promise<void> {
+  const knows = async (name: string): Promise<boolean> => {
+    const { draws } = (await cluster.status(name)) ?? {}
+    return draws?.holders.toSorted().join() === holders.join() && draws.hasShare === holders.includes(name)
+  }
+  await until(
+    `${holders.join(', ')} hold the key`,
+    async () => (await Promise.all(cluster.running.map(knows))).every(Boolean),
+    { why: () => cluster.tails(cluster.running) },
+  )
+}
+
+/** Checks that a draw waits for its deadline, and then ends with `Unavailable` for this reason. */
+export async function isUnavailable(cluster: Cluster, name: string, reason: RegExp): Promise<void> {
+  const startedMs = performance.now()
+  const { code, out, err } = await typed(cluster, `draw ${name} --timeout 2s`)
+  expect(code === 5 && out === '' && err.startsWith('error: Unavailable: '), `exit code ${code}\n${out}${err}`)
+  expect(reason.test(err), err)
+  expect(performance.now() - startedMs >= 1_900, 'it has not waited')
+}
