@@ -11,6 +11,7 @@ import { sizes } from '../../bench/budgets/limits.ts'
 import { expect, main, root } from './harness/index.ts'
 import { runExamples } from './install/examples.ts'
 import { brokenLinks, danglingMaps } from './install/content.ts'
+import { checkDraws } from './install/draws.ts'
 import { Project } from './install/project.ts'
 import { checkTypes } from './install/types.ts'
 
@@ -54,6 +55,9 @@ await main('install', async ({ report, directory }) => {
 
   report.section('types of all exports under tsc --strict, without skipLibCheck')
   await checkTypes(report, packed)
+
+  report.section('draws on the servers of nitrostate dev')
+  await checkDraws(report, packed)
 
   report.section('programs of README.md as they stand')
   await runExamples(report, packed, (process.env['NODES'] ?? process.execPath).split(':'))

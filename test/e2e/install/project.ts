@@ -57,8 +57,8 @@ export class Project {
     return file
   }
 
-  /** `npx nitrostate dev` until all its nodes are healthy, then Ctrl-C. */
-  async runDev(): Promise<void> {
+  /** `npx nitrostate dev` until all its nodes are healthy and `use` is done, then Ctrl-C. */
+  async runDev(use?: (endpoints: string) => Promise<void>): Promise<void> {
     const ports = await freePortsInRow(3)
     const args = ['nitrostate', 'dev', '--port', String(ports[0])]
     const child = spawn('npx', args, { cwd: this.directory, env: environment, detached: true, stdio: 'ignore' })
@@ -76,6 +76,7 @@ export class Project {
     const healthyNodes = async (): Promise<number> => (await Promise.all(ports.map(healthy))).filter(Boolean).length
     const limit = { timeoutMs: devMsMax }
     await until('all nodes are healthy', async () => (await healthyNodes()) === ports.length, limit)
+    await use?.(ports.map((port) => `127.0.0.1:${port}`).join(','))
     interrupt()
     await until('Ctrl-C ends them', async () => ended && (await healthyNodes()) === 0, limit)
   }
