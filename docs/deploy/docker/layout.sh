@@ -23,10 +23,10 @@ ln -s ../lib/nitrostate/dist/src/cli/main.js "$root/usr/local/bin/nitrostate"
 
 cd "$home"
 rm -rf dist/.tsbuildinfo
-# Company logins need jose, which nobody can add to a root that is read-only.
+# Company logins need jose and draws @noble/curves, which nobody can add to a root that is read-only.
 node -e '
   const { devDependencies, peerDependencies, peerDependenciesMeta, overrides, scripts, ...kept } = require("./package.json")
-  kept.dependencies.jose = devDependencies.jose
+  for (const name in peerDependencies) kept.dependencies[name] = devDependencies[name]
   fs.writeFileSync("package.json", JSON.stringify(kept, null, 2))
 '
 # What is native comes compiled, so no package has to run a script.

@@ -35,11 +35,12 @@ export async function docker(report: Report, image: Image): Promise<void> {
     await second.stop()
     expect(value === 'blue', value)
   })
-  await report.check('it has what company logins need, and no tools of development', async () => {
+  await report.check('it has what company logins and draws need, and no tools of development', async () => {
     const cwd = join(image.root, 'usr/local/lib/nitrostate')
     const loads = async (name: string): Promise<boolean> =>
       (await finished({ ...image.launch(['node', '-e', `require.resolve('${name}')`]), cwd })).code === 0
     expect((await loads('jose')) && !(await loads('vitest')), 'jose is missing, or vitest is there')
+    expect(await loads('@noble/curves/bls12-381.js'), '@noble/curves is missing')
   })
   await report.check('layout.sh refuses a folder without a build, and a root that is not empty', async () => {
     const cases = [
