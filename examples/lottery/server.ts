@@ -55,7 +55,8 @@ const server = createServer((request, response) => {
 
 // --- the three steps ---
 
-const client = await connect()
+const endpoints = (process.argv[2] ?? '127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403').split(',')
+const client = await connect({ endpoints })
 const lines = createInterface({ input: process.stdin, terminal: false })[Symbol.asyncIterator]()
 async function pressed(what: string): Promise<void> {
   console.log(`Press Enter to ${what}.`)

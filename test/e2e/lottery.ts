@@ -34,9 +34,9 @@ await main('lottery', async ({ report, directory }) => {
   await cluster.startWhole(founders)
   const endpoints = cluster.endpoints().join(',')
   const [port] = await freePorts(1)
-  const organiser = spawn(process.execPath, ['--import', 'tsx', join(root, 'examples/lottery/server.ts')], {
+  const organiser = spawn(process.execPath, ['--import', 'tsx', join(root, 'examples/lottery/server.ts'), endpoints], {
     ...{ cwd: root, stdio: ['pipe', 'pipe', 'inherit'] },
-    env: { ...process.env, PORT: String(port), NITROSTATE_ENDPOINTS: endpoints },
+    env: { ...process.env, PORT: String(port) },
   })
   atExit(() => void organiser.kill('SIGKILL'))
   let said = ''

@@ -28,5 +28,5 @@ export function checkDraws(report: Report, project: Project): Promise<void> {
       const answer = await project.run(process.execPath, 'verify.mjs', (await draw('--key')).trim(), drawn)
       expect(answer.trim() === 'true', `verifyDraw says ${answer}`)
     })
-  })
+  }, '--no-services')
 }

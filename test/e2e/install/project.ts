@@ -58,9 +58,9 @@ export class Project {
   }
 
   /** `npx nitrostate dev` until all its nodes are healthy and `use` is done, then Ctrl-C. */
-  async runDev(use?: (endpoints: string) => Promise<void>): Promise<void> {
+  async runDev(use?: (endpoints: string) => Promise<void>, ...flags: readonly string[]): Promise<void> {
     const ports = await freePortsInRow(3)
-    const args = ['nitrostate', 'dev', '--port', String(ports[0])]
+    const args = ['nitrostate', 'dev', '--port', String(ports[0]), ...flags]
     const child = spawn('npx', args, { cwd: this.directory, env: environment, detached: true, stdio: 'ignore' })
     let ended = false
     child.once('exit', () => (ended = true))
