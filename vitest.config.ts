@@ -13,6 +13,7 @@ const long = [
   'test/{model,execution}/**/*model.test.ts',
   'test/storage/{damage,separated,window}.test.ts',
   'test/node/bft*.test.ts',
+  'test/node/draws/*.test.ts',
   'test/examples/recipes.test.ts',
   'test/node/loaded.test.ts',
   'test/cli/dev.test.ts',
