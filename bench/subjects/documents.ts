@@ -46,7 +46,7 @@ async function merges(measure: Measure): Promise<void> {
 /** Merges a letter more. */
 function mergeCommand(writer: ByteWriter, key: Uint8Array, doc: Doc): void {
   const args = encodeMergeArgs({ key, created: 0, fresh: 1, only: 0, lease: 0, update: typed(doc) })
-  encodeCommand(writer, { program: 'documents', method: 'merge', args })
+  encodeCommand(writer, { program: 'nitro documents', method: 'merge', args })
 }
 
 /** A letter more at the end. */
@@ -87,7 +87,7 @@ async function appliedFolds(measure: Measure, document: Uint8Array): Promise<voi
     ops: 1,
     before() {
       const args = encodeFoldArgs({ key, created, upTo: stage.machine.revision, document })
-      entry = entryOf(1, (writer) => encodeCommand(writer, { program: 'documents', method: 'fold', args }))
+      entry = entryOf(1, (writer) => encodeCommand(writer, { program: 'nitro documents', method: 'fold', args }))
     },
     run() {
       if (entry !== undefined) stage.apply(entry)

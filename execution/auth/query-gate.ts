@@ -1,7 +1,7 @@
 /** Decides whether a query may be answered, on the same state that answers it. */
 import { ByteReader, latin1, prefixEnd } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
-import { builtins } from '../format/command.ts'
+import { callsBuiltin } from '../format/command.ts'
 import { decodeDocumentList, decodeDocumentRead } from '../format/document-codec.ts'
 import { drawnKey } from '../format/draw-codec.ts'
 import { decodeHistoryArgs, decodeRangeArgs } from '../format/kv-codec.ts'
@@ -30,14 +30,14 @@ export class QueryGate {
   check(by: Caller, program: string, method: string, args: Uint8Array): void {
     if (by === 'owner') return
     const caller = knownCaller(by)
-    if (!Object.hasOwn(builtins, program)) return this.gate.key(caller, 'read', programPermissionKey(program))
+    if (!callsBuiltin(program)) return this.gate.key(caller, 'read', programPermissionKey(program))
     if (program === 'kv') this.kv(caller, method, args)
     else if (program === 'lease') this.lease(caller, method, args)
     else if (program === 'sync') this.sync(caller, method, args)
     else if (program === 'auth') this.auth(caller, method, args)
-    else if (program === 'documents') this.documents(caller, method, args)
-    else if (program === 'streams') this.streams(caller, method, args)
-    else if (program === 'draws') this.draws(caller, method, args)
+    else if (program === 'nitro documents') this.documents(caller, method, args)
+    else if (program === 'nitro streams') this.streams(caller, method, args)
+    else if (program === 'nitro draws') this.draws(caller, method, args)
   }
 
   private kv(caller: KnownCaller, method: string, args: Uint8Array): void {

@@ -82,12 +82,26 @@ export function byCode<T>(make: (name: Builtin) => T): readonly (T | 0)[] {
   return list
 }
 
+/**
+ * What commands and queries call a built-in. The first release left every name but those of its own six to users, so the later
+ * built-ins have one with a space, which no user's program can have: `nitro streams`.
+ */
+export function calledName(name: string): string {
+  return builtins[name as Builtin] > auth ? `nitro ${name}` : name
+}
+
 const builtinCodes = new Map<string, { readonly program: number; readonly methods: ReadonlyMap<string, number> }>(
   (Object.keys(builtins) as Builtin[]).map((name) => [
-    name,
+    calledName(name),
     { program: builtins[name], methods: new Map(Object.entries(methodCodes[name])) },
   ]),
 )
+
+/** Whether a command or a query that names this program means a built-in. */
+export function callsBuiltin(program: string): boolean {
+  return builtinCodes.has(program)
+}
+
 const methodCounts = /* @__PURE__ */ byCode((name) => Object.keys(methodCodes[name]).length)
 
 /** The flag that must be in force before a command of a program may be in the log, by the program's code; 0 for none. */
@@ -107,7 +121,7 @@ export interface SessionHeader {
 export interface Command extends Partial<SessionHeader> {
   /** The caller that the command is for. Default: nobody in particular. */
   readonly caller?: Caller | undefined
-  /** A built-in's name or the name of a user's program. */
+  /** A built-in's {@link calledName}, or the name of a user's program. */
   readonly program: string
   readonly method: string
   /** The program's own encoding; for user programs a canonical value. */
@@ -295,7 +309,7 @@ export function builtinName(code: number): Builtin {
 function builtinNames(code: number, method: number): { program: string; method: string } {
   const program = builtinName(code)
   for (const [name, other] of Object.entries(methodCodes[program]))
-    if (other === method) return { program, method: name }
+    if (other === method) return { program: calledName(program), method: name }
   throw unsupported(`program ${code}, method ${method}`)
 }
 

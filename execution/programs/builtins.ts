@@ -4,7 +4,7 @@ import type { Activation } from './activation.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { Auth } from '../auth/auth.ts'
 import type { Times, Trust } from '../trust/trust.ts'
-import { authMethods, builtinName, builtins, flagOfProgram, kvMethods } from '../format/command.ts'
+import { authMethods, builtinName, builtins, callsBuiltin, flagOfProgram, kvMethods } from '../format/command.ts'
 import type { CommandHeader } from '../format/command.ts'
 import { queryAuth, runAuth } from './auth.ts'
 import { runTrust } from './trust.ts'
@@ -96,25 +96,25 @@ export class Builtins {
     if (program === 'sync' && method === 'inspect') return inspect(this.context, args, logTime)
     if (program === 'sync' && method === 'list') return listSync(this.context, args, logTime)
     if (program === 'sync' && method === 'cell') return cell(this.context, args)
-    if (program === 'documents') {
-      if (!this.activation.flagOn(documentsFlag)) throw unknownProgram(program)
+    if (program === 'nitro documents') {
+      if (!this.activation.flagOn(documentsFlag)) throw unknownProgram('documents')
       if (method === 'read') return readDocument(this.context, args)
       if (method === 'list') return listDocuments(this.context, args)
     }
     const answer = this.querySome(program, method, args)
     if (answer !== undefined) return answer
-    if (!Object.hasOwn(builtins, program)) return undefined
+    if (!callsBuiltin(program)) return undefined
     return errorResult(new NitroError('UnknownMethod', '', { details: { program, method } }))
   }
 
   private querySome(program: string, method: string, args: Uint8Array): Uint8Array | undefined {
     if (program === 'auth') return queryAuth(this.rights.auth, method, args)
-    if (program === 'draws') {
-      if (!this.activation.flagOn(drawsFlag)) throw unknownProgram(program)
+    if (program === 'nitro draws') {
+      if (!this.activation.flagOn(drawsFlag)) throw unknownProgram('draws')
       return queryDraws(this.context.draws, method, args)
     }
-    if (program !== 'streams') return undefined
-    if (!this.activation.flagOn(streamsFlag)) throw unknownProgram(program)
+    if (program !== 'nitro streams') return undefined
+    if (!this.activation.flagOn(streamsFlag)) throw unknownProgram('streams')
     return queryStreams(this.context.streams, method, args)
   }
 

@@ -22,7 +22,7 @@ export interface TypedProgram<
 
 /** The argument of {@link defineProgram}: a {@link Program} whose functions may declare the types of their arguments. */
 export interface ProgramDefinition<Name extends string, Methods extends TypedMethods, Queries extends TypedQueries> {
-  /** Latin1, 1 to 64 chars; not the name of a built-in, nor `call`, `query` or `then`. */
+  /** Latin1, 1 to 64 chars; not `kv`, `session`, `lease`, `sync`, `system`, `auth`, `call`, `query` or `then`. */
   readonly name: Name
   /** A positive integer, raised with every change of behaviour. */
   readonly version: number

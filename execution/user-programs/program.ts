@@ -110,7 +110,7 @@ export type Query = (view: ReadView, args: Value) => Value | void
 
 /** A user's program. */
 export interface Program {
-  /** Latin1, 1 to 64 chars; not the name of a built-in. */
+  /** Latin1, 1 to 64 chars; not `kv`, `session`, `lease`, `sync`, `system`, `auth`, `call`, `query` or `then`. */
   readonly name: string
   /** A positive integer, raised with every change of behaviour. */
   readonly version: number

@@ -11,7 +11,7 @@ import {
   isNitroError,
 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
-import { builtins } from '../format/command.ts'
+import { callsBuiltin } from '../format/command.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { ProgramError } from './program.ts'
 import type { Method, MethodGuard, Program } from './program.ts'
@@ -205,7 +205,7 @@ function kindOf(thrown: unknown): 'assertion' | 'nitro' | 'program' | 'other' {
 export function checkProgram(program: Program): void {
   const { name, version } = program
   if (!latin1Name.test(name)) throw invalid(name, 'no name of 1 to 64 latin1 chars')
-  if (Object.hasOwn(builtins, name)) throw invalid(name, 'the name of a built-in')
+  if (callsBuiltin(name)) throw invalid(name, 'the name of a built-in')
   if (reservedNames.has(name)) throw invalid(name, 'a name of the interface itself')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   for (const query of Object.keys(program.queries ?? {})) {

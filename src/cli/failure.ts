@@ -89,7 +89,8 @@ function withName({ code, details: { name } }: NitroError): string | undefined {
 
 /** A node's answer has code and details only, and the usual words for this code are about programs of the user. */
 function withFlag({ code, details }: NitroError): string | undefined {
-  const { program } = details
+  // The first release answers with the name by which a built-in was called.
+  const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
   if (code !== 'UnknownProgram' || (program !== 'streams' && program !== 'draws')) return undefined
   return (
     `${program} are not in force yet: every member must run a release that has them, without --flags-up-to; ` +

@@ -113,7 +113,7 @@ export class Documents implements DocumentStore {
   async forgetDoc(key: BytesLike, options: RequestOptions = {}): Promise<{ readonly revision: number }> {
     const name = latin1(utf8(keyOf(key)))
     const { engine } = this.log
-    const answer = await engine.command('documents', 'hold', encodeDocumentKey(fromLatin1(name)), options)
+    const answer = await engine.command('nitro documents', 'hold', encodeDocumentKey(fromLatin1(name)), options)
     const held = new ByteReader(answer).uint()
     let follower: Follower | undefined
     const released = new Promise<number>((resolve, reject) => {

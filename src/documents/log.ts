@@ -32,7 +32,7 @@ export class DocumentLog {
 
   async merge(args: MergeArgs, options?: RequestOptions): Promise<MergeResult> {
     try {
-      return decodeMergeResult(await this.engine.command('documents', 'merge', encodeMergeArgs(args), options))
+      return decodeMergeResult(await this.engine.command('nitro documents', 'merge', encodeMergeArgs(args), options))
     } catch (error) {
       throw isNitroError(error, 'LimitExceeded') && error.details['name'] === 'baseBytes' ? tooLarge(error) : error
     }
@@ -43,7 +43,7 @@ export class DocumentLog {
     options?: RequestOptions,
   ): Promise<{ readonly revision: number; readonly deleted: boolean }> {
     const args = encodeDocumentKey(fromLatin1(name))
-    return decodeDocumentDeleted(await this.engine.command('documents', 'delete', args, options))
+    return decodeDocumentDeleted(await this.engine.command('nitro documents', 'delete', args, options))
   }
 
   /** A document, or what was merged after a revision, with all of its pages. */
@@ -76,7 +76,7 @@ export class DocumentLog {
 
   private async query(method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
     try {
-      return await this.engine.query('documents', method, args, options)
+      return await this.engine.query('nitro documents', method, args, options)
     } catch (error) {
       throw isNitroError(error, 'UnknownProgram') ? notInForce() : error
     }

@@ -16,9 +16,9 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
     const leftMs = (): number => Math.max(1, Math.floor(untilMs - clock.monotonicMs()))
     let why: string | undefined
     try {
-      if (method === 'value') await engine.command('draws', 'draw', name, { signal, timeoutMs })
+      if (method === 'value') await engine.command('nitro draws', 'draw', name, { signal, timeoutMs })
       do {
-        const bytes = await engine.query('draws', method, name, { signal, timeoutMs: leftMs() })
+        const bytes = await engine.query('nitro draws', method, name, { signal, timeoutMs: leftMs() })
         const fields = new Fields(decodeValue(Uint8Array.from(bytes)), "the node's answer")
         if (!fields.has('why')) return fields
         why = fields.text('why')

@@ -53,7 +53,7 @@ class EngineStreams implements EventStreams {
   }
 
   private command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
-    return this.engine.command('streams', method, args, options).catch((error: unknown) => {
+    return this.engine.command('nitro streams', method, args, options).catch((error: unknown) => {
       throw explained(error, stream)
     })
   }
@@ -81,7 +81,7 @@ class EngineStreams implements EventStreams {
       waitMs: wait,
     })
     const given = wait === 0 ? options : { ...options, timeoutMs: wait + (timeoutMs ?? answerMs) }
-    const payload = await this.engine.query('streams', 'read', args, given).catch((error: unknown) => {
+    const payload = await this.engine.query('nitro streams', 'read', args, given).catch((error: unknown) => {
       throw explained(error, stream)
     })
     const { events, ...page } = decodeStreamReading(owned(payload))
@@ -147,7 +147,7 @@ class EngineStreams implements EventStreams {
     const groups: StreamStatus['groups'][number][] = []
     for (let after = emptyBytes; ;) {
       const args = encodeStreamStatus(name, group, after)
-      const facts = decodeStreamFacts(owned(await this.engine.query('streams', 'status', args, options)))
+      const facts = decodeStreamFacts(owned(await this.engine.query('nitro streams', 'status', args, options)))
       if (facts === undefined) return undefined
       const { settings, found, more, ...row } = facts
       for (const one of found) groups.push({ name: text(one.name), places: one.places })
@@ -161,7 +161,7 @@ class EngineStreams implements EventStreams {
     const prefix = utf8(options.prefix ?? '')
     for (let after = emptyBytes; ;) {
       const args = encodeStreamList(prefix, after, 0)
-      const { streams, more } = decodeStreams(owned(await this.engine.query('streams', 'list', args, options)))
+      const { streams, more } = decodeStreams(owned(await this.engine.query('nitro streams', 'list', args, options)))
       for (const { name, ...row } of streams) yield { name: text(name), ...row }
       const last = streams.at(-1)
       if (!more || last === undefined) return

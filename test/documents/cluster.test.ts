@@ -46,7 +46,7 @@ class Writer {
     const args = encodeMergeArgs({ key, created: 0, fresh: 0, only: 0, lease: 0, update })
     for (;;) {
       try {
-        const answer = await outcome(this.world, this.engine.command('documents', 'merge', args))
+        const answer = await outcome(this.world, this.engine.command('nitro documents', 'merge', args))
         return decodeMergeResult(answer).revision
       } catch (error) {
         if (!isNitroError(error, 'Overloaded')) throw error
@@ -57,7 +57,7 @@ class Writer {
 
   async read(): Promise<DocumentState> {
     return decodeDocumentState(
-      await outcome(this.world, this.engine.query('documents', 'read', encodeDocumentRead(key, 0))),
+      await outcome(this.world, this.engine.query('nitro documents', 'read', encodeDocumentRead(key, 0))),
     )
   }
 
@@ -129,7 +129,7 @@ test('a hold ends with a fold that has forgotten what was deleted', async () => 
   await writer.type('the secret')
   writer.doc.text('body').delete(0, 10)
   await writer.type('what stays')
-  await outcome(world, engine.command('documents', 'hold', encodeDocumentKey(key)))
+  await outcome(world, engine.command('nitro documents', 'hold', encodeDocumentKey(key)))
   await writer.type('more, ')
   const { base, updates } = await writer.read()
   expect(updates).toHaveLength(1)

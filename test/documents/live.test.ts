@@ -48,7 +48,7 @@ describe('opening at a member that is behind', () => {
     const documents = process()
     const note = await time.until(documents.doc('n'))
     await time.until(note.change((doc) => doc.text('body').insert(0, 'a')).anchored())
-    const old = await time.until(log.query('documents', 'read', encodeDocumentRead(utf8('n'), 0)))
+    const old = await time.until(log.query('nitro documents', 'read', encodeDocumentRead(utf8('n'), 0)))
     await time.until(meanwhile(note, documents))
     const behind: Engine = {
       command: (program, method, args) => log.command(program, method, args),

@@ -73,7 +73,7 @@ await main('lottery', async ({ report, directory }) => {
     await shows(tab, '#name', name)
     const late = await fetch(new URL('/enter', link), { method: 'POST', body: 'late' })
     expect(late.status === 400, `a late entrant gets ${late.status}`)
-    const asked = (await cluster.client()).engine.query('draws', 'value', Buffer.from(name))
+    const asked = (await cluster.client()).engine.query('nitro draws', 'value', Buffer.from(name))
     const code = await asked.catch((error: { readonly code: string }) => error.code)
     expect(code === 'NotFound', 'the cluster has the name already')
   })

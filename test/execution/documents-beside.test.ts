@@ -160,10 +160,10 @@ test('who may read or change a document is who may do that with the key of its n
   const tries = (user: string, key: string): string[] => {
     const update = new Writer(user === 'ann' ? 2 : 3).type('x')
     const args = encodeMergeArgs({ key: utf8(key), created: 0, fresh: 0, only: 0, lease: 0, update })
-    const read = box.ask(user, 'documents', 'read', encodeDocumentRead(utf8(key), 0))
+    const read = box.ask(user, 'nitro documents', 'read', encodeDocumentRead(utf8(key), 0))
     const [start, end] = documentBounds(key)
     const watch = box.machine.gate.watch(box.user(user), start, end)?.code ?? 'ok'
-    return [box.for(user, 'documents', 'merge', args), read, watch]
+    return [box.for(user, 'nitro documents', 'merge', args), read, watch]
   }
   const no = 'PermissionDenied'
   expect(tries('ann', 'notes/1')).toEqual(['ok', 'ok', 'ok'])
@@ -171,7 +171,7 @@ test('who may read or change a document is who may do that with the key of its n
   expect(tries('bob', 'notes/1')).toEqual([no, 'ok', 'ok'])
   expect(tries('bob', 'notes/12')).toEqual([no, no, no])
   const list = (user: string, prefix: string): string[] => [
-    box.ask(user, 'documents', 'list', encodeDocumentList(utf8(prefix), new Uint8Array(), 0)),
+    box.ask(user, 'nitro documents', 'list', encodeDocumentList(utf8(prefix), new Uint8Array(), 0)),
     box.machine.gate.watch(box.user(user), ...documentsBounds(prefix))?.code ?? 'ok',
   ]
   expect([list('ann', 'notes/'), list('ann', ''), list('bob', 'notes/1')]).toEqual([

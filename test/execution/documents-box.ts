@@ -26,13 +26,13 @@ type Merge = Partial<Omit<MergeArgs, 'key' | 'update'>>
 
 export const merge = (key: string, update: Uint8Array, more: Merge = {}): Uint8Array => {
   const args = { created: 0, fresh: 0, only: 0, lease: 0, ...more, key: utf8(key), update }
-  return call('documents', 'merge', encodeMergeArgs(args))
+  return call('nitro documents', 'merge', encodeMergeArgs(args))
 }
 
 export const fold = (key: string, args: Omit<FoldArgs, 'key'>): Uint8Array =>
-  call('documents', 'fold', encodeFoldArgs({ key: utf8(key), ...args }))
+  call('nitro documents', 'fold', encodeFoldArgs({ key: utf8(key), ...args }))
 
-export const hold = (key: string): Uint8Array => call('documents', 'hold', encodeDocumentKey(utf8(key)))
+export const hold = (key: string): Uint8Array => call('nitro documents', 'hold', encodeDocumentKey(utf8(key)))
 
 export class DocumentBox extends Box {
   constructor(options: Options = {}, disk: Disk = new Map()) {
@@ -63,16 +63,18 @@ export class DocumentBox extends Box {
   }
 
   delete(key: string): { readonly revision: number; readonly deleted: boolean } {
-    return decodeDocumentDeleted(payloadOf(this.run(call('documents', 'delete', encodeDocumentKey(utf8(key))))))
+    return decodeDocumentDeleted(payloadOf(this.run(call('nitro documents', 'delete', encodeDocumentKey(utf8(key))))))
   }
 
   read(key: string, after = 0): DocumentState {
-    return decodeDocumentState(payloadOf(this.machine.query('documents', 'read', encodeDocumentRead(utf8(key), after))))
+    return decodeDocumentState(
+      payloadOf(this.machine.query('nitro documents', 'read', encodeDocumentRead(utf8(key), after))),
+    )
   }
 
   list(prefix = '', after = '', limit = 0): DocumentList {
     const args = encodeDocumentList(utf8(prefix), utf8(after), limit)
-    return decodeDocuments(payloadOf(this.machine.query('documents', 'list', args)))
+    return decodeDocuments(payloadOf(this.machine.query('nitro documents', 'list', args)))
   }
 
   /** The document as whoever reads base and updates has it. */

@@ -110,7 +110,7 @@ export class Run {
     else if (one.kind === 'hold') {
       const known = this.documents.get(one.name)
       const revision = this.apply(
-        call('documents', 'hold', encodeDocumentKey(utf8(one.name))),
+        call('nitro documents', 'hold', encodeDocumentKey(utf8(one.name))),
         known === undefined ? 'DocumentGone' : 'ok',
       )
       if (known !== undefined && known.heldAt === 0) known.heldAt = revision
@@ -168,7 +168,7 @@ export class Run {
   }
 
   private delete(key: string): void {
-    const revision = this.apply(call('documents', 'delete', encodeDocumentKey(utf8(key))))
+    const revision = this.apply(call('nitro documents', 'delete', encodeDocumentKey(utf8(key))))
     if (this.documents.has(key)) this.end(revision, key)
   }
 

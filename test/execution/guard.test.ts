@@ -35,7 +35,7 @@ test('a state with documents or records of trust begins with a user of a later f
     signingKey: emptyBytes,
     seals: [],
   }
-  trust.run(command('owner', 'trust', 'found', encodeTrustArgs(found)))
+  trust.run(command('owner', 'nitro trust', 'found', encodeTrustArgs(found)))
   expect(formatOfFirst(trust)).toBe(2)
   trust.restart()
   expect(trust.machine.trust.authority?.epoch).toBe(1)

@@ -43,7 +43,11 @@ describe('limits', () => {
   test('an event has 1 MiB at most, and a refused command appends nothing', async () => {
     const box = new StreamBox()
     const append = (bytes: number) =>
-      call('streams', 'append', encodeAppendArgs(utf8(name), [{ value: utf8('a') }, { value: new Uint8Array(bytes) }]))
+      call(
+        'nitro streams',
+        'append',
+        encodeAppendArgs(utf8(name), [{ value: utf8('a') }, { value: new Uint8Array(bytes) }]),
+      )
     expect(codeOf(box.run(append(2 ** 20 + 1)))).toBe('ValueTooLarge')
     expect(await box.streams.status(name)).toBeUndefined()
     expect(codeOf(box.run(append(2 ** 20)))).toBe('ok')
@@ -52,7 +56,8 @@ describe('limits', () => {
 
   test('the stream beyond 10,000 is refused, and all are listed', async () => {
     const box = new StreamBox()
-    const append = (i: number) => call('streams', 'append', encodeAppendArgs(utf8(`n/${i}`), [{ value: utf8('a') }]))
+    const append = (i: number) =>
+      call('nitro streams', 'append', encodeAppendArgs(utf8(`n/${i}`), [{ value: utf8('a') }]))
     for (let i = 0; i < 9999; i += 909) box.apply(Array.from({ length: 909 }, (_, k) => append(i + k)))
     const { store, streams } = box
     const two = store.txn().then(streams.appended('n/x', events('a')), streams.appended('n/y', events('a')))
@@ -90,7 +95,7 @@ describe('limits', () => {
       { value: utf8('b') },
     ])
     for (let end = 0; end < args.length; end++) {
-      expect(codeOf(box.run(call('streams', 'append', args.subarray(0, end))))).toBe('MalformedFrame')
+      expect(codeOf(box.run(call('nitro streams', 'append', args.subarray(0, end))))).toBe('MalformedFrame')
     }
     expect(await box.streams.status(name)).toBeUndefined()
   })

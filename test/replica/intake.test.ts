@@ -339,5 +339,5 @@ test('a program that is not in force yet is refused to clients, but not to membe
   intake.submit(commandOf('counter', 'add'), owner, 1)
   expect(owner.heard).toEqual(['1 Unavailable no'])
   expect(() => intake.check(commandOf('counter', 'add'))).not.toThrow()
-  expect(() => intake.check(commandOf('documents', 'delete'))).toThrow('not in force yet')
+  expect(() => intake.check(commandOf('nitro documents', 'delete'))).toThrow('not in force yet')
 })

@@ -65,7 +65,7 @@ export class CompanyUsers {
     const roles = [...new Set(groups)].filter((name) => name !== 'root' && auth.roles.has(nameOf(name)))
     const present = auth.users.get(nameOf(user))?.roles
     if (present?.length === roles.length && roles.every((name) => present.includes(nameOf(name)))) return
-    await engine.command('trust', 'account', encodeTrustArgs({ user, roles }))
+    await engine.command('nitro trust', 'account', encodeTrustArgs({ user, roles }))
     await catchUp()
   }
 }

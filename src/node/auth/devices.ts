@@ -103,7 +103,8 @@ export class LocalDevices implements Devices {
     if (!signatures.verify(known.key, utf8(challenge), signature)) throw refused('the device has not signed this')
     this.noteAnswered(challenge, endMs)
     // A device that is used all the time changes its record once a day.
-    if (known.usedMs + dayMs <= logTime()) await engine.command('trust', 'device', encodeTrustArgs({ id }), options)
+    if (known.usedMs + dayMs <= logTime())
+      await engine.command('nitro trust', 'device', encodeTrustArgs({ id }), options)
     return { device, user: known.user, token: tokenOf(known.user) }
   }
 

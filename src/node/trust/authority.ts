@@ -103,7 +103,7 @@ export class Authority {
       seals: this.sealFor(secret, this.memberKeys()),
       signingKey: wish.permissions ? random.bytes(signingKeyBytes) : emptyBytes,
     })
-    await engine.command('trust', 'found', args, options)
+    await engine.command('nitro trust', 'found', args, options)
   }
 
   /** Public keys of all members that have some, this one first. */
@@ -123,7 +123,7 @@ export class Authority {
   /** Proposes copies of the secret: for members that lack one, and none for members that are gone. */
   async share(secret: ClusterSecret, missing: readonly Uint8Array[], gone: readonly Uint8Array[]): Promise<void> {
     const seals = [...this.sealFor(secret, missing), ...gone.map((keys) => ({ keys, secret: emptyBytes }))]
-    await this.options.engine.command('trust', 'seal', encodeTrustArgs({ epoch: secret.epoch, seals }))
+    await this.options.engine.command('nitro trust', 'seal', encodeTrustArgs({ epoch: secret.epoch, seals }))
   }
 
   /** The end of a certificate that is issued at this moment. */
@@ -146,7 +146,7 @@ export class Authority {
   /** Gets the next number for a certificate from the log. `basis` is the number of the one that is replaced, or 0. */
   async numberFor(holder: string, basis: number, endMs: number, options?: RequestOptions): Promise<number> {
     const args = encodeTrustArgs({ holder, basis, endMs })
-    return trustFields(await this.options.engine.command('trust', 'issued', args, options)).count('serial')
+    return trustFields(await this.options.engine.command('nitro trust', 'issued', args, options)).count('serial')
   }
 
   /**

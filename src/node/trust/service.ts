@@ -86,7 +86,7 @@ export class TrustService {
     const secret = random.bytes(secretBytes)
     const name = user ?? service ?? ''
     const args = encodeTrustArgs({ kind, name, hash: crypto.sha256(secret), uses, ttlMs: lastsMs, role, learner })
-    const number = trustFields(await by.command('trust', 'invite', args, given)).count('number')
+    const number = trustFields(await by.command('nitro trust', 'invite', args, given)).count('number')
     await this.caughtUp(given)
     await this.settled()
     const certificate = authority.machine().trust.authority?.certificate ?? emptyBytes
@@ -143,7 +143,7 @@ export class TrustService {
     }
     shown.check?.()
     try {
-      return decodeAdmitted(await engine.command('trust', 'admit', encodeTrustArgs(args), options))
+      return decodeAdmitted(await engine.command('nitro trust', 'admit', encodeTrustArgs(args), options))
     } catch (error) {
       throw isNitroError(error, 'InviteInvalid') ? this.explained(error, shown.number) : error
     }
@@ -200,10 +200,10 @@ export class TrustService {
   /** What was issued to a user or service, or one invite by its number. Throws `NotFound`. */
   async revoke(by: Engine, what: string | number, options: RequestOptions = {}): Promise<void> {
     if (typeof what === 'number') {
-      const answer = by.command('trust', 'revoke', encodeTrustArgs({ invite: what }), options)
+      const answer = by.command('nitro trust', 'revoke', encodeTrustArgs({ invite: what }), options)
       return named(answer, `there is no invite ${what}`)
     }
-    await by.command('trust', 'revoke', encodeTrustArgs({ holder: `user/${what}` }), options)
+    await by.command('nitro trust', 'revoke', encodeTrustArgs({ holder: `user/${what}` }), options)
     await this.caughtUp(options)
     // A mistyped name must not pass for a revocation.
     const { auth, trust } = this.options.authority.machine()
@@ -229,7 +229,7 @@ export class TrustService {
       const message = `linked in plain text with ${names}: first restart every member with --tls both`
       throw new NitroError('Conflict', message, { retryable: false })
     }
-    await named(by.command('trust', 'require', encodeTrustArgs({ required: isRequired }), options), noAuthority)
+    await named(by.command('nitro trust', 'require', encodeTrustArgs({ required: isRequired }), options), noAuthority)
   }
 
   async status(): Promise<TrustStatus> {

@@ -6,6 +6,7 @@ import {
   authFlag,
   builtinName,
   builtins,
+  calledName,
   checkCommand,
   datedOpen,
   drawsFlag,
@@ -95,14 +96,18 @@ class WaitingQuery implements BarrierWaiter {
 export class Intake {
   readonly streamReads: StreamReads
   private readonly options: IntakeOptions
+  /** The programs that this cluster can't have, by what queries call them. Whoever asks `auth` is told that there are no users. */
+  private readonly unanswered: ReadonlyMap<string, string>
 
   constructor(options: IntakeOptions) {
     this.options = options
+    const names = [...options.impossible].filter((name) => name !== 'auth')
+    this.unanswered = new Map(names.map((name) => [calledName(name), name]))
     this.streamReads = new StreamReads({
       ...options.ports,
       machine: () => options.standing.machine,
       unflagged: () => this.unflagged(streamsFlag, 'streams'),
-      answer: (method, args, owner, tag, caller) => this.answer('streams', method, args, owner, tag, caller),
+      answer: (method, args, owner, tag, caller) => this.answer('nitro streams', method, args, owner, tag, caller),
     })
   }
 
@@ -187,13 +192,15 @@ export class Intake {
     tag: number,
     caller: Caller,
   ): void {
-    const { impossible, ports, reads, standing, wake } = this.options
+    const { ports, reads, standing, wake } = this.options
     let owner = asker
-    if (program === 'streams') owner = this.streamReads.begin({ method, args, consistency, timeoutMs, caller }, asker)
-    else if (program === 'draws') owner = this.options.draws.begin(method, args, timeoutMs, asker, this.withoutDraws)
+    if (program === 'nitro streams')
+      owner = this.streamReads.begin({ method, args, consistency, timeoutMs, caller }, asker)
+    else if (program === 'nitro draws')
+      owner = this.options.draws.begin(method, args, timeoutMs, asker, this.withoutDraws)
     if (standing.halted) return owner.failed(tag, stopping())
-    // Whoever asks is told that there are no users.
-    if (program !== 'auth' && impossible.has(program)) return owner.failed(tag, notWithBft(program))
+    const impossible = this.unanswered.get(program)
+    if (impossible !== undefined) return owner.failed(tag, notWithBft(impossible))
     if (consistency === 'committed') return this.answer(program, method, args, owner, tag, caller)
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs
     reads.add(new WaitingQuery(this, deadlineMs, program, method, args, owner, tag, caller))

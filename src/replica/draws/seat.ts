@@ -121,7 +121,7 @@ export class Seat {
     const { pair } = this.options.home.vault.keys
     const args = signStatement(this.cluster, method, { ...fields, by: this.self }, (text) => pair.sign(text))
     const writer = new ByteWriter(args.length + 16)
-    encodeCommand(writer, { program: 'draws', method, args })
+    encodeCommand(writer, { program: 'nitro draws', method, args })
     return new Promise((resolve, reject) => {
       this.options.submit(writer.take(), {
         completed(_, bytes) {

@@ -164,7 +164,7 @@ export class Group implements Standing {
         ...{ standing: this, ports, folding, documents, timing: folding.timing },
         voters: () => this.configuration.confState.voters,
         send: (to, channel, payload) => this.peers.send(to, channel, frameKinds.fold, payload),
-        propose: (method, args) => this.ordering.proposeOwn('documents', method, args),
+        propose: (method, args) => this.ordering.proposeOwn('nitro documents', method, args),
         damaged: (error) => this.fail(error),
       })
   }

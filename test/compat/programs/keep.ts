@@ -22,6 +22,13 @@ const counter = defineProgram({
     },
   },
 })
+/** The release had no built-in of this name. */
+const streams = defineProgram({
+  name: 'streams',
+  version: 1,
+  methods: { append: (tx, line: string) => tx.put('appended', line) },
+  queries: { read: (view) => new TextDecoder().decode(view.get('appended')) },
+})
 const print = (what: string, value: unknown): void =>
   console.log(
     what,
@@ -32,7 +39,12 @@ const print = (what: string, value: unknown): void =>
 
 mkdirSync(directory, { recursive: true })
 const listen = '127.0.0.1:0'
-const node = await openNode({ dataDir: join(directory, 'node'), programs: [counter], listen, timeoutMs: 20_000 })
+const node = await openNode({
+  dataDir: join(directory, 'node'),
+  programs: [counter, streams],
+  listen,
+  timeoutMs: 20_000,
+})
 if (mode === 'read') {
   await readStore()
   await readBackup()
@@ -60,6 +72,7 @@ async function writeStore(): Promise<void> {
   await sync.latch('latch', { count: 3 }).countDown()
   await programs.counter.add(41)
   await programs.counter.add(1)
+  await programs.streams.append('a line')
   await auth.roleAdd('reader')
   await auth.roleGrantPermission('reader', { access: 'read', key: 'many/', rangeEnd: 'many0' })
   await auth.userAdd('root', { password: 'secret' })
@@ -93,6 +106,7 @@ async function readStore(): Promise<void> {
   print('barrier', [await sync.barrier('raised').isRaised(), await sync.latch('latch', { count: 3 }).left()])
   print('users', [await auth.userList(), await auth.roleList(), (await auth.roleGet('reader')).permissions])
   print('counted', await programs.counter.add(0))
+  print('appended', await programs.streams.read())
   await auth.enable()
   print('login', typeof (await auth.authenticate('ann', 'secret of ann')).token)
   await auth.disable()
@@ -105,7 +119,7 @@ async function readBackup(): Promise<void> {
     file: join(directory, 'backup'),
     ...{ dataDir, name: 'restored', listen: '127.0.0.1:7411' },
   })
-  const restored = await openNode({ name: 'restored', dataDir, programs: [counter], timeoutMs: 20_000 })
+  const restored = await openNode({ name: 'restored', dataDir, programs: [counter, streams], timeoutMs: 20_000 })
   const all: string[] = []
   for await (const entry of restored.store.entries()) all.push(`${entry.keyText()} ${entry.text().slice(0, 20)}`)
   print('restored', [revision, all, await restored.auth.userList(), await restored.programs.counter.add(0)])

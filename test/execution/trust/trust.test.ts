@@ -22,7 +22,7 @@ class TrustBox extends AuthBox {
   /** Runs a trust method for somebody; gives its result, or the code and reason of its error. */
   trust(method: string, args: object, caller = 'owner'): unknown {
     const by = caller === 'owner' ? caller : this.user(caller)
-    const answer = decodeResult(this.run(command(by, 'trust', method, encodeTrustArgs(args as InviteArgs))))
+    const answer = decodeResult(this.run(command(by, 'nitro trust', method, encodeTrustArgs(args as InviteArgs))))
     if (answer.ok) return decodeValue(answer.payload)
     const { reason } = answer.error.details
     return reason === undefined ? answer.error.code : `${answer.error.code}: ${String(reason)}`

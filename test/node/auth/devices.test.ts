@@ -52,7 +52,7 @@ test('a device that is used all the time is noted once a day, and is void after 
   expect(commands).toEqual([])
   world.time = 30 * dayMs - 1
   expect(await codeOf(answer(devices, devices.challenge(device)))).toBe('ok')
-  expect(commands).toEqual(['trust.device'])
+  expect(commands).toEqual(['nitro trust.device'])
   world.time = 30 * dayMs
   expect(await codeOf(answer(devices, devices.challenge(device)))).toBe('AuthFailed')
 })

@@ -42,9 +42,9 @@ describe('a draw', () => {
     const { draws, engine } = cluster.node('a')
     for (const name of ['', 'x'.repeat(1025), '\0tn']) {
       expect(await failureOf(draws.draw(name))).toMatch(/^InvalidArgument/)
-      expect(await failureOf(engine.command('draws', 'draw', utf8(name)))).toMatch(/^InvalidArgument/)
+      expect(await failureOf(engine.command('nitro draws', 'draw', utf8(name)))).toMatch(/^InvalidArgument/)
     }
-    expect(await failureOf(engine.query('draws', 'value', utf8('never drawn')))).toMatch(/^NotFound/)
+    expect(await failureOf(engine.query('nitro draws', 'value', utf8('never drawn')))).toMatch(/^NotFound/)
     expect(verifyDraw(await draws.key(), 'größe', await draws.draw('größe'))).toBe(true)
   })
 
@@ -107,8 +107,8 @@ describe('a draw', () => {
     await auth.enable()
     const ann = node.as(await auth.principalOf((await auth.authenticate('ann', 'a long password')).token))
     expect(verifyDraw(await ann.draws.key(), 'lottery/1', await ann.draws.draw('lottery/1'))).toBe(true)
-    expect(await failureOf(ann.engine.command('draws', 'draw', utf8('other/2')))).toMatch(/^PermissionDenied/)
-    expect(await failureOf(ann.engine.query('draws', 'value', utf8('other/1')))).toMatch(/^PermissionDenied/)
+    expect(await failureOf(ann.engine.command('nitro draws', 'draw', utf8('other/2')))).toMatch(/^PermissionDenied/)
+    expect(await failureOf(ann.engine.query('nitro draws', 'value', utf8('other/1')))).toMatch(/^PermissionDenied/)
     expect(await failureOf(ann.admin.newDrawKey())).toMatch(/^PermissionDenied/)
     const before = await node.draws.key()
     await node.admin.newDrawKey()
@@ -140,14 +140,14 @@ test('no client speaks for a member, no member for another, and only the leader 
   const unsigned = concatBytes([new Uint8Array(64), encodeValue({ ...begin, by: leader.id })])
   for (const method of Object.keys(drawMethods).filter((name) => name !== 'draw')) {
     for (const args of [unsigned, utf8('x')]) {
-      expect(await failureOf(client.engine.command('draws', method, args))).toMatch(/^InvalidArgument/)
+      expect(await failureOf(client.engine.command('nitro draws', method, args))).toMatch(/^InvalidArgument/)
     }
   }
   const { pair } = (await MemberKeys.read(cluster.world.disk(other.name), 'data'))!
   const said = (method: 'begin' | 'want', fields: object): Promise<string> =>
     failureOf(
       client.engine.command(
-        'draws',
+        'nitro draws',
         method,
         signStatement(clusterId, method, { ...fields }, (text) => pair.sign(text)),
       ),

@@ -150,7 +150,7 @@ function takePlaces(stream: MachineStream, logged: LoggedStream, changes: Change
 function read(machine: Machine, { name, number }: MachineStream, from: number): readonly PlacedRecord[] {
   const asked = { stream: utf8(name), number, byTime: false, from, partitions: emptyBytes }
   const result = decodeResult(
-    machine.query('streams', 'read', encodeStreamRead({ ...asked, maxBytes: 1 << 20, waitMs: 0 })),
+    machine.query('nitro streams', 'read', encodeStreamRead({ ...asked, maxBytes: 1 << 20, waitMs: 0 })),
   )
   return result.ok ? decodeStreamReading(result.payload).events : []
 }

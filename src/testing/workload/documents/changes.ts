@@ -154,7 +154,7 @@ const hasty: DocumentOperation = {
     const send = async (update: Uint8Array = fromLatin1('')): Promise<boolean> => {
       const args = encodeMergeArgs({ key: utf8(document), created: 0, fresh: 0, only: 0, lease: 0, update })
       try {
-        await connection.engine.command('documents', 'merge', args, { timeoutMs: 4_000 })
+        await connection.engine.command('nitro documents', 'merge', args, { timeoutMs: 4_000 })
         return true
       } catch (error) {
         if (!isNitroError(error)) throw error
