@@ -44,6 +44,7 @@ function setUp(leaderId: number) {
       now: () => 0,
       wake: () => undefined,
     },
+    draws: { check: () => expect.unreachable('a draw'), begin: () => expect.unreachable('a draw') },
     failed: (error) => expect.unreachable(String(error)),
   })
   const peers = {
