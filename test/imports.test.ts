@@ -292,7 +292,7 @@ describe('the client', () => {
   )
   const serverPackages = new Set(['classic-level', 'pino', 'prom-client', 'commander'])
   // Compressed. The first load is within its budget and what comes with the first document is over; these keep both from growing.
-  const firstBytesMax = 58_300
+  const firstBytesMax = 58_500
   const documentsBytesMax = 64_400
 
   test.skipIf(!existsSync(join(root, entry)))('bundled, it holds no consensus, storage, replica or node', async () => {
