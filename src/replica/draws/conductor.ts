@@ -104,7 +104,7 @@ export class Conductor {
     const untilMs = seat.nowMs + callMs
     const wait = (): Promise<void> => {
       if (!seat.isLeader || seat.halted) throw new NitroError('NotLeader', 'the leader has changed')
-      if (seat.nowMs >= untilMs) throw new NitroError(late, 'the members are still dealing the key of draws')
+      if (seat.nowMs >= untilMs) throw new NitroError(late, stillDealing(seat))
       return pause(seat.ports.scheduler, lookAgainMs)
     }
     while (this.isBusy) await wait()
@@ -123,6 +123,13 @@ export class Conductor {
       this.isBusy = false
     }
   }
+}
+
+/** A member that stands still keeps its links, and a round that needs it waits for longer than a call may take. */
+function stillDealing(seat: Seat): string {
+  const { ceremony } = seat
+  const awaited = (ceremony === undefined ? [] : awaitedIn(ceremony)).map((id) => seat.nameOf(id)).join(', ')
+  return `the members are still dealing the key of draws${awaited && `, and wait for ${awaited}`}`
 }
 
 function unsafe(seat: Seat, ceremony: Ceremony, member: number): NitroError {
