@@ -15,7 +15,7 @@ export interface DrawKnobs {
   readonly drawWeights: Readonly<Record<DrawFaultKind, number>>
 }
 
-/** One seed in thirteen draws. */
+/** One seed in thirteen draws. No seed that is kept for a bug that it found without draws may be among them. */
 export const drawersOf = (seed: number): number => (seed % 13 === 1 ? 2 : 0)
 
 export function knobsOfDraws(random: SeededRandom): DrawKnobs {

@@ -68,8 +68,12 @@ export class DrawWork {
 
   /** Ends the time of faults: callers begin nothing new, and nobody cheats. */
   calm(): void {
+    const { cluster, knobs } = this
     this.isOver = true
     this.cheat(false)
+    if (knobs.drawers === 0) return
+    // Nothing else heals a member that is being removed, and its share may be needed first.
+    for (const name of cluster.hosts()) if (!cluster.clientNames.includes(name)) cluster.resume(name)
   }
 
   private async work(process: ClusterClient): Promise<void> {
