@@ -1,4 +1,4 @@
-/** A member's ports for draws. Checkers hear what passes them, and a member that cheats does so here: nothing in the product knows of it. */
+/** A member's ports for draws. Checkers hear what passes them, and a member that cheats does so here, not in the product. */
 import { concatBytes, encodeValue, hex, latin1, utf8 } from '../../../base/index.ts'
 import type { DealTask, Dealing, Keys, Sharing } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'

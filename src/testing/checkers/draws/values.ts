@@ -1,4 +1,4 @@
-/** What callers get: one value for a name for ever, which is the true one under a key of the log; and a key that stays unless it is renewed. */
+/** What callers get: one true value for a name for ever, and a key that stays unless it is renewed. */
 import { equalBytes, hex, sharedSignatureBytes, utf8 } from '../../../../base/index.ts'
 import { keyOf } from '../../../../execution/index.ts'
 import type { Ceremony } from '../../../../execution/index.ts'
