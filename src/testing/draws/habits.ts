@@ -82,7 +82,8 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
 /** A dealer cheats in one way for a whole round. It is asked once more for its dealing when it has to reveal shares. */
 async function falseDealing({ coverage, random, watched }: Cluster, honest: Sharing, task: DealTask): Promise<Dealing> {
   const lots = random.split(`dealing ${hex(task.context)}`)
-  const way = lots.pick(falseDealings)
+  // For a new key any secret is right.
+  const way = lots.pick(falseDealings.filter((one) => task.share !== undefined || one !== 'another secret dealt'))
   const isAccused = watched.draws.log.ceremony?.round?.phase === 'reveal'
   coverage.hit(`draw: ${way}`)
   if (way === 'wrong share, not revealed' && isAccused) throw new Error('this dealer reveals nothing')
