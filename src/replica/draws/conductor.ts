@@ -63,9 +63,13 @@ export class Conductor {
   /** Makes a change that takes a member out. If too few holders would stay, the key is first dealt to the others. */
   without<T>(member: number, change: () => Promise<T>): Promise<T> {
     const { seat } = this
+    const near = (ids: readonly number[]): readonly number[] => ids.filter((id) => seat.isNear(id))
     const isLost = ({ shared }: Ceremony): boolean => {
-      const holders = shared === null ? [] : seat.holdersOf(shared)
-      return shared !== null && holders.includes(member) && holders.length === thresholdOf(shared)
+      if (shared === null) return false
+      const needsIt = (ids: readonly number[]): boolean => ids.includes(member) && ids.length === thresholdOf(shared)
+      const [holders, members] = [seat.holdersOf(shared), seat.meant(member)]
+      // A holder that is away may never come back. But if most members are, the change is refused for that.
+      return needsIt(holders) || (needsIt(near(holders)) && near(members).length >= thresholdOf({ members }))
     }
     return this.alone('MembershipChangePending', async (quiet) => {
       let ceremony = await quiet()
