@@ -22,6 +22,8 @@ const fileName = 'shares'
 const magic = 0x3144534e
 const format = 1
 const headBytes = 6
+/** Two shares and a seed take a tenth of this. A longer file is not one of ours. */
+const fileBytesMax = 4096
 
 export type Secret = { readonly round: number; readonly bytes: Uint8Array }
 
@@ -44,6 +46,7 @@ export class ShareFile {
 
   /** Undefined if there is no file. Throws what the disk throws. */
   async read(): Promise<Secrets | 'damaged' | undefined> {
+    if (await this.isHuge()) return 'damaged'
     const bytes = await this.files.readFile(this.path)
     if (bytes === undefined) return undefined
     try {
@@ -62,10 +65,20 @@ export class ShareFile {
     })
     try {
       await replaceFile(this.files, this.directory, fileName, encode(secrets))
-      await old?.write(0, new Uint8Array(await old.size()))
+      await old?.write(0, new Uint8Array(Math.min(await old.size(), fileBytesMax)))
       await old?.sync()
     } finally {
       await old?.close()
+    }
+  }
+
+  /** A file that can't be opened for writing may still be read. */
+  private async isHuge(): Promise<boolean> {
+    const file = await this.files.open(this.path).catch(() => undefined)
+    try {
+      return file !== undefined && (await file.size()) > fileBytesMax
+    } finally {
+      await file?.close()
     }
   }
 
