@@ -25,7 +25,13 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
         if (fields.isTrue('isFinal')) break
       } while (leftMs() >= leastMs)
     } catch (error) {
-      if (signal?.aborted === true || !isNitroError(error, 'Timeout')) throw error
+      if (signal?.aborted === true) throw error
+      // The first release knows no such command, and the answer of any node has no words of its own.
+      if (isNitroError(error, 'UnsupportedFormat') || isNitroError(error, 'UnknownProgram')) throw notInForce(error)
+      if (!isNitroError(error, 'Timeout')) throw error
+      // The engine has tried until the deadline to get a place among those who wait.
+      if (isNitroError(error.cause, 'Overloaded'))
+        throw new NitroError('Overloaded', error.cause.message, { executed: executed(method), cause: error })
       const message = why ?? `the cluster did not answer within ${timeoutMs} ms: is a majority of members up?`
       throw new NitroError('Unavailable', message, { executed: executed(method), cause: error })
     }
@@ -39,6 +45,11 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
     },
     key: async (options) => (await answer('key', emptyBytes, options)).text('key'),
   }
+}
+
+function notInForce(cause: NitroError): NitroError {
+  const message = 'draws need flag 6, which a member lacks: "nitrostate status" shows which one'
+  return new NitroError('UnknownProgram', message, { details: { program: 'draws' }, cause })
 }
 
 function checked(name: Uint8Array): Uint8Array {
