@@ -76,9 +76,9 @@ export function receiversOf({ entries, members }: Round): readonly number[] {
   return entries.filter(({ by, keys }) => keys.length > 0 && members.includes(by)).map(({ by }) => by)
 }
 
-/** Who may deal in a round. */
+/** Who may deal in a round. A member that is no holder may have its share all the same: its file was put back. */
 export function dealersOf({ shared }: Ceremony, { entries, isNew, members }: Round): readonly number[] {
-  const allowed = isNew ? members : (shared?.holders ?? [])
+  const allowed = isNew ? members : (shared?.members ?? [])
   return entries.filter(({ by, deals }) => deals && allowed.includes(by)).map(({ by }) => by)
 }
 

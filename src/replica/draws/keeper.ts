@@ -1,5 +1,5 @@
 /** What each member does for the key: it speaks in rounds, erases what is old, and asks for a dealing when one is due. */
-import { Backoff, messageOf } from '../../../base/index.ts'
+import { Backoff, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn } from '../../../execution/index.ts'
 import type { Ceremony, Round } from '../../../execution/index.ts'
@@ -57,8 +57,17 @@ export class Keeper {
         if (reason !== this.failure && !seat.halted) seat.ports.logger.warn({ reason }, 'the key of draws is not kept')
         this.failure = reason
         this.retryAtMs = seat.nowMs + afterFailureMs
+        await this.excuse()
       }
     }
+  }
+
+  /** A member whose disk fails says so: the round does not wait for it, and callers hear why. */
+  private async excuse(): Promise<void> {
+    const { ceremony, diskFailure, self } = this.seat
+    if (diskFailure === '' || ceremony?.round?.phase !== 'enter' || !awaitedIn(ceremony).includes(self)) return
+    const entry = { keys: emptyBytes, deals: false, unable: diskFailure }
+    await this.say('speak', { ...entry, round: ceremony.rounds, phase: 'enter' })
   }
 
   private async step(): Promise<void> {
@@ -105,7 +114,9 @@ export class Keeper {
       this.pauses.reset()
       this.wishAtMs = 0
     }
-    if (isFine || !meant.includes(seat.self) || !seat.reaches(shared)) return false
+    // A share that was reported lost and is back may be the one that the holders lack.
+    const isBack = !shared.holders.includes(seat.self) && this.own.shareOf(shared.round) !== undefined
+    if (isFine || !meant.includes(seat.self) || !(isBack || seat.reaches(shared))) return false
     if (seat.nowMs < Math.max(this.wishAtMs, this.wishedMs + wishLeastMs)) return false
     this.wishAtMs = seat.nowMs + this.pauses.nextMs()
     return seat.isAble()

@@ -1,5 +1,5 @@
 /** The secrets of this member, as they are on its disk. One caller at a time changes them. */
-import { hex } from '../../../base/index.ts'
+import { asNitroError, hex } from '../../../base/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
 import type { Seat } from './seat.ts'
 import type { Secret, Secrets, ShareFile } from './share-file.ts'
@@ -18,10 +18,10 @@ export class OwnShares {
     this.secrets = { owner: `${hex(seat.cluster)} ${seat.self}`, shares: [], seeds: [] }
   }
 
-  /** Reads the file once. A damaged one counts as empty, and is replaced. */
+  /** Reads the file once. A damaged one counts as empty, and is replaced; one that can't be read may be whole, and is left alone. */
   async open(): Promise<void> {
     if (this.isRead) return
-    const found = await this.file.read()
+    const found = await this.noted(this.file.read())
     if (found !== undefined && found !== 'damaged' && found.owner === this.secrets.owner) this.secrets = found
     else if (found !== undefined) {
       const message = "the file shares is damaged or another member's: this member has no share until the next dealing"
@@ -62,7 +62,7 @@ export class OwnShares {
   /** Erases all that is neither the present share nor of the round under way: a threshold of old shares would sign every name. */
   async tidy({ round, rounds, shared }: Ceremony): Promise<void> {
     const isOpen = (one: Secret): boolean => round !== null && one.round === rounds
-    const isPresent = (one: Secret): boolean => one.round === shared?.round && shared.holders.includes(this.seat.self)
+    const isPresent = (one: Secret): boolean => one.round === shared?.round
     const seeds = this.secrets.seeds.filter(isOpen)
     const shares = this.secrets.shares.filter((one) => isOpen(one) || isPresent(one))
     const isTidy = seeds.length === this.secrets.seeds.length && shares.length === this.secrets.shares.length
@@ -75,7 +75,20 @@ export class OwnShares {
 
   private async keep(change: Partial<Secrets>): Promise<void> {
     const next = { ...this.secrets, ...change }
-    await this.file.write(next)
+    await this.noted(this.file.write(next))
     this.secrets = next
+  }
+
+  /** Callers hear the reason, so it names no path. */
+  private async noted<T>(use: Promise<T>): Promise<T> {
+    try {
+      const outcome = await use
+      this.seat.diskFailure = ''
+      return outcome
+    } catch (error) {
+      const { code, details } = asNitroError(error)
+      this.seat.diskFailure = `the file shares can't be read or written (${String(details['errno'] ?? code)})`
+      throw error
+    }
   }
 }

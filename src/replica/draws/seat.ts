@@ -20,6 +20,10 @@ export class Seat {
   readonly sharing: Sharing
   /** Why this member can't compute, as it last found; empty if it can, or has not tried. */
   unable = ''
+  /** Why the last use of the file of its shares failed; empty if it did not. */
+  diskFailure = ''
+  /** Aborts when the member stops: no timer may keep its process alive. */
+  readonly life = new AbortController()
   private readonly options: DrawsOptions
   private tryAtMs = 0
 

@@ -56,11 +56,11 @@ export class Disks {
     }
   }
 
-  /** The share that a member should have. */
+  /** The share that a member may have. */
   private shareOf(name: string): Uint8Array | undefined {
     const { log } = this.cluster.watched.draws
     const shared = log.ceremony?.shared
-    const id = shared?.holders.find((one) => log.nameOf(one) === name)
+    const id = shared?.members.find((one) => log.nameOf(one) === name)
     return shared && id !== undefined ? shareAt(shared.commitments, shared.members.indexOf(id) + 1) : undefined
   }
 
