@@ -10,10 +10,17 @@ import type { Seat } from './seat.ts'
 export const waitingMax = 10_000
 /** While one batch is combined here, the other holders work on the next. */
 const batchesMax = 2
+/**
+ * Batches are cut to take about this long. On a busy machine the thread gets little time: a full batch would be given up before its
+ * parts come, and so would each one after it.
+ */
+const batchMs = 2_500
+const batchNames = { least: 2, first: 16 }
 const afterFailureMs = 200
 const settleMs = 2_000
 /** How long a holder has for names that were passed to it, before another one gets them. */
 const relayMs = 1_000
+const lookAgainMs = 20
 
 export class Batcher {
   private readonly seat: Seat
@@ -22,12 +29,23 @@ export class Batcher {
   private readonly wanted = new Map<string, number>()
   private readonly underWay = new Set<string>()
   private batches = 0
+  private fitting = batchNames.first
   private relays = 0
   private isPlanned = false
 
   constructor(seat: Seat, collector: Collector) {
     this.seat = seat
     this.collector = collector
+  }
+
+  /** How many names wait here. */
+  get count(): number {
+    return this.wanted.size
+  }
+
+  /** The names of a full batch. */
+  private get size(): number {
+    return this.seat.unable === '' ? this.fitting : drawLimits.batch
   }
 
   want(name: string, untilMs: number): void {
@@ -52,7 +70,7 @@ export class Batcher {
       const names = this.next()
       const shared = this.seat.ceremony?.shared ?? undefined
       // Each batch costs a check of its own, so a second one is worth it only when it is full.
-      if (shared === undefined || names.length < (this.batches === 0 ? 1 : drawLimits.batch)) return
+      if (shared === undefined || names.length < (this.batches === 0 ? 1 : this.size)) return
       void this.run(shared, names)
     }
   }
@@ -65,7 +83,7 @@ export class Batcher {
     for (const [name, untilMs] of this.wanted) {
       if (this.underWay.has(name)) continue
       if (untilMs <= nowMs || seat.read((draws) => draws.waits(name)) !== true) this.wanted.delete(name)
-      else if (names.push(name) === drawLimits.batch) break
+      else if (names.push(name) === this.size) break
     }
     return names
   }
@@ -76,10 +94,13 @@ export class Batcher {
     this.batches++
     for (const name of names) this.underWay.add(name)
     const bytes = names.map(fromLatin1)
+    const startedMs = seat.nowMs
     const signatures = await this.sign(shared, bytes).catch((error: unknown) => {
       logger.debug({ reason: messageOf(error) }, 'draws were not signed')
     })
-    if (signatures === undefined) await pause(scheduler, seat.unable === '' ? afterFailureMs : relayMs)
+    const tookMs = seat.nowMs - startedMs
+    if (tookMs > batchMs || (signatures !== undefined && names.length >= this.fitting)) this.fit(names.length, tookMs)
+    if (signatures === undefined) await this.rest(names)
     this.batches--
     this.wake()
     if (signatures !== undefined) {
@@ -90,6 +111,19 @@ export class Batcher {
       }
     }
     for (const name of names) this.underWay.delete(name)
+  }
+
+  private fit(count: number, tookMs: number): void {
+    this.fitting = Math.min(drawLimits.batch, Math.max(batchNames.least, Math.floor((count * batchMs) / tookMs)))
+  }
+
+  /** Waits after a failure, or for the holder that the names were passed to. */
+  private async rest(names: readonly string[]): Promise<void> {
+    const { seat } = this
+    const untilMs = seat.nowMs + (seat.unable === '' ? afterFailureMs : relayMs)
+    while (seat.nowMs < untilMs && seat.read((draws) => names.some((name) => draws.waits(name))) === true) {
+      await pause(seat.ports.scheduler, lookAgainMs, seat.life.signal)
+    }
   }
 
   private async sign(shared: Shared, names: readonly Uint8Array[]): Promise<readonly Uint8Array[] | undefined> {

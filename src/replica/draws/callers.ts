@@ -54,12 +54,16 @@ export class Callers {
     const untilMs = startedMs + Math.min(waitMsMax, waitShare * timeoutMs)
     if (name !== theKey) this.batcher.want(name, untilMs + graceMs)
     return new Promise((resolve, reject) => {
-      const late = (): void => this.tell(name, caller, this.answerFor(name) ?? { why: whyNoDraw(seat), isFinal: false })
+      const late = (): void => this.tell(name, caller, this.answerFor(name) ?? this.refusal(false))
       const timer = seat.ports.scheduler.after(Math.max(0, untilMs - seat.nowMs), late)
       const caller: Caller = { rounds: seat.ceremony?.rounds ?? Infinity, timer, resolve, reject }
       this.waiting.set(name, (this.waiting.get(name) ?? new Set<Caller>()).add(caller))
       this.count++
     })
+  }
+
+  private refusal(isFinal: boolean): ValueMap {
+    return { why: whyNoDraw(this.seat, this.batcher.count), isFinal }
   }
 
   private answerFor(name: string): ValueMap | undefined {
@@ -86,7 +90,7 @@ export class Callers {
     for (const name of [...this.waiting.keys()]) this.settled(name)
     const { ceremony } = seat
     if (ceremony === undefined || !isHopeless(seat, ceremony)) return
-    const refusal = { why: whyNoDraw(seat), isFinal: true }
+    const refusal = this.refusal(true)
     // An earlier round says nothing: the members may have got what they lacked.
     for (const [name, caller] of this.all()) if (caller.rounds < ceremony.rounds) this.tell(name, caller, refusal)
   }

@@ -80,7 +80,7 @@ export class Collector {
         this.ask(unasked.shift() as number, id, batch, { round: shared.round, names })
       }
       if (awaited.size + parts.size < threshold) break
-      await batch.bell.sleep((isSlow ? lastAtMs : slowAtMs) - seat.nowMs)
+      await batch.bell.sleep((isSlow ? lastAtMs : slowAtMs) - seat.nowMs, seat.life.signal)
     }
     return undefined
   }

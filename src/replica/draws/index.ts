@@ -133,16 +133,18 @@ export class Drawing {
     if (ceremony === undefined) return undefined
     const { shared } = ceremony
     const holders = shared === null ? [] : seat.holdersOf(shared)
+    const hasShare = shared !== null && holders.includes(seat.self) && own.shareOf(shared.round) !== undefined
     return {
-      hasShare: shared !== null && holders.includes(seat.self) && own.shareOf(shared.round) !== undefined,
+      hasShare,
       holders: holders.map((id) => seat.nameOf(id)),
       threshold: shared === null ? 0 : thresholdOf(shared),
-      unable: seat.unable,
+      unable: seat.unable || (hasShare ? '' : seat.diskFailure),
     }
   }
 
   async stop(isRemoved: boolean): Promise<void> {
     const { logger } = this.seat.ports
+    this.seat.life.abort()
     this.callers.stop()
     this.seat.sharing.close()
     this.keeper.wake()

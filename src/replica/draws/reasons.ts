@@ -23,13 +23,14 @@ export function whyNoDealing(seat: Seat, ceremony: Ceremony): string {
   return reasons.length > 0 ? reasons.join(', and ') : 'too few members have taken part in time'
 }
 
-export function whyNoDraw(seat: Seat): string {
+/** `waiting` is the number of names that wait at this member. */
+export function whyNoDraw(seat: Seat, waiting: number): string {
   const { ceremony } = seat
   if (ceremony === undefined) return 'this node is repairing its state'
   const { shared } = ceremony
   if (shared === null) return `the key of draws is not made: ${whyNoDealing(seat, ceremony)}`
   const holders = seat.holdersOf(shared)
-  const needs = `a draw needs ${thresholdOf(shared)} holders of the key`
+  const needs = `a draw needs ${thresholdOf(shared)} ${thresholdOf(shared) === 1 ? 'holder' : 'holders'} of the key`
   if (holders.length < thresholdOf(shared)) {
     const left =
       holders.length === 0 ? 'none is' : `only ${namesOf(seat, holders)} ${holders.length === 1 ? 'is' : 'are'}`
@@ -37,7 +38,8 @@ export function whyNoDraw(seat: Seat): string {
   }
   const away = holders.filter((id) => !seat.isNear(id))
   if (!seat.reaches(shared)) return `${needs} (${namesOf(seat, holders)}), and ${namesOf(seat, away)} can't be reached`
-  if (seat.unable !== '' && holders.includes(seat.self))
-    return `${needs}, and ${seat.unable} on ${seat.nameOf(seat.self)}`
-  return `${needs} (${namesOf(seat, holders)}), and too few have signed in time`
+  const [self, unable] = [seat.nameOf(seat.self), seat.unable || seat.diskFailure]
+  if (unable !== '' && holders.includes(seat.self)) return `${needs}, and ${unable} on ${self}`
+  const queue = waiting > 1 ? `; ${waiting} names wait at ${self}` : ''
+  return `${needs} (${namesOf(seat, holders)}), and too few have signed in time${queue}`
 }
