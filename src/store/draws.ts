@@ -26,9 +26,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
       } while (leftMs() >= leastMs)
     } catch (error) {
       if (signal?.aborted === true) throw error
-      // The first release knows no such command, and the answer of any node has no words of its own.
-      if (isNitroError(error, 'UnsupportedFormat') || isNitroError(error, 'UnknownProgram')) throw notInForce(error)
-      if (!isNitroError(error, 'Timeout')) throw error
+      if (!isNitroError(error, 'Timeout')) throw explained(error)
       // The engine has tried until the deadline to get a place among those who wait.
       if (isNitroError(error.cause, 'Overloaded'))
         throw new NitroError('Overloaded', error.cause.message, { executed: executed(method), cause: error })
@@ -47,9 +45,18 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
   }
 }
 
-function notInForce(cause: NitroError): NitroError {
-  const message = 'draws need flag 6, which a member lacks: "nitrostate status" shows which one'
-  return new NitroError('UnknownProgram', message, { details: { program: 'draws' }, cause })
+/** A node's refusal has code and details only, and the usual words for these codes are not about draws. */
+function explained(cause: unknown): unknown {
+  if (!isNitroError(cause)) return cause
+  const { code, details } = cause
+  // The first release knows no such command.
+  if (code === 'UnknownProgram' || code === 'UnsupportedFormat') {
+    const message = 'draws need flag 6, which a member lacks: "nitrostate status" shows which one'
+    return new NitroError('UnknownProgram', message, { details: { program: 'draws' }, cause })
+  }
+  if (code !== 'LimitExceeded' || details['name'] !== 'drawNames') return cause
+  const message = `the cluster has drawn ${String(details['limit'])} names and takes no new one; those still answer`
+  return new NitroError(code, message, { details, cause })
 }
 
 function checked(name: Uint8Array): Uint8Array {

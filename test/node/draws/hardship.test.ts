@@ -90,11 +90,20 @@ test('a client hears which flag is missing, also from the first release, which k
   await cluster.start('a', { flagsUpTo: 5 })
   const client = await cluster.world.connect('a')
   const released = { ...client.engine, command: () => Promise.reject(new NitroError('UnsupportedFormat', '')) }
-  const draws = createDraws(released, { ...cluster.world.clientPorts })
+  const draws = createDraws(released, cluster.world.clientPorts)
   for (const work of [client.draws.draw('one'), client.draws.key(), draws.draw('one')].map(failureOf)) {
     expect(await work).toMatch(/^UnknownProgram: draws need flag 6/)
   }
   await client.close()
+})
+
+test('a name beyond the limit is refused in words about draws', async () => {
+  await cluster.start('a', {})
+  const refusal = new NitroError('LimitExceeded', '', { details: { name: 'drawNames', limit: 5 } })
+  const full = { ...cluster.node('a').engine, command: () => Promise.reject(refusal) }
+  expect(await failureOf(createDraws(full, cluster.world.clientPorts).draw('one'))).toBe(
+    'LimitExceeded: the cluster has drawn 5 names and takes no new one; those still answer',
+  )
 })
 
 describe('the file shares', () => {
