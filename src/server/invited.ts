@@ -3,7 +3,7 @@
  * is a member's already keeps the name and address of that member.
  */
 import { readFile } from 'node:fs/promises'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { hostname } from 'node:os'
 import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../net/index.ts'
@@ -26,17 +26,34 @@ export async function settledOptions(options: ServerOptions): Promise<ServerOpti
   const settled = { ...options, invite, foundingSecret }
   const known = await readIdentity(nodeFiles, dataDir).catch(() => undefined)
   const name = unchosen.name ? (known?.name ?? (invite === undefined ? options.name : hostName())) : options.name
-  if (!unchosen.listen) return { ...settled, name }
   const table = await readMembership(nodeFiles, dataDir).catch(() => undefined)
-  const self = table?.configuration.members.find(
-    (one) => known !== undefined && equalBytes(one.incarnation, known.incarnation),
-  )
+  const members = table?.configuration.members ?? []
+  const knownAs = members.find((one) => known !== undefined && equalBytes(one.incarnation, known.incarnation))?.address
+  const found = { ...settled, name, knownAs }
+  return unchosen.listen ? { ...found, listen: await listenOf(found, members.length) } : found
+}
+
+/** Where a node listens for which neither `--listen` nor `--peers` says so. */
+async function listenOf({ invite, knownAs, advertise, listen }: ServerOptions, members: number): Promise<string> {
   if (invite !== undefined) {
-    return { ...settled, name, listen: self?.address ?? (await ownAddress(decodeInvite(invite).endpoints)) }
+    const isOwn = knownAs !== undefined && (advertise === undefined || (await canListen(knownAs)))
+    return isOwn ? knownAs : ownAddress(decodeInvite(invite).endpoints)
   }
-  // Others reach a member that was invited at the address that it found for itself, also once the invite is no longer given.
-  const isFound = self !== undefined && !isLoopback(parseAddress(self.address).host)
-  return isFound ? { ...settled, name, listen: self.address } : { ...settled, name }
+  // An address that is advertised, or can't be bound, may be that of a proxy which passes on to the default one.
+  if (knownAs === undefined || advertise !== undefined) return listen
+  // No member looks for a lone node, and its clients on this machine expect the default address.
+  const isSought = members > 1 || !isLoopback(parseAddress(knownAs).host)
+  return isSought && (await canListen(knownAs)) ? knownAs : listen
+}
+
+function canListen(address: string): Promise<boolean> {
+  const { host, port } = parseAddress(address)
+  if (port === 0) return Promise.resolve(false)
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy())
+    server.once('error', () => resolve(false))
+    server.listen(port, host, () => server.close(() => resolve(true)))
+  })
 }
 
 async function textOf(given: string | undefined, what: string): Promise<string | undefined> {

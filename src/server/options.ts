@@ -41,6 +41,8 @@ export interface ServerOptions {
   readonly trustedCaFile: string | undefined
   /** Which of name and address the operator has not chosen. */
   readonly unchosen: { readonly name: boolean; readonly listen: boolean }
+  /** The address by which the cluster knows this member, once its data directory has been read. */
+  readonly knownAs?: string | undefined
   readonly insecure: boolean
   /** Origins of web pages, as browsers send them. */
   readonly allowOrigin: readonly string[]

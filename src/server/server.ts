@@ -4,6 +4,7 @@ import type { NodeStatus } from '../api/index.ts'
 import { type EtcdNode, etcdGateway, etcdVersion } from '../gateway/etcd/index.ts'
 import { openNode, type Node, type NodeOptions } from '../node/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
+import { warnIfElsewhere } from './elsewhere.ts'
 import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
 import { failpointOf } from './failpoint.ts'
 import type { ServerHost } from './host.ts'
@@ -74,6 +75,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     }
     node = opened
     logger.info({ name: options.name, address: node.address, dataDir: options.dataDir, version }, 'listening')
+    warnIfElsewhere(options, node.address ?? options.listen, logger)
     announceReady(node, logger, supervisor)
     const endBeside = startBeside(node, parts, logger)
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])

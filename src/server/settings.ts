@@ -39,7 +39,7 @@ export const settings = {
     'text',
     '--listen <host:port>',
     'NITROSTATE_LISTEN',
-    "address to listen on (default: this node's address in --peers, else 127.0.0.1:7401)",
+    "address to listen on (default: this node's address in --peers or its cluster, else 127.0.0.1:7401)",
   ),
   advertise: setting(
     'text',

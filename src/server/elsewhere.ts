@@ -1,0 +1,33 @@
+/** The warning for a member that listens elsewhere than its cluster looks for it. Nothing moves a member by itself. */
+import type { Logger } from '../../base/index.ts'
+import { isLoopback, parseAddress } from '../../net/index.ts'
+import type { ServerOptions } from './options.ts'
+
+/** `bound` is the address that the node listens on. */
+export function warnIfElsewhere(options: ServerOptions, bound: string, logger: Logger): void {
+  const { name, knownAs, advertise, listen, peers, invocation } = options
+  // A node that was embedded without a port has no address.
+  if (knownAs === undefined || knownAs.endsWith(':0')) return
+  // Whoever names the known address beside another one to listen on has a way between the two.
+  const address = advertise ?? bound
+  if ([advertise ?? peers?.[name], advertise ?? listen].some((named) => named === knownAs)) return
+  if (mayLeadTo(knownAs, address)) return
+  const reachable = isWildcard(parseAddress(address).host) ? 'HOST:PORT' : address
+  logger.warn(
+    { address, knownAs },
+    `the cluster knows ${name} by another address: start it with --listen ${knownAs} (behind a proxy: --advertise), ` +
+      `or move it with "${invocation} member update ${name} ${reachable}"`,
+  )
+}
+
+/** Names are not looked up: one is believed unless only one of the two hosts is this machine's own. */
+function mayLeadTo(known: string, address: string): boolean {
+  const [from, to] = [parseAddress(known), parseAddress(address)]
+  if (from.port !== to.port) return false
+  if (from.host === to.host || isWildcard(to.host)) return true
+  return [from, to].some(({ host }) => !/^[\d.]+$|:/.test(host)) && isLoopback(from.host) === isLoopback(to.host)
+}
+
+function isWildcard(host: string): boolean {
+  return host === '0.0.0.0' || host === '::'
+}
