@@ -23,7 +23,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/waiting': 'base',
   'src/api': 'base types:crdt types:execution',
   'src/documents': 'base src/waiting crdt src/api types:execution node:worker_threads',
-  'src/draws': 'base @noble/curves @noble/hashes node:os node:worker_threads',
+  'src/draws': 'base @noble/curves @noble/hashes node:fs node:module node:os node:path node:worker_threads',
   'src/wire': 'base src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/api src/documents types:execution',
   'src/sync': 'base src/waiting src/api types:execution croner',

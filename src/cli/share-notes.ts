@@ -1,7 +1,7 @@
 /** What `status` says about the key of draws: nothing while all is well. */
 import { drawLimits } from '../../execution/index.ts'
 import type { DrawsStatus, NodeStatus } from '../api/index.ts'
-import { install, missingPackage } from './draw-advice.ts'
+import { installHint } from './draw-advice.ts'
 
 /** Who holds no share and why, and whether enough do. `away` are the members that were asked and have not answered. */
 export function shareNotes(answers: readonly NodeStatus[], away: readonly string[]): readonly string[] {
@@ -15,7 +15,7 @@ export function shareNotes(answers: readonly NodeStatus[], away: readonly string
   }
   const notes = [...without].flatMap(([reason, names]) => [
     `${names.join(', ')} ${names.length === 1 ? 'holds' : 'hold'} no share of the key of draws: ${reason}.`,
-    ...(reason === missingPackage ? [`hint: ${install}`] : []),
+    ...[installHint(reason) ?? []].flat().map((hint) => `hint: ${hint}`),
   ])
   const { holders, threshold } = newest
   const needs = `A draw needs ${threshold} ${threshold === 1 ? 'holder' : 'holders'} of the key`

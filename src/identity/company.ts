@@ -90,12 +90,16 @@ export class CompanyTokens {
   }
 
   private async loaded(): Promise<Jose> {
-    try {
-      return (await this.load()) as Jose
-    } catch (cause) {
+    const jose = (await this.load().catch((cause: unknown) => {
       const message = 'company logins need the package jose: install it beside nitrostate, with "npm install jose"'
       throw new NitroError('Unavailable', message, { retryable: false, cause })
-    }
+    })) as Jose
+    // The peer dependency takes any version, and none tells its number. Making a set of keys fetches nothing.
+    if (typeof jose.createRemoteJWKSet?.(new URL(this.service.issuer)).reload === 'function') return jose
+    const message =
+      'company logins need a newer jose: run "npm install jose@6" beside nitrostate, and start the member again. ' +
+      'If your own code needs the old one, give that another name: "npm install jose4@npm:jose@4"'
+    throw new NitroError('Unavailable', message, { retryable: false })
   }
 
   private async keys(jose: Jose): Promise<KnownKeys> {

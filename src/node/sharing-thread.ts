@@ -43,6 +43,7 @@ export function threadSharing(options: ThreadOptions): Sharing {
 
 function reasonOf(error: unknown): string {
   if (!(error instanceof NotStarted)) throw error
+  if (error.reason.startsWith('the package @noble/curves ')) return error.reason
   const isMissing = error.reason.startsWith("Cannot find package '@noble/curves'")
   return isMissing ? 'the package @noble/curves is not installed' : (error.message.split('\n')[0] as string)
 }

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -81,15 +81,34 @@ test('without its file the thread says why, and tasks are Unavailable', async ()
   await expect(sharing.parts(task)).rejects.toMatchObject({ code: 'Unavailable' })
 })
 
-test('a missing package is named, and is found once it is installed', async () => {
+test('a package that is missing or does not fit is named, and the right one is found once it is installed', async () => {
   await build({
-    ...{ absWorkingDir: root, entryPoints: ['src/draws/worker.ts'], outfile: join(folder, 'worker.mjs') },
-    ...{ bundle: true, platform: 'node', format: 'esm', external: ['@noble/curves'], logLevel: 'silent' },
+    ...{ absWorkingDir: root, entryPoints: ['src/draws/worker.ts'], outdir: folder, outExtension: { '.js': '.mjs' } },
+    ...{
+      bundle: true,
+      splitting: true,
+      platform: 'node',
+      format: 'esm',
+      external: ['@noble/curves'],
+      logLevel: 'silent',
+    },
   })
   const { sharing } = thread('worker.mjs')
   const reason = 'the package @noble/curves is not installed'
   expect(await Promise.all([sharing.open(), sharing.open()])).toEqual([reason, reason])
-  await mkdir(join(folder, 'node_modules/@noble'), { recursive: true })
-  await symlink(join(root, 'node_modules/@noble/curves'), join(folder, 'node_modules/@noble/curves'))
+  const curves = join(folder, 'node_modules/@noble/curves')
+  await mkdir(curves, { recursive: true })
+  await writeFile(join(curves, 'index.js'), '')
+  for (const version of ['1.9.7', '2.3.0', '3.4.0']) {
+    await writeFile(join(curves, 'package.json'), JSON.stringify({ version }))
+    expect(await sharing.open()).toBe(`the package @noble/curves is not 2.4 or a later 2.x, but ${version}`)
+  }
+  await rm(curves, { recursive: true })
+  await symlink(join(root, 'node_modules/@noble/curves'), curves)
   expect(await sharing.open()).toBeUndefined()
+})
+
+test('no version of an optional peer keeps a project from installing the package', async () => {
+  const { peerDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
+  expect(new Set(Object.values(peerDependencies))).toEqual(new Set(['*']))
 })

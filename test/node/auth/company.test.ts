@@ -80,13 +80,18 @@ test('groups that are roles are those of the user, who is made at the first logi
   expect(await codeOf(login(['app'], { email: undefined }))).toBe('InvalidAuthToken')
 })
 
-test('a service that was never reached, and a package that is missing, are told as that', async () => {
+test('a service that was never reached, and a package that is missing or too old, are told as that', async () => {
   const service = { issuer: issuer.url, audience: 'nitro' }
   let laterMs = 0
   const now = (): number => systemClock.wallMs() + laterMs
   const lacking = new CompanyTokens(service, now, () => Promise.reject(new Error('Cannot find package')))
   const token = await issuer.token('ada')
   await expect(lacking.check(token)).rejects.toThrow('npm install jose')
+  // Version 4 gives a bare function for a set of keys, and version 2 has no such sets.
+  for (const old of [{ createRemoteJWKSet: () => () => undefined }, {}]) {
+    const unfit = new CompanyTokens(service, now, () => Promise.resolve(old))
+    await expect(unfit.check(token)).rejects.toThrow('a newer jose: run "npm install jose@6"')
+  }
   const early = new CompanyTokens(service, now)
   await early.check(token)
   await issuer.stop()
