@@ -25,8 +25,11 @@ export function readPoint<Point extends { toBytes(): Uint8Array }>(
   }
 }
 
-/** Bytes as they are, or those of hexadecimal text; undefined for anything else. */
+/**
+ * Bytes as they are, or those of hexadecimal text; undefined for anything else. Text from a file may have white space
+ * around it, which for `trim` includes a byte order mark.
+ */
 export function bytesOf(given: unknown): Uint8Array | undefined {
-  if (typeof given === 'string') return fromHex(given)
+  if (typeof given === 'string') return fromHex(given.trim())
   return isBytes(given) ? given : undefined
 }

@@ -60,7 +60,8 @@ export function pick(value: Uint8Array | string, count: number): number {
     throw new NitroError('InvalidArgument', 'the value of a draw has 32 bytes, or 64 hexadecimal digits')
   }
   if (!Number.isSafeInteger(count) || count < 1) {
-    throw new NitroError('InvalidArgument', `count must be a whole number above 0, not ${String(count)}`)
+    const given = typeof count === 'string' ? `the text ${JSON.stringify(count)}` : String(count)
+    throw new NitroError('InvalidArgument', `count must be a whole number above 0, not ${given}`)
   }
   return Number(bytesToNumberBE(bytes) % BigInt(count))
 }

@@ -31,6 +31,14 @@ describe('verifyDraw', () => {
     expect(verifyDraw(key.toUpperCase(), utf8(name), { value: hex(draw.value), proof: hex(draw.proof) })).toBe(true)
   })
 
+  test('takes hexadecimal text as a file has it, but a name only as it is', () => {
+    const filed = (bytes: Uint8Array): string => `\uFEFF ${hex(bytes).toUpperCase()}\r\n`
+    const shown = { value: filed(draw.value), proof: filed(draw.proof) }
+    expect(verifyDraw(filed(keyBytes), name, shown)).toBe(true)
+    expect([keyOfProof(shown.proof), pick(shown.value, 1000)]).toEqual([key, pick(draw.value, 1000)])
+    expect(verifyDraw(key, `${name}\n`, draw)).toBe(false)
+  })
+
   test('refuses another name, another key, and a changed bit in value, signature or key', () => {
     const other = bls.G2.Point.BASE.toBytes()
     expect(verifyDraw(key, 'lotería/8', draw)).toBe(false)
@@ -96,6 +104,7 @@ describe('pick', () => {
     const invalid = expect.objectContaining({ code: 'InvalidArgument' })
     for (const value of junk) expect(() => pick(value, 2)).toThrow(invalid)
     for (const count of [0, -1, 1.5, NaN, 2 ** 53]) expect(() => pick(new Uint8Array(32), count)).toThrow(invalid)
+    expect(() => pick(new Uint8Array(32), '49' as never)).toThrow('not the text "49"')
   })
 })
 
