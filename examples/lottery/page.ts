@@ -24,6 +24,9 @@ async function show({ entrants, isClosed, draw }: Lottery): Promise<void> {
   find('#name').textContent = name ?? 'It follows from the list, once that is closed.'
   find('#proof').textContent = draw === undefined ? '' : `value ${String(draw.value)}\nproof ${String(draw.proof)}`
 
+  if (!/^[0-9a-f]{192}$/i.test(key)) {
+    return tell('waiting', 'The key in your link is missing or cut, so nothing can be checked. Open the whole link.')
+  }
   if (announced !== undefined && name !== announced) return tell('refused', 'The list has changed after it was closed.')
   if (name === undefined) return tell('waiting', 'The list is open.')
   if (draw === undefined) {

@@ -106,5 +106,10 @@ await main('lottery', async ({ report, directory }) => {
     expect((await other.see(`document.querySelectorAll('.winner').length`)) === 0, 'it names a winner')
     expect(tab.dialogs.length === 0, `an entrant has run: ${tab.dialogs.join()}`)
   })
+
+  await report.check('it tells a link without its whole key from a false draw', async () => {
+    for (const cut of [link.replace(/#.*/, ''), link.slice(0, -10)])
+      await shows(await browser.open(cut), '#result', 'The key in your link is missing or cut')
+  })
   await cluster.close()
 })
