@@ -81,6 +81,17 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has proof that a member has lied.'
+      - alert: NitroStateFewHolders
+        # One or two voters never have a holder to spare.
+        expr: |
+          nitrostate_draws_holders{job="nitrostate-node"} < nitrostate_draws_threshold{job="nitrostate-node"}
+          or nitrostate_draws_holders{job="nitrostate-node"} == nitrostate_draws_threshold{job="nitrostate-node"}
+          and nitrostate_draws_threshold{job="nitrostate-node"} > 1
+          and nitrostate_network_peers{job="nitrostate-node"} > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} knows no more holders of the key of draws than a draw needs.'
       - alert: NitroStateCertificateEnds
         expr: nitrostate_trust_certificate_expiry_seconds{job="nitrostate-node"} < 86400 != 0
         for: 5m

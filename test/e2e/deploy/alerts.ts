@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import { expect, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { healthy, troubles } from './hours.ts'
+import { healthy, lostKey, troubles } from './hours.ts'
 import type { Hour } from './hours.ts'
 import type { Image } from './image.ts'
 import { deployed, output } from './programs.ts'
@@ -45,6 +45,9 @@ export async function alerts(report: Report, { directory }: Image): Promise<void
   })
   await report.check('none fires in a healthy hour, with an update of a node and of a service', () =>
     test('healthy', healthy, []),
+  )
+  await report.check('NitroStateFewHolders also fires for a key that is lost', () =>
+    test('lost', { ...healthy, ...lostKey }, ['NitroStateFewHolders']),
   )
   for (const { alert } of rules) {
     await report.check(`${alert} fires, and no other`, () => {

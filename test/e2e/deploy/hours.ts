@@ -21,6 +21,12 @@ const histogram = (name: string, slow: number): Hour => ({
   [n1(`${name}_seconds_bucket`, ',le="0.25"')]: '0+1000x60',
   [n1(`${name}_seconds_bucket`, ',le="+Inf"')]: '0+1000x60',
 })
+/** A node that knows just as many holders of the key of draws as a draw needs. */
+function holders(instance: string, count: number, peers: number): Hour {
+  const node = of('node', instance)
+  const values = { draws_holders: count, draws_threshold: count, network_peers: peers }
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [node(name), `${value}x60`]))
+}
 const requests = (status: number): string =>
   gateway('gateway_requests_total', `,namespace="shop",service="billing",status="${status}"`)
 
@@ -48,6 +54,12 @@ export const healthy: Hour = {
   [n2('documents_folds_total')]: '0x60',
   [n1('documents_folds_refused_total')]: '1x60',
   [n1('bft_members_accused')]: '0x60',
+  [n1('draws_holders')]: dips(5, 3, 4),
+  [n1('draws_threshold')]: '3x60',
+  // A node without a key of draws, one of two voters, and a single voter with two learners.
+  ...holders('n3', 0, 4),
+  ...holders('n4', 2, 1),
+  ...holders('n5', 1, 2),
   [n1('trust_certificate_expiry_seconds')]: '1300000-60x60',
   // A node in plain text.
   [n2('trust_certificate_expiry_seconds')]: '0x60',
@@ -68,6 +80,9 @@ export const healthy: Hour = {
   [requests(503)]: '0+30x60',
 }
 
+/** One of two voters has lost its share. */
+export const lostKey: Hour = { [of('node', 'n4')('draws_holders')]: turns(2, 1) }
+
 /** By the alert that is to fire: the series that differ from the healthy hour. */
 export const troubles: Readonly<Partial<Record<string, Hour>>> = {
   Down: { [m1('up')]: turns(1, 0) },
@@ -82,6 +97,7 @@ export const troubles: Readonly<Partial<Record<string, Hour>>> = {
   NothingIsFolded: { [n1('documents_folds_total')]: '0+3x29 90x30' },
   WrongFold: { [n1('documents_folds_refused_total')]: turns(0, 1) },
   MemberLies: { [n1('bft_members_accused')]: turns(0, 1) },
+  FewHolders: { [n1('draws_holders')]: turns(5, 3) },
   CertificateEnds: { [n1('trust_certificate_expiry_seconds')]: '88000-60x60' },
   BlockedLoop: histogram('event_loop_lateness', 20),
   Memory: { [n1('process_resident_memory_bytes')]: turns(1_600_000_000, 1_800_000_000) },
