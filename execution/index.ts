@@ -11,6 +11,7 @@ export { baseOf, unfoldedDocument, unfoldedDocuments, updatesOf } from './docume
 export type { ReadBase, ReadUpdates, UnfoldedDocument } from './documents/unfolded.ts'
 export { awaitedIn, ceremonyOf, keyOf, receiversOf, thresholdOf } from './draws/ceremony.ts'
 export type { Ceremony, Round, Shared } from './draws/ceremony.ts'
+export { holdsDrawKey } from './draws/draws.ts'
 export { closed as withPhaseClosed } from './draws/rounds.ts'
 export { drawLimits, statementFields, statementSignatureBytes } from './format/draw-codec.ts'
 export type { SealedDealing } from './format/draw-codec.ts'

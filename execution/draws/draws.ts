@@ -20,7 +20,9 @@ import {
 } from '../../base/index.ts'
 import { drawLimits } from '../format/draw-codec.ts'
 import type { Settle } from '../format/draw-codec.ts'
-import { damaged } from '../keys/record.ts'
+import { readBlock } from '../keys/blocks.ts'
+import { blockIdOf } from '../keys/flush.ts'
+import { damaged, recordHeaderBytes } from '../keys/record.ts'
 import type { State } from '../keys/state.ts'
 import { keyOf, noCeremony } from './ceremony.ts'
 import type { Ceremony } from './ceremony.ts'
@@ -29,6 +31,19 @@ const tag = `\0${keyTags.draw}`
 const ceremonyKey = `${tag}s`
 const namesTag = `${tag}n`
 const afterNames = `${tag}o`
+
+/** Whether a stored record, as a snapshot has it, holds a public key of draws. Throws `StateDamaged`. */
+export function holdsDrawKey(key: Uint8Array, value: Uint8Array): boolean {
+  const id = blockIdOf(key)
+  if (id === undefined) return false
+  const first = `${tag}k1`
+  let isThere = false
+  readBlock(id, value, (at, { keyLength }) => {
+    const keyAt = at + recordHeaderBytes
+    isThere ||= keyLength === first.length && latin1(value, keyAt, keyAt + keyLength) === first
+  })
+  return isThere
+}
 
 /** Whatever reads a value throws `StateDamaged`. */
 export class Draws {

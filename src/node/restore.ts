@@ -1,9 +1,11 @@
 /** Restores a backup: makes data directories from which a new cluster forms. */
 import { NitroError, checkObject, hex, systemRandom } from '../../base/index.ts'
 import type { Crypto, Files, Random } from '../../base/index.ts'
+import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
 import { foundingBytes, seedName } from '../replica/index.ts'
 import {
+  SnapshotReceiver,
   nodeCrypto,
   nodeFiles,
   readSnapshotFile,
@@ -44,6 +46,8 @@ export interface RestoreResult {
   readonly records: number
   /** Users and services that must be invited anew, because no keys of an old member were given. */
   readonly inviteAnew: readonly string[]
+  /** Whether the backup has a key of draws. It has no shares of it, so the new cluster makes another one. */
+  readonly hadDrawKey: boolean
 }
 
 const incarnationBytes = 16
@@ -68,6 +72,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
     throw new NitroError('InvalidArgument', message)
   }
   const trust = await trustIn(files, file, crypto)
+  const hadDrawKey = await hasDrawKey(files, file, crypto)
   // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
   const secret = options.keys === undefined ? undefined : await secretOf(trust, options.keys, files)
   await files.makeDirectory(dataDir)
@@ -86,5 +91,19 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   const alone = Object.keys(peers ?? {}).length <= 1
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
   const inviteAnew = options.keys === undefined ? trust.holders : []
-  return { clusterId, revision: info.revision, records: info.records, inviteAnew }
+  return { clusterId, revision: info.revision, records: info.records, inviteAnew, hadDrawKey }
+}
+
+async function hasDrawKey(files: Files, file: string, crypto: Crypto): Promise<boolean> {
+  let isFound = false
+  const receiver = new SnapshotReceiver(crypto, {
+    records(batch) {
+      isFound ||= batch.some(({ key, value }) => value !== undefined && holdsDrawKey(key, value))
+      return Promise.resolve()
+    },
+  })
+  for await (const chunk of readSnapshotFile(files, file)) {
+    if ((await receiver.accept(chunk)) === 'done' || isFound) break
+  }
+  return isFound
 }

@@ -92,7 +92,7 @@ function restoreCommand(context: CliContext): Command {
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const { restoreSnapshot } = await import('../../node/index.ts')
-      const { inviteAnew, ...result } = await restoreSnapshot({ file, ...flags }).catch(plainly(file))
+      const { inviteAnew, hadDrawKey, ...result } = await restoreSnapshot({ file, ...flags }).catch(plainly(file))
       await printRecord(context, sharedOptions(context, command).output ?? 'table', result, 'clusterId')
       if (inviteAnew.length > 0) {
         const names = inviteAnew.map(escapeText).join(', ')
@@ -100,6 +100,7 @@ function restoreCommand(context: CliContext): Command {
           Object.keys(flags.peers ?? {}).length > 1 ? 'Unless another member gets --keys' : 'Without --keys'
         await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
+      if (hadDrawKey) await note(context, drawsNote(context))
       await note(context, startNote(context, flags))
     })
 }
@@ -126,6 +127,13 @@ function refuseDirectory(file: string): void {
 
 function infoRow(file: string, info: SnapshotFileInfo): Row {
   return { file, ...info, clusterId: hex(info.clusterId) }
+}
+
+function drawsNote({ invocation }: CliContext): string {
+  return (
+    `The restored cluster makes a new key of draws. Publish it before the next draw: "${invocation} draw --key".\n` +
+    'Names in the backup keep their values; names that were drawn after it get other ones.'
+  )
 }
 
 function startNote({ invocation }: CliContext, { name, dataDir, listen, peers }: RestoreFlags): string {
