@@ -56,7 +56,7 @@ export function errorText(
   if (!isNitroError(error))
     return `error: ${escapeText(messageOf(error))}\n${hintLine(given ?? general(seeHelp), invocation)}`
   const own = given ?? drawHint(error, words)
-  const whole = escapeText(withName(error) ?? withFlag(error) ?? drawMessage(error) ?? shortMessage(error))
+  const whole = escapeText(withName(error) ?? withFlag(error, words) ?? drawMessage(error) ?? shortMessage(error))
   const isQuoting = args.some((word) => word.includes('nitrostate '))
   const [message, remedy] = isQuoting ? [whole] : withoutRemedy(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
@@ -88,10 +88,12 @@ function withName({ code, details: { name } }: NitroError): string | undefined {
 }
 
 /** A node's answer has code and details only, and the usual words for this code are about programs of the user. */
-function withFlag({ code, details }: NitroError): string | undefined {
+function withFlag({ code, details }: NitroError, words: readonly string[]): string | undefined {
   // The first release answers with the name by which a built-in was called.
   const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
   if (code !== 'UnknownProgram' || (program !== 'streams' && program !== 'draws')) return undefined
+  // Only a service that is called can have asked for a program of the user, which may have such a name.
+  if (words.includes('call') && program === details['program']) return undefined
   return (
     `${program} are not in force yet: every member must run a release that has them, without --flags-up-to; ` +
     `"nitrostate status" shows who lacks flag ${program === 'streams' ? 5 : 6}`

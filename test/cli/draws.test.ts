@@ -1,11 +1,15 @@
 /** The command `draw`, and what other commands say about its key, over links to nodes under virtual time. */
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import type { DrawsStatus, NodeStatus } from '../../src/api/index.ts'
 import { errorText, runCli } from '../../src/cli/index.ts'
 import { shareNotes } from '../../src/cli/share-notes.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
 import { verifyDraw } from '../../src/draws/index.ts'
+import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
 import { DrawingCluster, missing } from '../node/draws/cluster.ts'
 import { box, nodeStatus, runBoxed, type Outcome } from './box.ts'
 
@@ -47,6 +51,41 @@ describe('draw', () => {
     expect(await runBoxed(line.split(' '))).toMatchObject({ code: 2, err, connections: [] })
   })
 
+  test('notes that key and new-key without dashes are names', async () => {
+    await cluster.start('a', { listen: 'a:1' })
+    const out = expect.stringMatching(/^[0-9a-f]{64}\n$/)
+    for (const name of ['key', 'new-key'])
+      expect(await run(`draw ${name}`)).toMatchObject({ code: 0, out, err: expect.stringContaining(`mean --${name}?`) })
+    expect(await run('draw keys')).toMatchObject({ code: 0, out, err: '' })
+  })
+
+  test('without a majority leads to status, and after --new-key to the key', async () => {
+    await cluster.form('a', 'b', 'c')
+    await run('draw one')
+    await cluster.heldBy('a', 'b', 'c')
+    await cluster.node('a').admin.transferLeadership('a')
+    // The dealing is under way when the deadline passes.
+    for (const name of ['a', 'b', 'c']) {
+      cluster.habits.set(name, (honest) => ({ deal: (task) => cluster.world.pass(2000).then(() => honest.deal(task)) }))
+    }
+    expect((await run('draw --new-key --timeout 1s')).err).toMatch(/^hint: "npx nitrostate draw --key" tells whether/m)
+    await cluster.stop('b')
+    await cluster.stop('c')
+    for (const line of ['draw two', 'draw --key']) {
+      const { code, err } = await run(line)
+      expect([code, err], line).toEqual([5, expect.stringMatching(/^hint: .*"npx nitrostate status --cluster"/m)])
+      expect(err).not.toContain('nitrostate dev')
+    }
+    expect((await run('status --cluster')).out).toMatch(/^b:1 .*\nc:1 /m)
+  })
+
+  test('is not mistaken for a program of that name which a service lacks', () => {
+    const said = (program: string): string =>
+      errorText(new NitroError('UnknownProgram', '', { details: { program } }), 'nitrostate', { words: ['call'] })
+    for (const program of ['draws', 'streams']) expect(said(program)).toContain('--programs FILE')
+    expect(said('nitro streams')).toContain('not in force yet')
+  })
+
   test('takes no name that is empty or too long', async () => {
     await cluster.start('a', { listen: 'a:1' })
     for (const name of ['', 'x'.repeat(1025)])
@@ -65,6 +104,18 @@ describe('draw', () => {
     const { code, err } = await run('status')
     expect([code, err.split('\n')[0]]).toEqual([0, `a holds no share of the key of draws: ${missing}.`])
     expect(err).toMatch(install)
+  })
+
+  test('says how to keep an older version of the package beside the one that it needs', async () => {
+    const unfit = 'the package @noble/curves is not 2.4 or a later 2.x, but 1.9.7'
+    cluster.habits.set('a', () => ({ open: () => Promise.resolve(unfit) }))
+    await cluster.start('a', { listen: 'a:1' })
+    for (const line of ['draw one', 'status']) {
+      const { err } = await run(line)
+      expect(err, line).toContain(unfit)
+      expect(err).toMatch(install)
+      expect(err).toContain('"npm install curves1@npm:@noble/curves@1"')
+    }
   })
 
   test.each([
@@ -108,6 +159,28 @@ test('when one of the last two holders is away, draw, status and member each say
       ...[expect.stringMatching(/^hint: .*try again, or .* for good with "npx nitrostate draw --new-key"$/), ''],
     ])
   }
+})
+
+test('snapshot restore tells of the new key, but only if the backup has one', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'nitrostate-restore-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  cluster.lacksPackage('a')
+  await cluster.start('a', { listen: 'a:1' })
+  await cluster.node('a').store.put('k', 'v')
+  const restored = async (name: string): Promise<Outcome> => {
+    const file = join(folder, `${name}.snap`)
+    await saveSnapshotFile(nodeFiles, file, cluster.node('a').admin.snapshot())
+    const target = ['--name', 'b', '--data-dir', join(folder, name), '--listen', 'b:1', '-o', 'json']
+    return runBoxed(['snapshot', 'restore', file, ...target])
+  }
+  // This leaves a name in the state, but no key.
+  await run('draw one')
+  expect(await restored('without')).toMatchObject({ code: 0, err: expect.not.stringContaining('draw') })
+  cluster.habits.clear()
+  await run('draw --key')
+  const { out, err } = await restored('with')
+  expect(err).toMatch(/new key of draws.*before the next draw: "nitrostate draw --key"[^]*after it get other/)
+  expect(Object.keys(JSON.parse(out))).toEqual(['clusterId', 'revision', 'records'])
 })
 
 describe('the notes of status', () => {

@@ -1,7 +1,8 @@
 /** `nitrostate draw NAME`, `draw --key` and `draw --new-key` */
 import { Command } from 'commander'
-import { NitroError, hex, sharedSignatureBytes } from '../../../base/index.ts'
+import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../base/index.ts'
 import { note, type CliContext } from '../context.ts'
+import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
 import { usesCluster, withClient } from '../shared.ts'
 
@@ -38,11 +39,19 @@ export function drawCommand(context: CliContext): Command {
         if (name !== undefined) {
           const { value, proof } = await draws.draw(name, { timeoutMs })
           const row = { name, value: hex(value), proof: hex(proof), key: hex(proof.subarray(sharedSignatureBytes)) }
-          return printRecord(context, output, row, 'value')
+          await printRecord(context, output, row, 'value')
+          if (name !== 'key' && name !== 'new-key') return
+          return note(context, `This is the value of the name "${name}", not a key. Did you mean --${name}?`)
         }
-        if (newKey === true) await admin.newDrawKey({ timeoutMs })
+        if (newKey === true) await admin.newDrawKey({ timeoutMs }).catch(withDoubt)
         await printRecord(context, output, { key: await draws.key({ timeoutMs }) }, 'key')
         if (newKey === true) await note(context, afterNewKey)
       })
     })
+}
+
+/** Whoever simply asked again might give up a key that was just made. */
+function withDoubt(error: unknown): never {
+  if (!isNitroError(error) || error.executed !== 'maybe') throw error
+  throw withHint(error, '"nitrostate draw --key" tells whether the key has changed; look before you ask again')
 }
