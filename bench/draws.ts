@@ -1,7 +1,7 @@
 /**
  * Draws of three servers on this machine: the first one, one after the other, many at once, and what they cost the puts meanwhile.
  *
- *   npm run bench:draws [-- --rounds 8 --seconds 1.5 --clients 1,100 --open 256]
+ *   npm run bench:draws [-- --rounds 8 --seconds 2 --clients 1000,1 --open 128]
  *
  * `--open` draws are under way at a time in batches. Puts are measured in pairs, with and without such batches, the first of a pair
  * alternating; `--clients` put at a time.
@@ -11,6 +11,7 @@ import type { Client } from '../src/client/index.ts'
 import { verifyDraw } from '../src/draws/index.ts'
 import { draws as goals, putsBesideDraws } from './budgets/limits.ts'
 import { runLoad } from './cluster/measure.ts'
+import type { LoadShape } from './cluster/measure.ts'
 import { openClients, startNitrostate } from './cluster/nitrostate.ts'
 import type { NitrostateTarget } from './cluster/nitrostate.ts'
 import { coreCount, cpuTime, loadPerCore, residentBytes } from './cluster/proc.ts'
@@ -24,9 +25,9 @@ import { scriptArgs } from './harness/usage.ts'
 const { values } = scriptArgs('bench/draws.ts', {
   options: {
     rounds: { type: 'string', default: '8' },
-    seconds: { type: 'string', default: '1.5' },
+    seconds: { type: 'string', default: '2' },
     clients: { type: 'string', default: [...putsBesideDraws.keys()].join(',') },
-    open: { type: 'string', default: '256' },
+    open: { type: 'string', default: '128' },
     server: { type: 'string', default: 'dist/src/cli/main.js' },
   },
 })
@@ -57,6 +58,8 @@ await withDirectory(async (directory) => {
 
 async function measure(cluster: NitrostateTarget, client: Client): Promise<void> {
   const resident = (): number[] => cluster.members.map(({ pid }) => residentBytes(pid))
+  // Any load makes the heap of a server's own thread grow, which is not what draws take.
+  await runLoad(cluster, shapeOf(100), { warmupMs: measureMs, measureMs })
   const before = resident()
   add(goals.first, [await timed(() => client.draws.draw('first'))])
   if (!verifyDraw(await client.draws.key(), 'first', await client.draws.draw('first')))
@@ -70,7 +73,7 @@ async function measure(cluster: NitrostateTarget, client: Client): Promise<void>
   const batches = []
   for (let round = 0; round <= Math.ceil(rounds / 2); round++) {
     const [fromMs, from] = [cpuMs(), drawn]
-    const ms = await timed(() => Promise.all(Array.from({ length: 2 * open }, () => drawOne(client))))
+    const ms = await timed(() => Promise.all(Array.from({ length: 4 * open }, () => drawOne(client))))
     // The first round compiles the code.
     if (round > 0) batches.push({ rate: (1000 * (drawn - from)) / ms, cpuMs: (cpuMs() - fromMs) / (drawn - from) })
   }
@@ -86,19 +89,25 @@ async function measure(cluster: NitrostateTarget, client: Client): Promise<void>
   for (const clients of putClients) await measurePuts(cluster, client, clients)
 }
 
+function shapeOf(clients: number): LoadShape {
+  return { operation: 'put', clients, connections: Math.ceil(clients / 10) }
+}
+
 async function measurePuts(cluster: NitrostateTarget, client: Client, clients: number): Promise<void> {
-  const shape = { operation: 'put', clients, connections: Math.min(clients, 10) } as const
+  const shape = shapeOf(clients)
   const p99 = async (warmupMs = 200): Promise<number> => (await runLoad(cluster, shape, { warmupMs, measureMs })).p99Ms
-  await p99(4 * measureMs)
+  await p99(2 * measureMs)
   const pairs: { alone: number; beside: number; rate: number }[] = []
   for (let round = 0; round < rounds; round++) {
     const early = round % 2 === 0 ? await p99() : undefined
     const { result: beside, rate } = await whileDrawing(client, p99)
     pairs.push({ alone: early ?? (await p99()), beside, rate })
   }
-  const [alone, beside, rate] = (['alone', 'beside', 'rate'] as const).map((field) =>
+  const [alone, beside] = (['alone', 'beside'] as const).map((field) =>
     significant(median(pairs.map((pair) => pair[field]))),
   )
+  // A mean, since whole batches end within a round or do not.
+  const rate = significant(pairs.reduce((sum, pair) => sum + pair.rate, 0) / rounds)
   const ratios = pairs.map((pair) => pair.beside / pair.alone)
   const remark = `${alone} ms to ${beside} ms, at ${rate} draws a second`
   const goal = putsBesideDraws.get(clients)
@@ -126,7 +135,7 @@ async function whileDrawing<T>(client: Client, work: () => Promise<T>): Promise<
 }
 
 async function drawOne({ draws }: Client): Promise<void> {
-  await draws.draw(`bench/${crypto.randomUUID()}`)
+  await draws.draw(`bench/${crypto.randomUUID()}`, { timeoutMs: 120_000 })
   drawn++
 }
 

@@ -92,8 +92,8 @@ export const draws = {
 }
 /** By the clients that put. */
 export const putsBesideDraws = new Map([
+  [1000, below(1.1, 'x', 'p99 of puts of 1,000 clients meanwhile', 'without draws')],
   [1, below(1.1, 'x', 'p99 of puts of one client meanwhile', 'without draws')],
-  [100, below(1.1, 'x', 'p99 of puts of 100 clients meanwhile', 'without draws')],
 ])
 
 /** By the changes that each client has open. */

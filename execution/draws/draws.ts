@@ -91,7 +91,9 @@ export class Draws {
 
   /** Whether a name is in the log and has no signature yet. */
   waits(name: string): boolean {
-    return this.read(namesTag + name)?.length === 0
+    const entry = this.state.index.get(namesTag + name)
+    // The signature is the second version of the key. To look at that reads no block.
+    return entry !== undefined && this.state.records.version(entry.record) === 1
   }
 
   /** The signature of a name and then its public key; undefined while there is none. */
