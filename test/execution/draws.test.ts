@@ -42,7 +42,8 @@ class Table {
   /** Each of them speaks, and then the phase is closed if somebody is missing. */
   phase(members: readonly number[], fields: (by: number) => ValueMap): void {
     const phase = this.ceremony.round?.phase
-    for (const by of members) expect(this.say(by, 'speak', fields(by))).toBe('ok')
+    const refusal = members.map((by) => this.say(by, 'speak', fields(by))).find((code) => code !== 'ok')
+    if (refusal !== undefined) throw new Error(`a statement in the phase ${phase} got ${refusal}`)
     if (this.ceremony.round?.phase === phase) this.say(1, 'close')
   }
 

@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest'
 import { Checkers, properties } from '../../../src/testing/checkers/checker.ts'
 import { addStandardCheckers } from '../../../src/testing/checkers/standard.ts'
 import { DocumentLog } from '../../../src/testing/checkers/documents/log.ts'
+import { addDrawCheckers } from '../../../src/testing/checkers/draws/standard.ts'
 import { SyncLog } from '../../../src/testing/checkers/sync/log.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
 import { entry, machine, message } from './reports.ts'
@@ -44,6 +45,10 @@ test('each promise about nodes and clients has a checker', () => {
   const hears = [vi.spyOn(SyncLog.prototype, 'add'), vi.spyOn(DocumentLog.prototype, 'add')]
   const run = { nowMs: () => 0, recentMs: 400, skew: 0, violations: new Violations() }
   for (const consensus of ['raft', 'bft'] as const) addStandardCheckers(checkers, { consensus, ...run })
+  // Those of draws are functions, which are known by what they may report.
+  const reports = vi.spyOn(checkers, 'reportOf')
+  addDrawCheckers(checkers)
+  names.push(...reports.mock.calls.map(([property]) => property))
   // Some look at the log of locks or documents only, and get no report.
   for (const log of hears) {
     for (const [one] of log.mock.calls) if ('property' in one) names.push(String(one.property))
@@ -58,6 +63,7 @@ test('each promise about nodes and clients has a checker', () => {
     'permissions hold',
     'folds are right',
     'what is wanted runs',
+    ...['one value for a name', 'draws are true', 'the key stays', 'draws come'],
   ]
   expect([...new Set([...names, ...byTheRun])].toSorted()).toEqual([...properties].toSorted())
 })
