@@ -106,7 +106,9 @@ async function readStore(): Promise<void> {
   print('barrier', [await sync.barrier('raised').isRaised(), await sync.latch('latch', { count: 3 }).left()])
   print('users', [await auth.userList(), await auth.roleList(), (await auth.roleGet('reader')).permissions])
   print('counted', await programs.counter.add(0))
-  print('appended', await programs.streams.read())
+  // The packed directory has no such line. Where the release has written one, it reads one, and so must this build.
+  const appended = await programs.streams.read()
+  if (appended !== '') print('appended', appended)
   await auth.enable()
   print('login', typeof (await auth.authenticate('ann', 'secret of ann')).token)
   await auth.disable()
