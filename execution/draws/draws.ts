@@ -18,6 +18,7 @@ import {
   latin1,
   sharedSignatureBytes,
 } from '../../base/index.ts'
+import { firstDocumentBlock } from '../documents/documents.ts'
 import { drawLimits } from '../format/draw-codec.ts'
 import type { Settle } from '../format/draw-codec.ts'
 import { readBlock } from '../keys/blocks.ts'
@@ -35,7 +36,8 @@ const afterNames = `${tag}o`
 /** Whether a stored record, as a snapshot has it, holds a public key of draws. Throws `StateDamaged`. */
 export function holdsDrawKey(key: Uint8Array, value: Uint8Array): boolean {
   const id = blockIdOf(key)
-  if (id === undefined) return false
+  // The blocks of documents and streams hold no keys.
+  if (id === undefined || id >= firstDocumentBlock) return false
   const first = `${tag}k1`
   let isThere = false
   readBlock(id, value, (at, { keyLength }) => {

@@ -175,3 +175,25 @@ describe('the key', () => {
     await expectDrawBy('b', key, 'second')
   })
 })
+
+test.each([false, true])(
+  'a backup with streams and documents is restored, and tells if it has a key of draws: %s',
+  async (has) => {
+    await cluster.form('a')
+    const { admin, draws, streams } = cluster.node('a')
+    await streams.append(
+      'shop/orders',
+      Array.from({ length: 200 }, () => ({ value: 'placed'.repeat(200) })),
+    )
+    await using client = await cluster.world.connect('a')
+    await using note = await client.store.doc('notes/1')
+    await note.change((doc) => doc.text('body').insert(0, 'hello')).anchored()
+    if (has) await draws.key()
+    const files = cluster.world.disk('b')
+    await files.makeDirectory('backups')
+    await saveSnapshotFile(files, 'backups/one', admin.snapshot(), nodeCrypto)
+    const where = { file: 'backups/one', dataDir: 'data', name: 'b', listen: 'b:1' }
+    const { hadDrawKey } = await restoreSnapshot({ ...where, files, crypto: nodeCrypto, random: seededRandom(9) })
+    expect(hadDrawKey).toBe(has)
+  },
+)
