@@ -14,9 +14,9 @@ const [folder, before, after] = process.argv.slice(2).map((path) => resolve(path
 const ts = createRequire(join(folder, 'package.json'))('typescript')
 
 /** Declarations of each entry point, and what it has at run time: a class of which only the type is exported can't be made. */
-async function entries(root) {
+async function entries(root, isCompared = () => true) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-  const typed = Object.entries(exports).filter(([, { types }]) => types !== undefined)
+  const typed = Object.entries(exports).filter(([name, { types }]) => types !== undefined && isCompared(name))
   const all = new Map()
   for (const [name, entry] of typed)
     all.set(name, {
@@ -27,7 +27,8 @@ async function entries(root) {
 }
 
 const old = await entries(before)
-const current = await entries(after)
+// An entry point that the old build lacks has nothing to lose, and may need an optional peer.
+const current = await entries(after, (name) => old.has(name))
 const options = {
   module: ts.ModuleKind.NodeNext,
   moduleResolution: ts.ModuleResolutionKind.NodeNext,
