@@ -5,7 +5,6 @@ import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
 import { foundingBytes, seedName } from '../replica/index.ts'
 import {
-  SnapshotReceiver,
   nodeCrypto,
   nodeFiles,
   readSnapshotFile,
@@ -71,8 +70,8 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
     const message = `${dataDir} is not empty; a restore makes a new directory. Delete what a restore that was cut short has left`
     throw new NitroError('InvalidArgument', message)
   }
-  const trust = await trustIn(files, file, crypto)
-  const hadDrawKey = await hasDrawKey(files, file, crypto)
+  let hadDrawKey = false
+  const trust = await trustIn(files, file, crypto, (key, value) => void (hadDrawKey ||= holdsDrawKey(key, value)))
   // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
   const secret = options.keys === undefined ? undefined : await secretOf(trust, options.keys, files)
   await files.makeDirectory(dataDir)
@@ -92,18 +91,4 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
   const inviteAnew = options.keys === undefined ? trust.holders : []
   return { clusterId, revision: info.revision, records: info.records, inviteAnew, hadDrawKey }
-}
-
-async function hasDrawKey(files: Files, file: string, crypto: Crypto): Promise<boolean> {
-  let isFound = false
-  const receiver = new SnapshotReceiver(crypto, {
-    records(batch) {
-      isFound ||= batch.some(({ key, value }) => value !== undefined && holdsDrawKey(key, value))
-      return Promise.resolve()
-    },
-  })
-  for await (const chunk of readSnapshotFile(files, file)) {
-    if ((await receiver.accept(chunk)) === 'done' || isFound) break
-  }
-  return isFound
 }

@@ -16,18 +16,25 @@ export interface KeptTrust {
   readonly seals: ReadonlyMap<string, Uint8Array>
 }
 
-/** Reads a snapshot file. Throws `SnapshotInvalid`. */
-export async function trustIn(files: Files, file: string, crypto: Crypto): Promise<KeptTrust> {
+/** Reads a snapshot file. Throws `SnapshotInvalid`. `other` sees all other records, so that the file is read once. */
+export async function trustIn(
+  files: Files,
+  file: string,
+  crypto: Crypto,
+  other: (key: Uint8Array, value: Uint8Array) => void,
+): Promise<KeptTrust> {
   let isFounded = false
   const holders: string[] = []
   const seals = new Map<string, Uint8Array>()
   const receiver = new SnapshotReceiver(crypto, {
     records(batch) {
       for (const { key, value } of batch) {
-        const record = value !== undefined && isTrustKey(key) ? readTrustRecord(key, value) : undefined
-        if (record?.kind === 'authority') isFounded = true
-        else if (record?.kind === 'seal') seals.set(record.keys, record.secret)
-        else if (record?.kind === 'holder') holders.push(record.holder.name.replace(/^user\//, ''))
+        if (value === undefined) continue
+        const record = isTrustKey(key) ? readTrustRecord(key, value) : undefined
+        if (record === undefined) other(key, value)
+        else if (record.kind === 'authority') isFounded = true
+        else if (record.kind === 'seal') seals.set(record.keys, record.secret)
+        else if (record.kind === 'holder') holders.push(record.holder.name.replace(/^user\//, ''))
       }
       return Promise.resolve()
     },
