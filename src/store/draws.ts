@@ -1,5 +1,13 @@
 /** Draws over any engine: the log takes the name, and then the node that is asked waits for its signature. */
-import { Fields, NitroError, checkTimeout, decodeValue, emptyBytes, isNitroError } from '../../base/index.ts'
+import {
+  Fields,
+  NitroError,
+  checkTimeout,
+  decodeValue,
+  emptyBytes,
+  fromLatin1,
+  isNitroError,
+} from '../../base/index.ts'
 import { drawnKey } from '../../execution/format/draw-codec.ts'
 import type { Draws, Engine, RequestOptions } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
@@ -37,7 +45,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
   }
   return {
     async draw(name, options) {
-      const bytes = Uint8Array.from(checked(toBytes(name, 'name')))
+      const bytes = fromLatin1(drawnKey(toBytes(name, 'name')))
       const fields = await answer('value', bytes, options)
       return { value: fields.bytes('value'), proof: fields.bytes('proof') }
     },
@@ -57,11 +65,6 @@ function explained(cause: unknown): unknown {
   if (code !== 'LimitExceeded' || details['name'] !== 'drawNames') return cause
   const message = `the cluster has drawn ${String(details['limit'])} names and takes no new one; those still answer`
   return new NitroError(code, message, { details, cause })
-}
-
-function checked(name: Uint8Array): Uint8Array {
-  drawnKey(name)
-  return name
 }
 
 /** The name may be in the log, and then whoever asks next gets its value. */
