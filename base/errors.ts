@@ -48,6 +48,7 @@ export const errorCodes = {
     'yes',
     'A program method used what differs between nodes; its effects were rolled back.',
   ),
+  InvalidModule: row(false, 'no', 'The module breaks a rule.'),
   NotFound: row(false, 'no', 'The named thing does not exist.'),
   Compacted: row(false, 'no', 'The revision is older than the history that is kept.'),
   FutureRevision: row(false, 'no', 'The revision is newer than the newest one of the node that was asked.'),
@@ -157,6 +158,7 @@ export const errorCodes = {
   StateDiverged: row(false, 'no', 'The state hash differs from a quorum; this node stopped.'),
   UnsupportedFormat: row(false, 'no', 'This version does not know the format of the data.'),
   // defects
+  HostFailed: row(false, 'maybe', 'The node could not run a module.'),
   Internal: row(false, 'maybe', 'A defect in NitroState; the cause has the stack.'),
 } as const satisfies Record<string, CodeRow>
 

@@ -5,6 +5,7 @@
 import type { AsyncContext } from './ports/async-context.ts'
 import type { Clock, Scheduler } from './ports/clock.ts'
 import type { Random } from './ports/random.ts'
+import type { Wasm } from './ports/wasm.ts'
 
 declare const performance: { now(): number }
 declare const crypto: { getRandomValues<T extends Uint8Array | Uint32Array>(into: T): T }
@@ -23,6 +24,11 @@ declare const process:
 interface AsyncLocalStorage {
   run<T>(value: unknown, body: () => T): T
   getStore(): unknown
+}
+
+/** Undefined where there is none, as in Node with `--jitless`. */
+export function systemWasm(): Wasm | undefined {
+  return (globalThis as { readonly WebAssembly?: Wasm }).WebAssembly
 }
 
 export const systemClock: Clock = {

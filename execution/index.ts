@@ -4,6 +4,8 @@ export type { EventKind, EventView, PreviousRecord } from './format/event.ts'
 export type { EventVisitor } from './keys/events.ts'
 export { defineProgram } from './user-programs/define-program.ts'
 export type { ProgramDefinition, TypedMethods, TypedProgram, TypedQueries } from './user-programs/define-program.ts'
+export { deployed } from './user-programs/deployed.ts'
+export type { DeployedCalls } from './user-programs/deployed.ts'
 export { provideLedgers } from './documents/ledgers.ts'
 export type { LedgerType } from './documents/ledgers.ts'
 export type { BlockReader } from './keys/block-store.ts'
@@ -18,9 +20,21 @@ export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'
 export { authLimits } from './format/auth-limits.ts'
 export { knownCaller } from './format/principal.ts'
-export { builtinName, calledName, drawMethods, flagOfProgram } from './format/command.ts'
-export { authFlag, documentsFlag, drawsFlag, flagsUpTo, knownFlags, streamsFlag, trustFlag } from './format/flags.ts'
+export { builtinName, calledName, drawMethods, flagOfProgram, moduleMethods } from './format/command.ts'
+export {
+  authFlag,
+  documentsFlag,
+  drawsFlag,
+  flagsUpTo,
+  knownFlags,
+  streamsFlag,
+  trustFlag,
+  wasmFlag,
+} from './format/flags.ts'
 export type { Flag } from './format/flags.ts'
+export { deployedName, moduleFields, moduleLimits } from './format/module-codec.ts'
+export type { ModuleWatcher } from './modules/modules.ts'
+export { inCode } from './programs/modules.ts'
 export { Machine } from './machine/machine.ts'
 export type { AnswerSink, Flush, MachineOptions } from './machine/machine-types.ts'
 export * from './format/document-codec.ts'

@@ -29,6 +29,14 @@ export const metricTable = {
   nitrostate_store_leases: ['gauge', 'Leases that have not ended.'],
   nitrostate_store_streams: ['gauge', 'Streams of events.'],
   nitrostate_store_stream_bytes: ['gauge', 'Length of the events that all streams keep.'],
+  nitrostate_store_deployed_programs: ['gauge', 'Programs that are deployed as WebAssembly.'],
+  nitrostate_program_calls_total: [
+    'counter',
+    'Calls and queries of deployed programs that ran on this node, by `program` and `outcome`.',
+  ],
+  nitrostate_program_fuel_total: ['counter', 'Their fuel, by `program`.'],
+  nitrostate_program_time_seconds_total: ['counter', 'Their time, by `program`.'],
+  nitrostate_program_refused_total: ['counter', 'Those that this node refused for their share of time, by `program`.'],
   nitrostate_store_draws: ['gauge', 'Names that were drawn for.'],
   nitrostate_draws_signed_total: ['counter', 'Draws whose parts this node has combined.'],
   nitrostate_draws_holders: ['gauge', 'Members that hold a share of the key of draws.'],
@@ -145,8 +153,8 @@ export type MetricName = keyof typeof metricTable
 
 /** Records measurements; never throws. */
 export interface Metrics {
-  /** Adds to a counter. */
-  add(name: MetricName, amount?: number): void
+  /** Adds to a counter. Who keeps no labels gets their sum. */
+  add(name: MetricName, amount?: number, labels?: Readonly<Record<string, string>>): void
   /** Sets a gauge. */
   set(name: MetricName, value: number): void
   /** Adds a sample to a histogram. */

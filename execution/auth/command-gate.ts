@@ -18,6 +18,7 @@ import type { Builtin, CommandHeader } from '../format/command.ts'
 import { decodeDocumentKey, decodeMergeArgs } from '../format/document-codec.ts'
 import { drawnKey } from '../format/draw-codec.ts'
 import { readKeyRange } from '../format/kv-codec.ts'
+import { moduleFields } from '../format/module-codec.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
 import { decodeBuryArgs } from '../format/stream-set-codec.ts'
@@ -51,6 +52,7 @@ export class CommandGate {
       documents: (caller, method, reader) => this.documents(caller, method, reader),
       streams: (caller, method, reader) => this.streams(caller, method, reader),
       draws: (caller, method, reader) => this.draws(caller, method, reader),
+      modules: (caller, _, reader) => gate.program(caller, moduleFields(reader.raw(reader.remaining)).text('name')),
     }
     this.byCode = byCode((name) => checks[name])
   }

@@ -4,12 +4,12 @@
  *
  * The errors and their order are those of etcd: no user, an old revision, an unknown user or a missing permission.
  */
-import { NitroError, fromLatin1 } from '../../base/index.ts'
+import { NitroError, fromLatin1, prefixEnd } from '../../base/index.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { State } from '../keys/state.ts'
 import { shownName } from './auth.ts'
 import type { Auth } from './auth.ts'
-import { reservedPermissionKey } from '../format/permission-key.ts'
+import { programPermissionKey, reservedPermissionKey } from '../format/permission-key.ts'
 import { documentNames } from '../format/document-key.ts'
 import { isProductKey } from '../format/reserved.ts'
 import { isMark } from '../format/sync-key.ts'
@@ -70,6 +70,12 @@ export class Gate {
   allLeases(caller: KnownCaller): void {
     this.user(caller)
     for (const id of this.state.leaseKeys.leases()) this.lease(caller, 'read', id)
+  }
+
+  /** Throws unless the caller may change the deployed program of this name, and with it whatever is in its folder. */
+  program(caller: KnownCaller, name: string): void {
+    this.key(caller, 'write', programPermissionKey(name))
+    for (const wish of ['read', 'write'] as const) this.range(caller, wish, `${name}/`, prefixEnd(`${name}/`))
   }
 
   /** Throws unless the caller is a user at all: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */

@@ -29,6 +29,11 @@ export class MachineGate extends Gate {
     for (let left = args.uint(); left > 0; left--) this.lease(caller, 'write', args.uint())
   }
 
+  /** Throws unless the caller may deploy under this name. A node asks before it spends time on the module. */
+  deployment(by: Caller, name: string): void {
+    if (this.auth.enabled) this.program(knownCaller(by), name)
+  }
+
   /** Throws unless a query may be answered; see {@link QueryGate.check}. */
   query(caller: Caller, program: string, method: string, args: Uint8Array): void {
     if (this.auth.enabled) this.queries.check(caller, program, method, args)

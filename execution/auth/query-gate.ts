@@ -38,6 +38,7 @@ export class QueryGate {
     else if (program === 'nitro documents') this.documents(caller, method, args)
     else if (program === 'nitro streams') this.streams(caller, method, args)
     else if (program === 'nitro draws') this.draws(caller, method, args)
+    else if (program === 'nitro modules') this.gate.user(caller)
   }
 
   private kv(caller: KnownCaller, method: string, args: Uint8Array): void {

@@ -19,10 +19,10 @@ export const sessionIdBytes = 16
 /** Bits of a command's first byte. */
 const commandFlags = { session: 1, caller: 2 } as const
 
-const { kv, session, lease, sync, system, auth, trust, documents, streams, draws } = programNumbers
+const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules } = programNumbers
 
 /** The built-in programs of this release by code. */
-export const builtins = { kv, session, lease, sync, system, auth, trust, documents, streams, draws } as const
+export const builtins = { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules } as const
 
 /** The name of a built-in program. */
 export type Builtin = keyof typeof builtins
@@ -62,6 +62,9 @@ export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5 } 
 /** Methods of the draws program by code. `speak` is whatever a member says in the present phase of a round. */
 export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, settle: 6 } as const
 
+/** Methods of the modules program by code. */
+export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
+
 const methodCodes: Readonly<Record<Builtin, Readonly<Record<string, number>>>> = {
   kv: kvMethods,
   session: sessionMethods,
@@ -73,6 +76,7 @@ const methodCodes: Readonly<Record<Builtin, Readonly<Record<string, number>>>> =
   documents: documentMethods,
   streams: streamMethods,
   draws: drawMethods,
+  modules: moduleMethods,
 }
 
 /** Makes a list in which a program's code finds what `make` made for it; 0 for codes that no program has. */

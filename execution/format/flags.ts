@@ -32,6 +32,9 @@ export const streamsFlag = flagNumbers.streams
 /** Draws, and the dealing of their key. */
 export const drawsFlag = flagNumbers.draws
 
+/** Programs that are deployed as WebAssembly. */
+export const wasmFlag = flagNumbers.wasm
+
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
@@ -43,6 +46,7 @@ export const knownFlags: readonly Flag[] = [
   { number: documentsFlag, summary: 'The log takes documents that many change at once, and their folds.' },
   { number: streamsFlag, summary: 'The log takes events of streams and the places of groups, also in transactions.' },
   { number: drawsFlag, summary: 'The log takes draws, and what members say when they deal the key of draws.' },
+  { number: wasmFlag, summary: 'The log takes modules of WebAssembly, and calls go to them.' },
 ]
 
 /** The numbers of the flags that this release knows, up to `last`. */

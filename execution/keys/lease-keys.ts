@@ -31,6 +31,11 @@ export class LeaseKeys {
     return this.byLease.get(lease)?.has(key) === true
   }
 
+  every(lease: number, holds: (key: string) => boolean): boolean {
+    for (const key of this.byLease.get(lease) ?? none) if (!holds(key)) return false
+    return true
+  }
+
   /** A lease's keys in byte order. */
   sorted(lease: number): string[] {
     return [...(this.byLease.get(lease) ?? none)].sort()

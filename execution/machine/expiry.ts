@@ -2,6 +2,7 @@
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { Sync } from '../sync/sync.ts'
+import type { Parts } from './parts.ts'
 
 /**
  * Ends the leases and grants that are due, in the order of deadlines, leases before grants: as many of them, and with as many keys, as
@@ -20,10 +21,12 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
   sync.settle()
 }
 
-/** The earliest log time at which a lease or a grant is due. */
-export function nextDeadline(leases: Leases, sync: Sync): number | undefined {
-  const lease = leases.nextDeadline
-  const grant = sync.nextDeadline
-  if (lease === undefined || grant === undefined) return lease ?? grant
-  return Math.min(lease, grant)
+/** The earliest log time at which a lease or a grant is due, or a module takes force. */
+export function nextDeadline({ leases, sync, modules }: Parts): number | undefined {
+  const next = Math.min(
+    leases.nextDeadline ?? Infinity,
+    sync.nextDeadline ?? Infinity,
+    modules.nextSwitch(leases.logTime),
+  )
+  return next === Infinity ? undefined : next
 }

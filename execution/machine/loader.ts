@@ -17,6 +17,8 @@ import { blockIdOf } from '../keys/flush.ts'
 import { KeyEntry } from '../keys/key-index.ts'
 import { isLeaseKey } from '../leases/lease-record.ts'
 import type { Leases } from '../leases/leases.ts'
+import { isHeadKey } from '../modules/versions.ts'
+import type { Versions } from '../modules/versions.ts'
 import { LoadedKeys, setHeader } from '../keys/loaded-keys.ts'
 import { decodeMetadata, emptyMetadata, metadataKey } from './metadata.ts'
 import type { Metadata } from './metadata.ts'
@@ -40,14 +42,15 @@ export class Loader {
   private readonly sessions: Sessions
   private readonly leases: Leases
   private readonly sync: Sync
+  private readonly versions: Versions
   private readonly auth: Auth
   private readonly trust: Trust
   private readonly documents: DocumentLoader
   private readonly streams: StreamLoader
   private keys = new LoadedKeys()
   private readonly emitted: RecordId[] = []
-  /** Values of the sync program's records: its queues are rebuilt from these values before any block can be read. */
-  private readonly syncValues = new Map<RecordId, Uint8Array>()
+  /** Values from which the queues of the sync program and the versions of modules are rebuilt, before any block can be read. */
+  private readonly earlyValues = new Map<RecordId, Uint8Array>()
   private metadata: Metadata | undefined
   /** Whether the metadata came before all other records; it then comes again in its place. */
   private isAhead = false
@@ -55,7 +58,7 @@ export class Loader {
   private firstBlock = 0
   private lastBlock = 0
 
-  constructor({ state, documents, streams, sessions, leases, sync }: Parts, auth: Auth, trust: Trust) {
+  constructor({ state, documents, streams, sessions, leases, sync, modules }: Parts, auth: Auth, trust: Trust) {
     this.documents = new DocumentLoader(documents)
     this.streams = new StreamLoader(streams)
     this.auth = auth
@@ -64,6 +67,7 @@ export class Loader {
     this.sessions = sessions
     this.leases = leases
     this.sync = sync
+    this.versions = modules.versions
   }
 
   /**
@@ -110,6 +114,7 @@ export class Loader {
     this.finishLeases(metadata)
     this.auth.finishLoad(metadata.auth)
     this.trust.finishLoad(metadata.trust)
+    this.versions.load((record) => this.earlyValues.get(record))
     this.fillSync()
     this.settle()
     state.revision = metadata.revision
@@ -125,15 +130,15 @@ export class Loader {
   }
 
   private fillSync(): void {
-    const { state, sync, syncValues } = this
+    const { state, sync, earlyValues } = this
     state.index.ascend(...entryBounds, ({ key, record }) => {
-      const value = syncValues.get(record)
+      const value = earlyValues.get(record)
       if (value === undefined) throw damaged('a sync entry has no value')
       sync.load(key, value, state.records.lease(record))
       return true
     })
     sync.finishLoad()
-    syncValues.clear()
+    earlyValues.clear()
   }
 
   private settle(): void {
@@ -161,7 +166,8 @@ export class Loader {
       const isEmitted = header.kind === recordKinds.emit
       const entry = isEmitted ? new KeyEntry(latin1(block, keyAt, valueAt)) : this.keys.entry(block, keyAt, valueAt)
       const record = this.recordOf(entry, header)
-      if (isEntryKey(block, keyAt)) this.syncValues.set(record, block.slice(valueAt, at + header.length))
+      if (isEntryKey(block, keyAt) || isHeadKey(block, keyAt))
+        this.earlyValues.set(record, block.slice(valueAt, at + header.length))
       const { records } = this.state
       records.setBlock(record, id, at)
       records.setHash(

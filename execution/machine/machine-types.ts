@@ -3,11 +3,12 @@ import type { KvChange } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import type { ModuleOptions } from '../modules/modules.ts'
 import type { StreamSizes } from '../streams/streams.ts'
 import type { MethodGuard, Program } from '../user-programs/program.ts'
 
 /** The options of a machine. */
-export interface MachineOptions {
+export interface MachineOptions extends ModuleOptions {
   /** User programs, each in as many versions as wanted; the log decides which version runs. */
   readonly programs?: readonly Program[]
   /** Keeps the methods of programs away from everything that differs between nodes. Default: no guard. */

@@ -7,7 +7,7 @@
  * Everything is synchronous and depends on the log alone. A query sees a command whole or not at all; the applied index, the hash and a
  * flush cover an entry whole or not at all. Damage found while reading ends the machine: every later call throws the same error.
  */
-import { assert, checksum32, emptyBytes, flagNumbers, isNitroError, latin1, plainBytes } from '../../base/index.ts'
+import { assert, checksum32, emptyBytes, flagNumbers, isNitroError, plainBytes } from '../../base/index.ts'
 import type { Hash128, NitroError } from '../../base/index.ts'
 import { Activation } from '../programs/activation.ts'
 import type { Answer } from '../format/answer-codec.ts'
@@ -31,12 +31,12 @@ import { encodeMetadata, hashStanding, metadataKey } from './metadata.ts'
 import { readActivateArgs } from '../programs/system.ts'
 import { errorResult } from '../format/result.ts'
 import { guardRecords } from './guard.ts'
-import { blocksFlushed, partsOf, restParts, sealBlocks, standingOf, unsealedBytes } from './parts.ts'
+import { blocksFlushed, partsOf, raiseRevision, restParts, sealBlocks, standingOf, unsealedBytes } from './parts.ts'
 import type { Parts } from './parts.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
-import { UserPrograms } from '../user-programs/user-programs.ts'
+import { NamedPrograms } from './named-programs.ts'
 import { WatchedReader } from '../keys/watched-reader.ts'
 
 /** One node's machine. See the module header for the order of calls. */
@@ -63,11 +63,11 @@ export class Machine {
   private readonly sessions: Sessions
   private readonly leases: Leases
   private readonly builtins: Builtins
-  private readonly programs: UserPrograms
-  private readonly retention: Parts['retention']
+  private readonly programs: NamedPrograms
   readonly documents: Parts['documents']
   readonly streams: Parts['streams']
   readonly draws: Parts['draws']
+  readonly modules: Parts['modules']
   private readonly parts: Parts
   private readonly garbageBytes: number
   private loader: Loader | undefined
@@ -92,13 +92,10 @@ export class Machine {
     this.documents = parts.documents
     this.streams = parts.streams
     this.draws = parts.draws
-    this.retention = parts.retention
+    this.modules = parts.modules
     this.sessions = parts.sessions
     this.leases = parts.leases
-    const programs = (this.programs = new UserPrograms(options.programs ?? [], parts, {
-      guard: options.guard,
-      twice: options.checkPrograms,
-    }))
+    const programs = (this.programs = new NamedPrograms(options, parts))
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
     this.activation = new Activation(offer, (active) => programs.use(active))
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
@@ -130,7 +127,7 @@ export class Machine {
     this.leases.logTime = metadata.logTime
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
-    this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
+    this.parts.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
   }
 
   /** The revision of the last change. */
@@ -166,7 +163,7 @@ export class Machine {
 
   /** The earliest log time at which something must expire: by then an entry with that time or a later one is due. */
   get nextDeadline(): number | undefined {
-    return nextDeadline(this.leases, this.parts.sync)
+    return nextDeadline(this.parts)
   }
 
   get leaseCount(): number {
@@ -261,10 +258,7 @@ export class Machine {
    */
   raiseRevision(by: number): void {
     assert(this.entry === undefined && this.loader === undefined, 'the revision is raised between entries')
-    this.state.revision += by
-    this.leases.counter += by
-    this.state.history.compact(this.state.revision)
-    this.documents.state?.history.compact(this.state.revision)
+    raiseRevision(this.parts, by)
     this.changed = true
   }
 
@@ -333,6 +327,8 @@ export class Machine {
       return this.resultOf(thrown, false)
     }
     if (header.program === builtins.documents && !hasLedgers()) return postponed
+    const putOff = header.program === 0 ? this.programs.putOff(entry, header, this.entryIndex) : undefined
+    if (putOff !== undefined) return putOff
     if (header.sessionAt < 0) return this.run(entry, header)
     const admitted = sessions.admit(entry, header)
     if (typeof admitted === 'number' || admitted instanceof Uint8Array) return admitted
@@ -353,16 +349,13 @@ export class Machine {
   }
 
   private runUser(entry: Uint8Array, header: CommandHeader): Uint8Array {
-    const name = latin1(entry, header.nameAt, header.nameEnd)
-    const method = latin1(entry, header.methodAt, header.methodEnd)
     const { entryIndex: index, position, logTime, wallTime } = this
-    const args = entry.subarray(header.argsAt, header.argsEnd)
-    return this.programs.run(name, method, args, { index, position, logTime, wallTime })
+    return this.programs.run(entry, header, { index, position, logTime, wallTime })
   }
 
   /** The result for an error that belongs to the command; any other error ends the machine. */
   private resultOf(thrown: unknown, isQuery: boolean): Uint8Array {
-    if (!isNitroError(thrown)) throw thrown
+    if (!isNitroError(thrown) || (thrown.code === 'HostFailed' && !isQuery)) throw thrown
     if (thrown.code === 'StateDamaged') {
       this.damage = thrown
       if (!isQuery) throw thrown
@@ -380,7 +373,7 @@ export class Machine {
   private finish(index: number, term: number, what: number, kind: number): void {
     const { state } = this
     state.mixChain(index, term, what, kind)
-    state.history.compact(this.retention.compactable(state.revision, this.logTime))
+    state.history.compact(this.parts.retention.compactable(state.revision, this.logTime))
     if (this.documents.revisions > 0) this.documents.compact(state.revision)
     this.appliedIndex = index
     this.appliedTerm = term

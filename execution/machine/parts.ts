@@ -9,6 +9,7 @@ import { checkedCapacity } from '../keys/capacity.ts'
 import { StateFlush } from '../keys/flush.ts'
 import { State } from '../keys/state.ts'
 import { Leases } from '../leases/leases.ts'
+import { Modules } from '../modules/modules.ts'
 import type { Activation } from '../programs/activation.ts'
 import { Sessions } from '../sessions/sessions.ts'
 import { Streams } from '../streams/streams.ts'
@@ -26,6 +27,7 @@ export interface Parts {
   readonly documents: Documents
   readonly streams: Streams
   readonly draws: Draws
+  readonly modules: Modules
   readonly sessions: Sessions
   readonly leases: Leases
   readonly retention: Retention
@@ -48,7 +50,8 @@ export function partsOf(options: MachineOptions, limits: MachineLimits, readBloc
   sessions.opensOnce = options.opensOnce ?? false
   const streams = new Streams(readBlock, cacheBytes / 8, options.streamSizes)
   const draws = new Draws(state, options.drawNamesMax)
-  return { state, documents, streams, draws, sessions, leases, retention, sync, limits }
+  const modules = new Modules({ state, leases, sync, limits }, options)
+  return { state, documents, streams, draws, modules, sessions, leases, retention, sync, limits }
 }
 
 interface Rights {
@@ -83,6 +86,14 @@ export function blocksFlushed({ documents, streams }: Parts, state: StateFlush):
 /** Roughly what the next seal would write, in bytes. */
 export function unsealedBytes({ state, documents, streams, sessions, leases }: Parts): number {
   return state.overlay.bytes + documents.overlayBytes + streams.dirtyBytes + sessions.dirtyBytes + leases.dirtyBytes
+}
+
+/** Raises the revision; everything older counts as compacted. */
+export function raiseRevision({ state, documents, leases }: Parts, by: number): void {
+  state.revision += by
+  leases.counter += by
+  state.history.compact(state.revision)
+  documents.state?.history.compact(state.revision)
 }
 
 /** Gives memory back. */

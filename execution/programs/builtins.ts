@@ -14,6 +14,8 @@ import { queryDraws, runDraws } from './draws.ts'
 import type { Draws } from '../draws/draws.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from './kv.ts'
 import { listLeases, runLease, timeToLive } from './lease.ts'
+import { queryModules, runModules } from './modules.ts'
+import type { Modules } from '../modules/modules.ts'
 import { runSession } from './session.ts'
 import { queryStreams } from './stream-queries.ts'
 import { runStreams } from './streams.ts'
@@ -22,7 +24,7 @@ import { runSync } from './sync.ts'
 import { activate } from './system.ts'
 import { kvRemove, kvTxn, kvWrite } from './txn.ts'
 import type { TxnContext } from './txn.ts'
-import { documentsFlag, drawsFlag, groundFlag, streamsFlag } from '../format/flags.ts'
+import { documentsFlag, drawsFlag, groundFlag, streamsFlag, wasmFlag } from '../format/flags.ts'
 import { errorResult } from '../format/result.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 
@@ -32,7 +34,7 @@ interface Rights {
   readonly trust: Trust
 }
 
-type Context = TxnContext & { readonly draws: Draws }
+type Context = TxnContext & { readonly draws: Draws; readonly modules: Modules }
 
 /** Whether a command names the owner as its caller. */
 function isOwners({ callerAt, callerEnd }: CommandHeader): boolean {
@@ -80,6 +82,8 @@ export class Builtins {
         return runStreams(this.context, method, entry, argsAt, argsEnd)
       case builtins.draws:
         return runDraws(this.context.draws, method, entry.subarray(argsAt, argsEnd))
+      case builtins.modules:
+        return runModules(this.context.modules, method, entry.subarray(argsAt, argsEnd), this.context.leases.logTime)
       default:
         return runSession(this.sessions, method, entry, argsAt, argsEnd)
     }
@@ -112,6 +116,10 @@ export class Builtins {
     if (program === 'nitro draws') {
       if (!this.activation.flagOn(drawsFlag)) throw unknownProgram('draws')
       return queryDraws(this.context.draws, method, args)
+    }
+    if (program === 'nitro modules') {
+      if (!this.activation.flagOn(wasmFlag)) throw unknownProgram('modules')
+      return queryModules(this.context.modules, method, args, this.context.leases.logTime)
     }
     if (program !== 'nitro streams') return undefined
     if (!this.activation.flagOn(streamsFlag)) throw unknownProgram('streams')

@@ -116,6 +116,8 @@ export interface Program {
   readonly version: number
   readonly methods: Readonly<Record<string, Method>>
   readonly queries?: Readonly<Record<string, Query>>
+  /** True for what `deployed` gives: it only names the functions of a module, and no node runs it. */
+  readonly isDeployed?: boolean
 }
 
 /** The error that a method throws to tell its caller why. Only its code and details become the result. */

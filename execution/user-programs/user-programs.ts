@@ -66,6 +66,11 @@ export class UserPrograms {
     this.programs = programs
   }
 
+  /** Whether a version of this program is active. */
+  has(name: string): boolean {
+    return this.programs.has(name)
+  }
+
   /** Runs a method and commits it, or rolls it back; the result says which. Throws only errors that stop the node. */
   run(name: string, method: string, args: Uint8Array, times: ViewTimes): Uint8Array {
     const program = this.programs.get(name)
@@ -224,7 +229,7 @@ function ownOf<T>(table: Readonly<Record<string, T>>, name: string): T | undefin
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function programError(program: string, method: string, code: string, details: Value): Uint8Array {
+export function programError(program: string, method: string, code: string, details: Value): Uint8Array {
   return errorResult(new NitroError('ProgramError', '', { details: { program, method, code, details } }))
 }
 
@@ -236,7 +241,7 @@ function unknownProgram(program: string): Uint8Array {
   return errorResult(new NitroError('UnknownProgram', '', { details: { program } }))
 }
 
-function unknownMethod(program: string, method: string): Uint8Array {
+export function unknownMethod(program: string, method: string): Uint8Array {
   return errorResult(new NitroError('UnknownMethod', '', { details: { program, method } }))
 }
 

@@ -1,0 +1,65 @@
+/**
+ * The modules program. Arguments and results are canonical maps:
+ *
+ *   deploy     name, module; and from the node that has checked it: methods, delayMs     gives a `Deployment` and `inMs`
+ *   rollback   name                                                                      gives a `Deployment`
+ *   remove     name
+ *   check      as a client's deploy; a query that the node answers by itself             gives bytes, methods
+ *   awaits     name, version; a query                                                    whether that is still to take force
+ *   list       a query                                                                   gives the `Deployment`s in force
+ */
+import { Fields, NitroError, decodeValue } from '../../base/index.ts'
+import { callsBuiltin } from './command.ts'
+
+/** Bounds of deployed programs. They are the same in every release that has flag 8. */
+export const moduleLimits = {
+  /** A module without its custom sections. */
+  bytes: 1024 * 1024,
+  programs: 64,
+  methods: 256,
+  /** Of one call. */
+  fuel: 10_000_000,
+  /** What the calls of one program have spent in an entry when its further calls there are put off. */
+  entryFuel: 30_000_000,
+  /** Keys and events of one call: as many as a client's transaction may have. */
+  changes: 128,
+  /** Between a deploy and its switch. */
+  delayMs: 20_000,
+} as const
+
+/** One version of a deployed program. */
+export type Deployment = {
+  readonly name: string
+  /** From 1; each deploy and each rollback takes the next. */
+  readonly version: number
+  /** The version that has brought the module: another one after a rollback. */
+  readonly origin: number
+  /** The size of the module, without its custom sections. */
+  readonly bytes: number
+  readonly methods: readonly string[]
+}
+
+const plainName = /^[A-Za-z0-9][\w.-]{0,63}$/
+
+export function isMethodName(name: string): boolean {
+  return plainName.test(name)
+}
+
+/** Gives the name back. Throws `InvalidArgument` unless a deployed program can have it. */
+export function deployedName(name: unknown): string {
+  if (typeof name !== 'string' || !plainName.test(name)) {
+    throw invalidName('must be 1 to 64 letters, digits, dots, dashes or underscores, and begin with a letter or digit')
+  }
+  if (callsBuiltin(name) || ['call', 'query', 'then'].includes(name)) throw invalidName(`can't be ${name}`)
+  return name
+}
+
+function invalidName(why: string): NitroError {
+  const reason = `the name of a deployed program ${why}`
+  return new NitroError('InvalidArgument', reason, { details: { reason } })
+}
+
+/** The arguments of a method. Throws `MalformedFrame`, `NotCanonical`. */
+export function moduleFields(args: Uint8Array): Fields {
+  return new Fields(decodeValue(args), 'a request about a deployed program')
+}

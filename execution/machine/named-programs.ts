@@ -1,0 +1,43 @@
+/** The programs that commands call by name: those in code, and those that are deployed. */
+import { latin1 } from '../../base/index.ts'
+import type { CommandHeader } from '../format/command.ts'
+import type { ProgramSet } from '../format/program-set.ts'
+import type { Modules } from '../modules/modules.ts'
+import type { ViewTimes } from '../user-programs/transaction.ts'
+import { UserPrograms } from '../user-programs/user-programs.ts'
+import type { MachineOptions } from './machine-types.ts'
+import type { Parts } from './parts.ts'
+
+export class NamedPrograms {
+  private readonly inCode: UserPrograms
+  private readonly modules: Modules
+
+  /** Throws `InvalidArgument` for bad programs. */
+  constructor({ programs = [], guard, checkPrograms: twice }: MachineOptions, parts: Parts) {
+    this.inCode = new UserPrograms(programs, parts, { guard, twice })
+    this.modules = parts.modules
+    this.modules.isInCode = (name) => this.inCode.has(name)
+  }
+
+  use(active: ProgramSet): void {
+    this.inCode.use(active)
+  }
+
+  /** The answer for a command that must not run in this entry; see `Modules.admit`. */
+  putOff(entry: Uint8Array, { nameAt, nameEnd }: CommandHeader, index: number): Uint8Array | undefined {
+    return this.modules.count === 0 ? undefined : this.modules.admit(latin1(entry, nameAt, nameEnd), index)
+  }
+
+  /** Throws only errors that stop the node. */
+  run(entry: Uint8Array, header: CommandHeader, times: ViewTimes): Uint8Array {
+    const name = latin1(entry, header.nameAt, header.nameEnd)
+    const method = latin1(entry, header.methodAt, header.methodEnd)
+    const args = entry.subarray(header.argsAt, header.argsEnd)
+    return this.modules.run(name, method, args, times, false) ?? this.inCode.run(name, method, args, times)
+  }
+
+  /** Throws `StateDamaged`, `HostFailed`. */
+  query(name: string, method: string, args: Uint8Array, times: ViewTimes): Uint8Array {
+    return this.modules.run(name, method, args, times, true) ?? this.inCode.query(name, method, args, times)
+  }
+}

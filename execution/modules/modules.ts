@@ -1,0 +1,161 @@
+/**
+ * The deployed programs of a machine: which module a call gets, and whether that module is ready.
+ *
+ * To prepare a module takes too long for the middle of an entry. So a node asks for what is `unprepared`, and gives it with `provide`;
+ * it starts no entry and answers no query that it is `lateFor`. A machine that has a maker prepares a module itself, at its first call.
+ */
+import { NitroError, assert, isNitroError } from '../../base/index.ts'
+import { moduleLimits } from '../format/module-codec.ts'
+import { errorResult } from '../format/result.ts'
+import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
+import { unknownMethod } from '../user-programs/user-programs.ts'
+import type { RunPlace, Runnable } from './runnable.ts'
+import { Versions } from './versions.ts'
+import type { Version } from './versions.ts'
+
+/** Hears of calls in the middle of them: it must not throw, or call back. */
+export interface ModuleWatcher {
+  /** A command for the program has come, whether it will run or not. */
+  seen(name: string): void
+  began(): void
+  ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean): void
+}
+
+/** What modules need from outside. */
+export interface ModuleOptions {
+  /** Makes a program of a module at once. Throws `InvalidModule`, `HostFailed`. */
+  readonly modules?: ((module: Uint8Array) => Runnable) | undefined
+  /** Gets what deployed programs print. What it throws is dropped. */
+  readonly print?: ((text: string, program: string) => void) | undefined
+}
+
+/** Its number is not used up, so the same command may come again. */
+const putOff = errorResult(new NitroError('Overloaded', ''))
+
+export class Modules {
+  readonly versions: Versions
+  watcher: ModuleWatcher | undefined
+  /** Whether a module has run since this was last set to false. */
+  hasRun = false
+  /** Whether a program in code has this name, and so wins. */
+  isInCode = (_name: string): boolean => false
+  private readonly base: ViewBase
+  private readonly options: ModuleOptions
+  /** By the id of a module; null for one that breaks a rule. */
+  private readonly prepared = new Map<number, Runnable | null>()
+  private readonly places = new Map<string, RunPlace>()
+  /** The fuel that each program has spent in the entry of this index. */
+  private readonly spent = new Map<string, number>()
+  private spentIndex = 0
+  private waiting: readonly Version[] = []
+  private changesSeen = 0
+
+  constructor(base: ViewBase, options: ModuleOptions) {
+    this.base = base
+    this.options = options
+    this.versions = new Versions(base.state)
+  }
+
+  get count(): number {
+    return this.versions.byName.size
+  }
+
+  /** Whether a call of this name goes to a module, or will soon. */
+  has(name: string): boolean {
+    return this.count > 0 && this.versions.byName.has(name) && !this.isInCode(name)
+  }
+
+  /** The first log time after this one at which a version takes force. */
+  nextSwitch(logTime: number): number {
+    let next = Infinity
+    for (const versions of this.versions.byName.values()) {
+      const { fromMs } = versions.at(-1) as Version
+      if (fromMs > logTime && fromMs < next) next = fromMs
+    }
+    return next
+  }
+
+  /** The versions whose modules are not ready, the earliest first. */
+  get unprepared(): readonly Version[] {
+    if (this.changesSeen !== this.versions.changes) this.review()
+    return this.waiting
+  }
+
+  /** Whether a module is not ready that could be called at this log time. */
+  lateFor(logTime: number): boolean {
+    return (this.unprepared[0]?.fromMs ?? Infinity) <= logTime
+  }
+
+  /** Takes what was made of a version's module; null if it breaks a rule. */
+  provide({ id }: Version, runnable: Runnable | null): void {
+    this.prepared.set(id, runnable)
+    this.review()
+  }
+
+  /** Lets go of what no version needs. */
+  private review(): void {
+    const { byName, changes } = this.versions
+    const all = [...byName.values()].flat()
+    for (const id of this.prepared.keys()) if (!all.some((one) => one.id === id)) this.prepared.delete(id)
+    for (const name of this.places.keys()) if (!byName.has(name)) this.places.delete(name)
+    this.waiting = all.filter(({ id }) => !this.prepared.has(id)).sort((a, b) => a.fromMs - b.fromMs)
+    this.changesSeen = changes
+  }
+
+  /**
+   * To be asked before a command's session is. Gives the answer for a call that is put off because its program has had its fuel for this
+   * entry: however many calls an entry has, the commands behind them wait only for a few.
+   */
+  admit(name: string, index: number): Uint8Array | undefined {
+    if (!this.has(name)) return undefined
+    this.watcher?.seen(name)
+    if (index !== this.spentIndex) this.spent.clear()
+    this.spentIndex = index
+    return (this.spent.get(name) ?? 0) < moduleLimits.entryFuel ? undefined : putOff
+  }
+
+  /** The result of a call; undefined if no module of this name is in force. Throws `HostFailed`, `StateDamaged`. */
+  run(name: string, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined {
+    const version = this.has(name) ? this.versions.inForce(name, times.logTime) : undefined
+    if (version === undefined) return undefined
+    const runnable = this.runnableOf(version)
+    if (runnable === null) return errorResult(new NitroError('InvalidModule', '', { details: { program: name } }))
+    this.hasRun = true
+    this.watcher?.began()
+    const result = runnable.run(this.placeOf(name), method, args, times, isQuery)
+    if (result === undefined) return unknownMethod(name, method)
+    if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
+    this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery)
+    return result
+  }
+
+  private runnableOf(version: Version): Runnable | null {
+    const known = this.prepared.get(version.id)
+    if (known !== undefined) return known
+    const make = this.options.modules
+    assert(make !== undefined, 'a machine that meets deployed programs has the option modules, or is given them')
+    let runnable: Runnable | null = null
+    try {
+      runnable = make(this.versions.moduleOf(version))
+    } catch (error) {
+      if (!isNitroError(error, 'InvalidModule')) throw error
+    }
+    this.provide(version, runnable)
+    return runnable
+  }
+
+  private placeOf(name: string): RunPlace {
+    let place = this.places.get(name)
+    if (place !== undefined) return place
+    const { print } = this.options
+    const quietly = (text: string): void => {
+      try {
+        print?.(text, name)
+      } catch {
+        // What one member does with the text must not change the result.
+      }
+    }
+    this.places.set(name, (place = { name, base: this.base, print: print && quietly }))
+    return place
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * What the state keeps of deployed programs, all as keys behind `\0m`:
+ *
+ *   `h` + name                    its last one or two versions, the older first, as a canonical list
+ *   `c` + name + `\0` + origin    a module
+ *
+ * Nothing is written when a version takes force: that follows from the log time alone.
+ */
+import { NitroError, concatBytes, decodeValue, encodeValue, fromLatin1, keyTags, latin1 } from '../../base/index.ts'
+import { moduleLimits } from '../format/module-codec.ts'
+import type { Deployment } from '../format/module-codec.ts'
+import { damaged } from '../keys/record.ts'
+import type { State } from '../keys/state.ts'
+
+export type Version = Deployment & {
+  /** The number of the rules by which the module is checked and priced. */
+  readonly rules: number
+  /** The log time from which it is in force. */
+  readonly fromMs: number
+  /** The revision that wrote the module; no other module has it. */
+  readonly id: number
+}
+
+const rules = 1
+const tag = `\0${keyTags.module}`
+const headTag = `${tag}h`
+const afterHeads = `${tag}i`
+
+/** Whether the key in `bytes[at, ...)` is one whose value {@link Versions.load} needs. */
+export function isHeadKey(bytes: Uint8Array, at: number): boolean {
+  return bytes[at] === 0 && latin1(bytes, at, at + headTag.length) === headTag
+}
+
+function codeKey({ name, origin }: Version): string {
+  return `${tag}c${name}\0${origin}`
+}
+
+export class Versions {
+  readonly byName = new Map<string, readonly Version[]>()
+  /** Rises with each change in this process. */
+  changes = 0
+  private readonly state: State
+
+  constructor(state: State) {
+    this.state = state
+  }
+
+  /** Takes over a loaded state, whose blocks may not be readable yet. Throws `StateDamaged`. */
+  load(valueOf: (record: number) => Uint8Array | undefined): void {
+    this.state.index.ascend(headTag, afterHeads, ({ key, record }) => {
+      const value = valueOf(record)
+      if (value === undefined) throw damaged('a deployed program has no versions')
+      this.byName.set(key.slice(headTag.length), decodeValue(value) as readonly Version[])
+      this.changes++
+      return true
+    })
+  }
+
+  inForce(name: string, logTime: number): Version | undefined {
+    return this.byName.get(name)?.findLast(({ fromMs }) => fromMs <= logTime)
+  }
+
+  /** A copy of the module. Throws `StateDamaged`. */
+  moduleOf(version: Version): Uint8Array {
+    const entry = this.state.index.get(codeKey(version))
+    if (entry === undefined) throw damaged('a deployed program has no module')
+    return this.state.readValue(entry).slice()
+  }
+
+  /** Throws `Conflict`, `LimitExceeded`. */
+  deploy(name: string, module: Uint8Array, methods: readonly string[], logTime: number, delayMs: number): Version {
+    const last = this.settled(name, logTime).at(-1)
+    const limit = moduleLimits.programs
+    if (last === undefined && this.byName.size >= limit) {
+      throw new NitroError('LimitExceeded', '', { details: { name: 'deployedPrograms', limit } })
+    }
+    const version = (last?.version ?? 0) + 1
+    const next: Version = {
+      ...{ name, version, origin: version, bytes: module.length, methods, rules },
+      ...{ fromMs: logTime + delayMs, id: this.state.revision + 1 },
+    }
+    this.write(name, last === undefined ? [next] : [last, next], module)
+    return next
+  }
+
+  /** Members keep both modules prepared, so this one takes force at once. Throws `Conflict`, `NotFound`, `UnknownProgram`. */
+  rollback(name: string, logTime: number): Version {
+    const [older, last] = this.known(name, this.settled(name, logTime))
+    if (older === undefined || last === undefined) throw new NitroError('NotFound', '', { details: { program: name } })
+    const next = { ...older, version: last.version + 1, fromMs: logTime }
+    this.write(name, [last, next])
+    return next
+  }
+
+  /** Throws `UnknownProgram`. */
+  remove(name: string): void {
+    this.known(name, this.byName.get(name) ?? [])
+    this.write(name, [])
+  }
+
+  private known(program: string, versions: readonly Version[]): readonly Version[] {
+    if (versions.length === 0) throw new NitroError('UnknownProgram', '', { details: { program } })
+    return versions
+  }
+
+  /** The versions of a program that waits for no switch. */
+  private settled(program: string, logTime: number): readonly Version[] {
+    const versions = this.byName.get(program) ?? []
+    const inMs = (versions.at(-1)?.fromMs ?? 0) - logTime
+    if (inMs > 0) throw new NitroError('Conflict', '', { details: { program, inMs } })
+    return versions
+  }
+
+  /** Makes these the versions of a program, in one revision. `module` is that of the last one, if it is new. */
+  private write(name: string, versions: readonly Version[], module?: Uint8Array): void {
+    const { state } = this
+    const revision = ++state.revision
+    let position = 0
+    const put = (key: string, value: Uint8Array): void =>
+      state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, revision, position++)
+    const remove = (key: string): void => {
+      const entry = state.index.get(key)
+      if (entry !== undefined) state.remove(entry, revision, position++)
+    }
+    for (const old of this.byName.get(name) ?? []) if (!versions.some(({ id }) => id === old.id)) remove(codeKey(old))
+    if (module !== undefined) put(codeKey(versions.at(-1) as Version), module)
+    if (versions.length === 0) {
+      remove(headTag + name)
+      this.byName.delete(name)
+    } else {
+      put(headTag + name, encodeValue(versions))
+      this.byName.set(name, versions)
+    }
+    this.changes++
+  }
+}

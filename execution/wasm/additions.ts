@@ -1,0 +1,126 @@
+/**
+ * The globals and functions that are added to a module, behind its own so that no index moves. They keep the fuel and the depth of a
+ * call, the range of memory that it has written, and a copy of each global as it is when a call begins.
+ */
+import type { Code } from './code.ts'
+import { pageBytes } from './limits.ts'
+import { i32, op } from './opcodes.ts'
+import type { Sections, Signature } from './sections.ts'
+
+/** Why the added code has ended a call. With `trap`, the module's own `unreachable` has; without any, some other trap. */
+export const stops = { fuel: 1, depth: 2, trap: 3 } as const
+
+/** The written range grows in steps of this many bytes, so that most stores find themselves within it. */
+const markBytes = 256
+/** A store may reach so far beyond the address that was marked. */
+export const storeBytesMax = 8
+
+const globalNames = ['fuel', 'room', 'stop', 'low', 'high', 'pages'] as const
+
+/** The added functions, which are exported with a `~` before their names. */
+export const addedFunctions = {
+  /** Puts the globals back, and takes fuel and room for a call. */
+  begin: { takes: [i32, i32], gives: [] },
+  /** Makes the present globals those that calls begin with. */
+  save: { takes: [], gives: [] },
+  /** Takes fuel, and gives what is left. */
+  pay: { takes: [i32], gives: [i32] },
+  /** Widens the written range to an address. */
+  mark: { takes: [i32], gives: [] },
+  low: { takes: [], gives: [i32] },
+  high: { takes: [], gives: [i32] },
+  stop: { takes: [], gives: [i32] },
+} as const satisfies Record<string, Signature>
+
+type FunctionName = keyof typeof addedFunctions
+
+/** The indexes of what is added to one module, and its code. */
+export class Additions {
+  readonly globals: Readonly<Record<(typeof globalNames)[number], number>>
+  readonly functions: Readonly<Record<FunctionName, number>>
+  /** The size of the memory, which it has from the start: no member can fail to grow it. */
+  readonly pages: number
+  /** For each type of several results, a type that gives them and takes nothing. */
+  readonly resultTypes: readonly Signature[]
+  private readonly module: Sections
+  /** The globals that change, each followed by the index of its copy. */
+  private readonly copies: readonly (readonly [global: number, copy: number])[]
+
+  constructor(module: Sections) {
+    const { functions, globals, limits, memory, types } = module
+    this.module = module
+    this.globals = indexes(globalNames, globals.length)
+    this.functions = indexes(Object.keys(addedFunctions) as FunctionName[], functions.length)
+    this.pages = memory === undefined ? 0 : Math.min(memory.most ?? limits.pages, limits.pages)
+    this.resultTypes = types.filter(({ gives }) => gives.length > 1)
+    const changing = [...globals.flatMap(({ isMutable }, at) => (isMutable ? [at] : [])), this.globals.pages]
+    this.copies = changing.map((global, at) => [global, globals.length + globalNames.length + at])
+  }
+
+  get globalCount(): number {
+    return globalNames.length + this.copies.length
+  }
+
+  /** The types that are added: those of the functions, then the result types. */
+  get types(): readonly Signature[] {
+    return [...Object.values(addedFunctions), ...this.resultTypes.map(({ gives }) => ({ takes: [], gives }))]
+  }
+
+  /** The index of the type that gives what a function of this type does. */
+  resultType(type: Signature): number {
+    return this.module.types.length + Object.keys(addedFunctions).length + this.resultTypes.indexOf(type)
+  }
+
+  writeGlobals(out: Code): void {
+    const { globals, memory } = this.module
+    const integer = (value: number): unknown => out.op(i32, 1).int(value).op(op.end)
+    for (const name of globalNames) integer(name === 'pages' ? (memory?.least ?? 0) : 0)
+    for (const [global] of this.copies) {
+      const own = globals[global]
+      if (own === undefined) integer(memory?.least ?? 0)
+      else out.raw(own.bytes)
+    }
+  }
+
+  writeBodies(out: Code): void {
+    const { fuel, high, low, room, stop } = this.globals
+    const memoryBytes = this.pages * pageBytes
+    const bodies: Readonly<Record<FunctionName, () => unknown>> = {
+      begin: () => {
+        for (const [global, copy] of this.copies) out.getGlobal(copy).setGlobal(global)
+        out.get(0).setGlobal(fuel).get(1).setGlobal(room).int(0).setGlobal(stop)
+        out.int(memoryBytes).setGlobal(low).int(0).setGlobal(high)
+      },
+      save: () => {
+        for (const [global, copy] of this.copies) out.getGlobal(global).setGlobal(copy)
+      },
+      pay: () => out.getGlobal(fuel).get(0).op(op.sub).setGlobal(fuel).getGlobal(fuel),
+      mark: () => this.mark(out, 0),
+      low: () => out.getGlobal(low),
+      high: () => out.getGlobal(high),
+      stop: () => out.getGlobal(stop),
+    }
+    for (const name of Object.keys(addedFunctions) as FunctionName[]) {
+      const blank = out.blank()
+      out.u8(0)
+      bodies[name]()
+      out.op(op.end).fillLength(blank)
+    }
+  }
+
+  /** Widens the written range to the address in a local. A store beyond the memory traps, so such an address is passed over. */
+  mark(out: Code, address: number): void {
+    const { high, low } = this.globals
+    out.get(address).int(this.pages * pageBytes)
+    out.op(op.ltU).when()
+    out.get(address).int(-markBytes).op(op.and).getGlobal(low)
+    out.get(address).getGlobal(low).op(op.ltU).op(op.select).setGlobal(low)
+    out.get(address).int(-markBytes).op(op.and).int(markBytes).op(op.add).getGlobal(high)
+    out.get(address).getGlobal(high).op(op.geU).op(op.select).setGlobal(high)
+    out.op(op.end)
+  }
+}
+
+function indexes<Name extends string>(names: readonly Name[], first: number): Record<Name, number> {
+  return Object.fromEntries(names.map((name, at) => [name, first + at])) as Record<Name, number>
+}

@@ -1,0 +1,73 @@
+/** Writes the binary form of WebAssembly. */
+import { ByteWriter } from '../../base/index.ts'
+import { op, voidBlock } from './opcodes.ts'
+
+/** A blank holds a number below 2^27, whether it is read as signed or not. */
+const blankBytes = 4
+
+/** The methods for instructions can be chained. */
+export class Code extends ByteWriter {
+  /** An instruction, and its index if it has one. */
+  op(code: number, index?: number): this {
+    this.u8(code)
+    if (index !== undefined) this.uint(index)
+    return this
+  }
+
+  get(local: number): this {
+    return this.op(op.localGet, local)
+  }
+
+  set(local: number): this {
+    return this.op(op.localSet, local)
+  }
+
+  tee(local: number): this {
+    return this.op(op.localTee, local)
+  }
+
+  getGlobal(global: number): this {
+    return this.op(op.globalGet, global)
+  }
+
+  setGlobal(global: number): this {
+    return this.op(op.globalSet, global)
+  }
+
+  /** Begins an `if` that gives nothing. */
+  when(): this {
+    return this.op(op.if, voidBlock)
+  }
+
+  int(value: number): this {
+    return this.op(op.i32Const).signed(value)
+  }
+
+  signed(value: number): this {
+    let rest = value | 0
+    for (; rest < -0x40 || rest >= 0x40; rest >>= 7) this.u8((rest & 0x7f) | 0x80)
+    return this.op(rest & 0x7f)
+  }
+
+  /** Leaves room for a number that is known later, and tells where. */
+  blank(): number {
+    this.u32(0)
+    return this.length - blankBytes
+  }
+
+  fill(blank: number, value: number): void {
+    for (let at = 0; at < blankBytes; at++) {
+      this.bytes[blank + at] = ((value >> (7 * at)) & 0x7f) | (at < blankBytes - 1 ? 0x80 : 0)
+    }
+  }
+
+  /** Fills a blank with the length of all that was written after it. */
+  fillLength(blank: number): void {
+    this.fill(blank, this.length - blank - blankBytes)
+  }
+
+  copy(bytes: Uint8Array, from: number, to: number): void {
+    this.reserve(to - from)
+    for (let at = from; at < to; at++) this.bytes[this.length++] = bytes[at] as number
+  }
+}

@@ -1,0 +1,274 @@
+/**
+ * The functions that a module imports from `nitro`. Each takes its fuel first, checks pointers and lengths, and ends in the folder of
+ * the call. They throw a `Stop` or a `NitroError`, either of which ends the call.
+ */
+import { decodeValue, fromLatin1, latin1, prefixEnd, strictText, text, utf8 } from '../../base/index.ts'
+import type { Value, ValueMap, WasmFunction } from '../../base/index.ts'
+import { moduleLimits } from '../format/module-codec.ts'
+import type { GrantInput } from '../user-programs/program.ts'
+import type { Folder } from './folder.ts'
+import { Stop } from './instance.ts'
+import type { Instance } from './instance.ts'
+
+/** What each function takes and gives: `i` has 32 bits, `l` has 64. */
+export const hostTypes = {
+  ...{ arg: 'iiii:i', arg_int: 'ii:l', arg_length: 'ii:i' },
+  ...{ return_int: 'l:', return_text: 'ii:', return_bytes: 'ii:', field: 'ii:', fail: 'ii:' },
+  ...{ get: 'iiii:i', put: 'iiiil:', get_int: 'ii:l', put_int: 'iil:', delete: 'ii:i' },
+  ...{ scan: 'iiiiii:', next: 'iiii:l', emit: 'iiii:' },
+  ...{ lease_grant: 'l:l', lease_keep: 'l:', lease_left: 'l:l', lease_revoke: 'l:' },
+  ...{ holds: 'ii:i', time: ':l', wall_time: ':l', revision: ':l', random: ':l', print: 'ii:' },
+} as const
+
+const prices = {
+  /** Fuel for any function; for one that may read a disk or change the state; for one that makes or ends a lease. */
+  ...{ call: 100, state: 2000, seldom: 80_000 },
+  /** For a byte of a value; of a key or a text; of all arguments, once. */
+  ...{ byte: 1, nameByte: 8, argumentByte: 4 },
+  /** For each change that a scan has to sort in, and each key of a lease. */
+  ...{ change: 100, leaseKey: 20 },
+} as const
+const scanFlags = { reverse: 1, prefix: 2 } as const
+const codeBytesMax = 256
+const printBytesMax = 1024
+const wholeNumber = /^-?\d{1,19}$/
+
+const badArguments = new Stop('BadArguments')
+const tooLarge = new Stop('IntegerTooLarge')
+const noNumber = new Stop('NoNumber')
+const noText = new Stop('NoText')
+const noCall = new Stop('NoCall')
+const noLease = new Stop('LeaseNotFound')
+
+/** One call of a method. */
+export class Call {
+  readonly folder: Folder
+  /** The name under which the next result goes into an object. */
+  field: string | undefined
+  private readonly encoded: Uint8Array
+  private args: Value | undefined
+  private value: Value = null
+  private fields: Map<string, Value> | undefined
+
+  constructor(folder: Folder, args: Uint8Array) {
+    this.folder = folder
+    this.encoded = args
+  }
+
+  get result(): Value {
+    return this.fields === undefined ? this.value : Object.fromEntries(this.fields)
+  }
+
+  /** The bytes of the arguments until they are decoded. */
+  get unreadBytes(): number {
+    return this.args === undefined ? this.encoded.length : 0
+  }
+
+  /** Undefined if there is none of this name, or it is null. */
+  argument(name: string): Value | undefined {
+    const args = (this.args ??= decodeValue(this.encoded))
+    return isMap(args) && Object.hasOwn(args, name) ? (args[name] ?? undefined) : undefined
+  }
+
+  give(value: Value): void {
+    if (this.field === undefined) this.fields = undefined
+    else (this.fields ??= new Map()).set(this.field, value)
+    this.value = value
+    this.field = undefined
+  }
+}
+
+/** The host of one instance. */
+export class Host {
+  /** Set once it is made, before any of its code runs. */
+  instance!: Instance
+  /** Undefined while the start function runs. */
+  current: Call | undefined
+  /** Gets what the module prints. */
+  print: ((text: string) => void) | undefined
+
+  readonly functions: Readonly<Record<keyof typeof hostTypes, WasmFunction>> = {
+    arg: (name: number, length: number, out: number, room: number): number => {
+      const bytes = this.bytesOf(this.argument(name, length))
+      if (bytes === undefined || bytes.length > room >>> 0) throw badArguments
+      this.instance.write(bytes, out, room)
+      return bytes.length
+    },
+    arg_int: (name: number, length: number): bigint => {
+      const value = this.argument(name, length)
+      if (typeof value === 'boolean' || Number.isSafeInteger(value)) return BigInt(value as boolean | number)
+      if (typeof value === 'bigint' && BigInt.asIntN(64, value) === value) return value
+      throw badArguments
+    },
+    arg_length: (name: number, length: number): number => {
+      const value = this.argument(name, length)
+      return value === undefined ? -1 : (this.bytesOf(value)?.length ?? 0)
+    },
+    return_int: (value: bigint): void => this.enter(prices.call).give(safe(value)),
+    return_text: (at: number, length: number): void => this.enter(prices.call).give(this.text(at, length)),
+    return_bytes: (at: number, length: number): void => this.enter(prices.call).give(this.bytes(at, length).slice()),
+    field: (name: number, length: number): void => {
+      this.enter(prices.state).field = this.text(name, length)
+    },
+    fail: (code: number, length: number): never => {
+      throw new Stop(text(this.bytes(code, Math.min(length >>> 0, codeBytesMax))))
+    },
+    get: (key: number, length: number, out: number, room: number): number => {
+      const value = this.read(key, length)
+      if (value !== undefined) this.instance.write(value, out, room)
+      return value?.length ?? -1
+    },
+    put: (key: number, length: number, value: number, valueLength: number, lease: bigint): void => {
+      const { changing } = this.enter(prices.state).folder
+      const options = { lease: lease === 0n ? 0 : this.ownLease(lease) }
+      changing.put(this.key(key, length), this.bytes(value, valueLength), options)
+    },
+    get_int: (key: number, length: number): bigint => {
+      const value = this.read(key, length)
+      if (value === undefined) return 0n
+      const digits = latin1(value, 0, Math.min(value.length, 21))
+      if (!wholeNumber.test(digits)) throw noNumber
+      const number = BigInt(digits)
+      if (BigInt.asIntN(64, number) !== number) throw tooLarge
+      return number
+    },
+    put_int: (key: number, length: number, value: bigint): void => {
+      this.enter(prices.state).folder.changing.put(this.key(key, length), fromLatin1(String(value)))
+    },
+    delete: (key: number, length: number): number =>
+      Number(this.enter(prices.state).folder.changing.delete(this.key(key, length))),
+    scan: (start: number, length: number, end: number, endLength: number, limit: number, flags: number): void => {
+      const { folder } = this.enter(prices.state)
+      const first = this.key(start, length)
+      const isPrefix = (flags & scanFlags.prefix) !== 0
+      const behind = isPrefix ? fromLatin1(prefixEnd(latin1(first)) as string) : this.key(end, endLength)
+      folder.begin(
+        first,
+        isPrefix || endLength !== 0 ? behind : undefined,
+        limit >>> 0,
+        (flags & scanFlags.reverse) !== 0,
+      )
+    },
+    next: (key: number, keyRoom: number, value: number, valueRoom: number): bigint => {
+      const { folder } = this.enter(prices.state)
+      this.instance.pay(prices.change * Math.min(folder.changes, moduleLimits.changes))
+      const record = folder.next()
+      if (record === undefined) return -1n
+      this.instance.pay(prices.nameByte * record.key.length + prices.byte * record.value.length)
+      this.instance.write(record.key, key, keyRoom)
+      this.instance.write(record.value, value, valueRoom)
+      return (BigInt(record.key.length) << 32n) | BigInt(record.value.length)
+    },
+    emit: (key: number, length: number, value: number, valueLength: number): void => {
+      this.enter(prices.state).folder.changing.emit(this.key(key, length), this.bytes(value, valueLength))
+    },
+    lease_grant: (ttlMs: bigint): bigint => BigInt(this.enter(prices.seldom).folder.changing.leases.grant(safe(ttlMs))),
+    lease_keep: (lease: bigint): void =>
+      this.enter(prices.state).folder.changing.leases.keepAlive(this.ownLease(lease)),
+    lease_left: (lease: bigint): bigint =>
+      BigInt(this.enter(prices.call).folder.view.leases.get(Number(lease))?.remainingMs ?? -1),
+    lease_revoke: (lease: bigint): void =>
+      this.enter(prices.seldom).folder.changing.leases.revoke(this.ownLease(lease)),
+    holds: (name: number, length: number): number => {
+      const grant = grantOf(this.argument(name, length))
+      const { view } = this.enter(prices.state + prices.nameByte * (grant.namespace.length + grant.name.length)).folder
+      return Number(view.holds(grant))
+    },
+    time: (): bigint => BigInt(this.enter(prices.call).folder.view.logTime),
+    wall_time: (): bigint => BigInt(this.enter(prices.call).folder.view.wallTime),
+    revision: (): bigint => BigInt(this.enter(prices.call).folder.view.revision),
+    random: (): bigint => {
+      const bytes = this.enter(prices.call).folder.changing.randomBytes(8)
+      return new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0, true)
+    },
+    print: (at: number, length: number): void => {
+      this.instance.pay(prices.state)
+      const bytes = this.bytes(at, Math.min(length >>> 0, printBytesMax))
+      this.print?.(text(bytes))
+    },
+  }
+
+  private enter(price: number): Call {
+    this.instance.pay(price)
+    if (this.current === undefined) throw noCall
+    return this.current
+  }
+
+  /** A view of the module's memory. */
+  private bytes(pointer: number, length: number): Uint8Array {
+    const { instance } = this
+    const at = instance.within(pointer, length)
+    instance.pay(prices.byte * length)
+    return instance.memory.subarray(at, at + length)
+  }
+
+  private text(pointer: number, length: number): string {
+    const { instance } = this
+    const at = instance.within(pointer, length)
+    instance.pay(prices.nameByte * length)
+    const { memory } = instance
+    let isPlain = length <= 32
+    for (let i = 0; isPlain && i < length; i++) isPlain = (memory[at + i] as number) < 0x80
+    if (isPlain) return latin1(memory, at, at + length)
+    try {
+      return strictText(memory.subarray(at, at + length))
+    } catch (error) {
+      throw error instanceof TypeError ? noText : error
+    }
+  }
+
+  private key(pointer: number, length: number): Uint8Array {
+    const { instance } = this
+    const at = instance.within(pointer, length)
+    return this.enter(prices.nameByte * length).folder.key(instance.memory, at, length)
+  }
+
+  private read(key: number, length: number): Uint8Array | undefined {
+    const value = this.enter(prices.state).folder.view.get(this.key(key, length))
+    if (value !== undefined) this.instance.pay(prices.byte * value.length)
+    return value
+  }
+
+  private argument(name: number, length: number): Value | undefined {
+    return this.enter(prices.call + prices.argumentByte * (this.current?.unreadBytes ?? 0)).argument(
+      this.text(name, length),
+    )
+  }
+
+  private bytesOf(value: Value | undefined): Uint8Array | undefined {
+    const bytes = typeof value === 'string' ? utf8(value) : value instanceof Uint8Array ? value : undefined
+    if (bytes !== undefined) this.instance.pay(prices.byte * bytes.length)
+    return bytes
+  }
+
+  private ownLease(id: bigint): number {
+    const lease = Number(id)
+    if (!Number.isSafeInteger(lease) || lease <= 0) throw noLease
+    const { folder } = this.enter(0)
+    this.instance.pay(prices.leaseKey * folder.keysOf(lease))
+    return folder.own(lease)
+  }
+}
+
+/** A result never changes its type with its size. */
+function safe(value: bigint): number {
+  const number = Number(value)
+  if (!Number.isSafeInteger(number)) throw tooLarge
+  return number
+}
+
+function isMap(value: Value | undefined): value is ValueMap {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
+}
+
+/** The caller names the grant, so that a module can't search for the locks of others. */
+function grantOf(value: Value | undefined): GrantInput {
+  const { kind, namespace, name, token } = isMap(value) ? value : ({} as ValueMap)
+  const isName = (part: Value | undefined): part is string | Uint8Array =>
+    (typeof part === 'string' || part instanceof Uint8Array) && part.length <= 0x1000
+  const isCount = (part: Value | undefined): part is number => Number.isSafeInteger(part) && (part as number) >= 0
+  if (isCount(kind) && kind <= 0xff && isName(namespace) && isName(name) && isCount(token)) {
+    return { kind, namespace, name, token }
+  }
+  throw badArguments
+}

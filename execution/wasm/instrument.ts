@@ -1,0 +1,194 @@
+/**
+ * Copies the code of one function while it is checked, and adds what makes it safe to replicate.
+ *
+ * Fuel is taken at the start of each straight piece. It is kept in a local, goes through a global around calls, and is looked at where
+ * code can repeat: in loops, at both ends of functions, and before a copy or a fill. A frame takes its weight from the room of the
+ * stack. A store marks its address first. A NaN becomes the canonical one wherever its bits could be seen. Code that is never reached is
+ * left out.
+ */
+import { stops } from './additions.ts'
+import type { Additions } from './additions.ts'
+import { Checker } from './check.ts'
+import type { Code } from './code.ts'
+import { accessTypes, bulkShift, f32, f64, i32, i64, op, voidBlock } from './opcodes.ts'
+import type { Reader } from './reader.ts'
+import type { Sections, Signature } from './sections.ts'
+
+/** The locals that are added, by their distance from the function's own. `low` and `span` are a part of the written range. */
+const scratch = { fuel: 0, low: 1, span: 2, address: 3, length: 4, source: 5, value: 6 } as const
+/** From `scratch.value` on, there is one of each. */
+const valueTypes: readonly number[] = [i32, i64, f32, f64]
+const canonicalF32 = Uint8Array.of(op.f32Const, 0, 0, 0xc0, 0x7f)
+const canonicalF64 = Uint8Array.of(op.f64Const, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f)
+
+export class Instrumenter {
+  readonly checker: Checker
+  private readonly reader: Reader
+  private readonly out: Code
+  private readonly added: Additions
+  /** The index of the first added local. */
+  private readonly first: number
+  private readonly fuel: number
+  private readonly lengthBlank: number
+  private readonly weightBlank: number
+  /** Where the price of the straight piece under way goes; -1 between pieces. */
+  private priceBlank = -1
+  private price = 0
+
+  /** Throws a `Flaw`. */
+  constructor(module: Sections, added: Additions, reader: Reader, type: Signature, out: Code) {
+    const checker = (this.checker = new Checker(module, reader, type))
+    this.reader = reader
+    this.out = out
+    this.added = added
+    this.first = checker.locals.length
+    this.fuel = this.first + scratch.fuel
+    this.lengthBlank = out.blank()
+    this.declare([...checker.locals.slice(type.takes.length), ...Array<number>(scratch.value).fill(i32), ...valueTypes])
+    const { fuel, room } = added.globals
+    out.getGlobal(room).op(op.i32Const)
+    this.weightBlank = out.blank()
+    out.op(op.sub).setGlobal(room).getGlobal(room)
+    this.stopIfNegative(stops.depth)
+    out.getGlobal(fuel).set(this.fuel)
+    this.chargeAndLook(4 * checker.meetingPrice)
+    // Every way out of the function ends this block.
+    out.op(op.block)
+    if (type.gives.length > 1) out.signed(added.resultType(type))
+    else out.u8(type.gives[0] ?? voidBlock)
+  }
+
+  private declare(types: readonly number[]): void {
+    const starts = types.flatMap((type, at) => (type === types[at - 1] ? [] : [at]))
+    this.out.uint(starts.length)
+    for (const [group, at] of starts.entries()) {
+      this.out.uint((starts[group + 1] ?? types.length) - at)
+      this.out.u8(types[at] as number)
+    }
+  }
+
+  /** Takes the next instruction; false after the last. Throws a `Flaw`. */
+  step(): boolean {
+    const { checker, out, reader } = this
+    const code = checker.next()
+    if (!checker.isLive) return true
+    this.charge(checker.price)
+    if (this.before(code)) out.copy(reader.bytes, reader.mark, reader.at)
+    if (checker.depth > 0) this.after(code)
+    else this.finish()
+    return checker.depth > 0
+  }
+
+  /** Writes what comes before an instruction; false if that takes the place of the instruction. */
+  private before(code: number): boolean {
+    const { added, checker, out } = this
+    if (code >= op.firstStore && code <= op.lastStore) this.beforeStore(accessTypes[code - op.firstLoad] as number)
+    else if (code === op.bitsOfF32 || code === op.f32Copysign) this.canonical(f32)
+    else if (code === op.bitsOfF64 || code === op.f64Copysign) this.canonical(f64)
+    else if (code === op.call || code === op.callIndirect) out.get(this.fuel).setGlobal(added.globals.fuel)
+    else if (code === op.memoryCopy || code === op.memoryFill) this.beforeBulk()
+    else if (code === op.unreachable) {
+      out.get(this.fuel).setGlobal(added.globals.fuel).int(stops.trap).setGlobal(added.globals.stop)
+    } else {
+      if (code === op.return) out.op(op.br, checker.depth - 1)
+      else if (code === op.memorySize) out.getGlobal(added.globals.pages)
+      else if (code === op.memoryGrow) this.grow()
+      else return true
+      return false
+    }
+    return true
+  }
+
+  private after(code: number): void {
+    if (code === op.call || code === op.callIndirect) this.out.getGlobal(this.added.globals.fuel).set(this.fuel)
+    if (code < op.loop || code > op.return) return
+    this.endPiece()
+    if (code === op.loop) this.chargeAndLook(1 + this.checker.meetingPrice)
+    else if (code === op.end) this.charge(this.checker.meetingPrice)
+  }
+
+  private finish(): void {
+    const { checker, out } = this
+    const { fuel, room } = this.added.globals
+    this.endPiece()
+    out.get(this.fuel)
+    this.stopIfNegative(stops.fuel)
+    out.get(this.fuel).setGlobal(fuel).getGlobal(room).int(checker.weight).op(op.add).setGlobal(room).op(op.end)
+    out.fill(this.weightBlank, checker.weight)
+    out.fillLength(this.lengthBlank)
+  }
+
+  private charge(price: number): void {
+    if (price > 0 && this.priceBlank < 0) this.beginPiece(op.localSet)
+    this.price += price
+  }
+
+  private chargeAndLook(price: number): void {
+    this.beginPiece(op.localTee)
+    this.stopIfNegative(stops.fuel)
+    this.price += price
+  }
+
+  private beginPiece(keep: number): void {
+    const { fuel, out } = this
+    out.get(fuel).op(op.i32Const)
+    this.priceBlank = out.blank()
+    out.op(op.sub).op(keep, fuel)
+  }
+
+  private endPiece(): void {
+    if (this.priceBlank >= 0) this.out.fill(this.priceBlank, this.price)
+    this.priceBlank = -1
+    this.price = 0
+  }
+
+  private stopIfNegative(stop: number): void {
+    this.out.int(0).op(op.ltS).when().int(stop).setGlobal(this.added.globals.stop).op(op.unreachable).op(op.end)
+  }
+
+  private valueOf(type: number): number {
+    return this.first + scratch.value + valueTypes.indexOf(type)
+  }
+
+  /** An address that wraps around with its offset marks a place in vain, since the store traps. */
+  private beforeStore(type: number): void {
+    const { added, checker, first, out } = this
+    const [address, low, span] = [first + scratch.address, first + scratch.low, first + scratch.span]
+    if (type === f32 || type === f64) this.canonical(type)
+    out.set(this.valueOf(type)).tee(address).get(address)
+    if (checker.offset !== 0) out.int(checker.offset).op(op.add).tee(address)
+    out.get(low).op(op.sub).get(span).op(op.geU).when()
+    out.get(address).op(op.call, added.functions.mark)
+    out.getGlobal(added.globals.high).getGlobal(added.globals.low).tee(low).op(op.sub).set(span).op(op.end)
+    out.get(this.valueOf(type))
+  }
+
+  /** A copy or a fill that does not fit writes nothing. */
+  private beforeBulk(): void {
+    const { added, first, fuel, out } = this
+    const [address, source, length] = [first + scratch.address, first + scratch.source, first + scratch.length]
+    out.set(length).set(source).tee(address)
+    out.get(fuel).get(length).int(bulkShift).op(op.shrU).op(op.sub).tee(fuel)
+    this.stopIfNegative(stops.fuel)
+    out.get(address).op(op.call, added.functions.mark)
+    out.get(address).get(length).op(op.add).int(1).op(op.sub).op(op.call, added.functions.mark)
+    out.get(source).get(length)
+  }
+
+  /** Gives the old size, or -1 if the new one would be above the most. */
+  private grow(): void {
+    const { added, out } = this
+    const { pages } = added.globals
+    const more = this.first + scratch.length
+    out.tee(more).int(added.pages).getGlobal(pages).op(op.sub).op(op.gtU).op(op.if, i32).int(-1).op(op.else)
+    out.getGlobal(pages).getGlobal(pages).get(more).op(op.add).setGlobal(pages).op(op.end)
+  }
+
+  private canonical(type: number): void {
+    const { out } = this
+    const value = this.valueOf(type)
+    out.tee(value).raw(type === f32 ? canonicalF32 : canonicalF64)
+    out.get(value).get(value)
+    out.op(type === f32 ? op.f32Eq : op.f64Eq).op(op.select)
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * From the bytes of a module to a program that runs: `checked`, then the engine compiles, then `started`. Whether a module is good is
+ * decided here and never by the engine, so that all members decide alike.
+ */
+import { NitroError } from '../../base/index.ts'
+import type { Wasm } from '../../base/index.ts'
+import { isMethodName, moduleLimits } from '../format/module-codec.ts'
+import type { Runnable } from '../modules/runnable.ts'
+import { hostTypes } from './host.ts'
+import { Stop, hostFailed } from './instance.ts'
+import { wasmLimits } from './limits.ts'
+import { i32, i64 } from './opcodes.ts'
+import { ModuleProgram } from './program.ts'
+import { Flaw } from './reader.ts'
+import { rewritten, whole } from './rewrite.ts'
+import type { Sliced } from './rewrite.ts'
+import { Sections, exportKinds, functionName, shown } from './sections.ts'
+import type { Signature } from './sections.ts'
+
+/** A module that keeps all rules, but for what its start function may do. */
+export interface CheckedModule {
+  readonly module: Sections
+  readonly methods: readonly string[]
+  /** What the engine is to compile. */
+  readonly code: Uint8Array<ArrayBuffer>
+}
+
+/** Throws `InvalidModule`. */
+export function* checked(bytes: Uint8Array): Sliced<CheckedModule> {
+  let module: Sections | undefined
+  try {
+    module = new Sections(bytes, wasmLimits)
+    yield
+    checkImports(module)
+    const code = yield* rewritten(module)
+    return { module, methods: methodsOf(module), code }
+  } catch (error) {
+    throw error instanceof Flaw ? invalid(error, module) : error
+  }
+}
+
+/** Makes the instance and runs its start function. Throws `InvalidModule`, `HostFailed`. */
+export function* started(wasm: Wasm, compiled: object, { module, methods }: CheckedModule): Sliced<Runnable> {
+  const program = new ModuleProgram(wasm, compiled, module, methods)
+  yield
+  yield* program.instance.warm(module)
+  try {
+    program.instance.start(module)
+  } catch (error) {
+    if (!(error instanceof Stop)) throw error
+    const why = error.code === 'NoCall' ? 'uses arguments, results or the state' : `ends with ${shown(error.code)}`
+    const flaw = new Flaw(`the start function ${why}; do that work in a method`, bodyAt(module, module.start ?? 0))
+    flaw.inFunction = module.start
+    throw invalid(flaw, module)
+  }
+  return program
+}
+
+/**
+ * Gives what makes programs of modules at once, as the option `modules` of a `Machine` wants it. `wasm` is the global `WebAssembly`.
+ * The function that it gives throws `InvalidModule`, `HostFailed`.
+ */
+export function moduleMaker(wasm: Wasm): (bytes: Uint8Array) => Runnable {
+  return (bytes) => {
+    const module = whole(checked(bytes))
+    let compiled: object
+    try {
+      compiled = new wasm.Module(module.code)
+    } catch (error) {
+      throw hostFailed(error)
+    }
+    return whole(started(wasm, compiled, module))
+  }
+}
+
+function bodyAt({ bodies, imports }: Sections, index: number): number | undefined {
+  return bodies[index - imports.length]?.at
+}
+
+function checkImports({ functions, imports }: Sections): void {
+  for (const [index, { module, name, byte }] of imports.entries()) {
+    const what = `the import ${shown(`${module}.${name}`)}`
+    if (module !== 'nitro' || !Object.hasOwn(hostTypes, name)) throw new Flaw(`${what} ${adviceOn(module, name)}`, byte)
+    const { takes, gives } = functions[index] as Signature
+    const found = [takes, gives].map((types) => types.map(letterOf).join('')).join(':')
+    if (found === hostTypes[name as keyof typeof hostTypes]) continue
+    throw new Flaw(`${what} has a wrong type; take its declaration from guest/ of this release`, byte)
+  }
+}
+
+function letterOf(type: number): string {
+  return type === i32 ? 'i' : type === i64 ? 'l' : 'f'
+}
+
+function adviceOn(module: string, name: string): string {
+  if (module.startsWith('wasi'))
+    return 'is of WASI, which is not there; build for wasm32-unknown-unknown, or with -nostdlib'
+  if (module === 'env' && name === 'abort') return 'is not there; build with --use abort='
+  return 'is not there; a module gets only the functions that guest/ of this release declares'
+}
+
+/** Names that begin with an underscore belong to the compiler. */
+function methodsOf(module: Sections): readonly string[] {
+  const exported = module.exports.filter(({ kind, name }) => kind === exportKinds.function && !name.startsWith('_'))
+  for (const { name, index, byte } of exported) {
+    const { takes, gives } = module.functions[index] as Signature
+    const flaw = !isMethodName(name)
+      ? new Flaw(`the method ${shown(name)} needs a name of 1 to 64 letters, digits, dots, dashes or underscores`, byte)
+      : takes.length + gives.length > 0
+        ? new Flaw('a method has neither parameters nor a result; use arg and return_int, or do not export it', byte)
+        : undefined
+    if (flaw !== undefined) throw Object.assign(flaw, { inFunction: index })
+  }
+  if (exported.length === 0) throw new Flaw('the module has no method; export a function without parameters')
+  if (exported.length <= moduleLimits.methods) return exported.map(({ name }) => name)
+  throw new Flaw(`${exported.length} methods, where ${moduleLimits.methods} are allowed; split the program`)
+}
+
+function invalid({ byte, inFunction, message }: Flaw, module: Sections | undefined): NitroError {
+  const name = module === undefined || inFunction === undefined ? undefined : functionName(module, inFunction)
+  const places = [
+    ...(inFunction === undefined ? [] : [`function ${inFunction}${name === undefined ? '' : ` ${shown(name)}`}`]),
+    ...(byte === undefined ? [] : [`byte ${byte}`]),
+  ]
+  const reason = places.length === 0 ? message : `${places.join(', ')}: ${message}`
+  return new NitroError('InvalidModule', reason, {
+    details: { reason, function: inFunction ?? null, byte: byte ?? null },
+  })
+}

@@ -1,0 +1,67 @@
+/** A module as a program: each of its methods runs as a whole or not at all, and ends in a result that is the same on every member. */
+import { ByteWriter, NitroError, encodeValueTo, isNitroError } from '../../base/index.ts'
+import type { Wasm } from '../../base/index.ts'
+import { errorResult, okStatus } from '../format/result.ts'
+import type { Runnable, RunPlace } from '../modules/runnable.ts'
+import { programError } from '../user-programs/user-programs.ts'
+import type { ViewTimes } from '../user-programs/transaction.ts'
+import { Folder, Home } from './folder.ts'
+import { Call, Host } from './host.ts'
+import { Instance, Stop } from './instance.ts'
+import type { Sections } from './sections.ts'
+
+export class ModuleProgram implements Runnable {
+  readonly instance: Instance
+  spent = 0
+  failure: string | undefined
+  private readonly host = new Host()
+  private readonly methods: ReadonlyMap<string, () => unknown>
+  private place: RunPlace | undefined
+  private home: Home | undefined
+
+  /** Throws `HostFailed`. */
+  constructor(wasm: Wasm, compiled: object, module: Sections, methods: readonly string[]) {
+    const instance = new Instance(wasm, compiled, { nitro: this.host.functions }, module)
+    this.instance = this.host.instance = instance
+    this.methods = new Map(methods.map((name) => [name, instance.exported(name)]))
+  }
+
+  run(place: RunPlace, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined {
+    const { host, instance } = this
+    const run = this.methods.get(method)
+    if (run === undefined) return undefined
+    if (place !== this.place || this.home === undefined) {
+      this.place = place
+      this.home = new Home(place.name, place.base)
+      host.print = place.print
+    }
+    const folder = new Folder(this.home, times, isQuery)
+    const call = (host.current = new Call(folder, args))
+    let result: Uint8Array
+    this.failure = undefined
+    try {
+      instance.run(run)
+      result = this.resultOf(call, place.base.limits.resultBytes)
+    } catch (thrown) {
+      if (!(thrown instanceof Stop || isNitroError(thrown)) || isNitroError(thrown, 'HostFailed')) throw thrown
+      this.failure = thrown.code
+      result = programError(place.name, method, thrown.code, null)
+    } finally {
+      host.current = undefined
+      instance.wipe()
+      this.spent = instance.spent
+    }
+    folder.view.close()
+    if (this.failure === undefined && folder.changes > 0) folder.view.commit()
+    return result
+  }
+
+  private resultOf({ result }: Call, limit: number): Uint8Array {
+    const writer = new ByteWriter(64)
+    writer.u8(okStatus)
+    encodeValueTo(writer, result)
+    if (writer.length <= limit) return writer.take()
+    this.failure = 'RequestTooLarge'
+    return errorResult(new NitroError('RequestTooLarge', '', { details: { bytes: writer.length, limit } }))
+  }
+}
