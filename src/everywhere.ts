@@ -1,8 +1,9 @@
 /** What programs import alike in Node and in web pages. */
 export { NitroError, errorCodes, isNitroError } from '../base/index.ts'
 export type { ErrorCode, ErrorDetails, Executed, Logger, Metrics, Value } from '../base/index.ts'
-export { ProgramError, defineProgram, recordsOf } from '../execution/index.ts'
+export { ProgramError, defineProgram, deployed, recordsOf } from '../execution/index.ts'
 export type {
+  DeployedCalls,
   LeaseInfo,
   LeaseTransaction,
   LeaseView,

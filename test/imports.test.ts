@@ -80,6 +80,8 @@ const besides = new Set([
   ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
   ...['src/client/bare.ts', 'src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
   ...['execution/format/draw-codec.ts', 'src/store/draws.ts', 'src/replica/draws/index.ts'],
+  ...['execution/format/module-codec.ts', 'execution/wasm/index.ts', 'src/store/deployments.ts'],
+  'src/replica/modules/index.ts',
   // What a runner shares with clients, and users do not get.
   'src/client/members.ts',
   ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
@@ -95,8 +97,9 @@ const besides = new Set([
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */
 const wings: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
-  execution: 'format keys leases sessions sync documents streams draws auth trust user-programs programs machine',
-  'src/replica': 'ports members data commands snapshots raft simplex watch documents draws group',
+  execution:
+    'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs machine',
+  'src/replica': 'ports members data commands snapshots raft simplex watch documents draws modules group',
   'src/runner': 'state plan deploy sources host relay prepare system',
   'src/dashboard': 'parts session data access services overview frame',
   'src/gateway/http': 'known sites dashboard',

@@ -1,4 +1,5 @@
 /** The cluster as operators see it: status, members, leadership, snapshots. */
+import type { Deployments } from './deployments.ts'
 import type { RequestOptions } from './engine.ts'
 
 /** The role of a node at this moment. */
@@ -152,7 +153,7 @@ export interface NodeCard {
 }
 
 /** Operations on the cluster. Every node accepts a change and passes it on to the leader. */
-export interface Admin {
+export interface Admin extends Deployments {
   /** Facts of the node that answers. */
   status(options?: RequestOptions): Promise<NodeStatus>
   members(options?: RequestOptions): Promise<readonly MemberInfo[]>

@@ -36,6 +36,8 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   ValueTooLarge: `spread the value over several keys; ${seeHelp}`,
   RequestTooLarge: tooLarge,
   LimitExceeded: `ask for less at a time, or end what is no longer needed; ${seeHelp}`,
+  InvalidModule: 'build the module as the message says; "program deploy FILE --check" tries it without deploying',
+  HostFailed: "see the node's log: it lacks WebAssembly, memory or addresses (ulimit -v)",
   NotCanonical: seeHelp,
   UnknownProgram: seePrograms,
   UnknownMethod: seePrograms,

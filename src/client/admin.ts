@@ -1,6 +1,15 @@
 /** The Admin interface over calls. The answers of nodes are checked, since a client may be older or newer than the node. */
 import { NitroError } from '../../base/index.ts'
-import type { Admin, HashInfo, MemberInfo, NodeCard, NodeStatus, RequestOptions, WatchList } from '../api/index.ts'
+import type {
+  Admin,
+  Deployments,
+  HashInfo,
+  MemberInfo,
+  NodeCard,
+  NodeStatus,
+  RequestOptions,
+  WatchList,
+} from '../api/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { Calls } from './calls.ts'
 
@@ -10,8 +19,9 @@ export type OpenStream = (
   options: RequestOptions | undefined,
 ) => AsyncIterable<Uint8Array>
 
-export function createAdmin(calls: Calls, openStream: OpenStream): Admin {
+export function createAdmin(calls: Calls, openStream: OpenStream, deployments: Deployments): Admin {
   return {
+    ...deployments,
     async status(options) {
       return checked<NodeStatus>(await calls.read('status', {}, options), statusFields)
     },

@@ -2,6 +2,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
 import { webTransport } from '../../net/index.ts'
+import { lazyDeployments } from '../store/index.ts'
 import { connectBareOn } from './client.ts'
 import type { BareClient } from './client.ts'
 import type { ConnectOptions } from './options.ts'
@@ -12,6 +13,7 @@ export type { BareClient, ConnectOptions }
 /** Encryption and its certificates are the browser's, so nothing of Node's is needed. */
 export const barePlatform: BarePlatform = {
   deviceKeys,
+  deployments: lazyDeployments,
   transport: ({ scheduler, encryption }) => {
     if (encryption === undefined) return webTransport({ scheduler })
     const message = 'web pages have no identity files and choose no certificates: log in as a user, or as a device'

@@ -204,7 +204,7 @@ export class RemoteClient implements BareClient {
     this.auth = createAuth(calls)
     this.trust = createTrust(calls)
     this.identity = settings.identity && clientIdentity(settings.identity)
-    this.admin = createAdmin(this.calls, (method, params, options) => this.stream(method, params, options))
+    this.admin = createAdmin(this.calls, (...args) => this.stream(...args), settings.deployments(engine, common))
   }
 
   /** Runs a request as the logged-in user; without a login, runs the request as it is. */

@@ -1,6 +1,7 @@
 /** Clients in Node. */
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
+import { createDeployments } from '../store/deployments.ts'
 import { createDraws } from '../store/draws.ts'
 import { createStreams } from '../store/streams.ts'
 import { cronOf } from '../sync/cron.ts'
@@ -18,6 +19,7 @@ export const nodePlatform: Platform = {
   cronOf,
   streams: createStreams,
   draws: createDraws,
+  deployments: createDeployments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),
 }

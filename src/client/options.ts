@@ -120,6 +120,7 @@ export interface ClientSettings {
   readonly identity: Identity | undefined
   /** Opens the place where this device keeps documents. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
+  readonly deployments: BarePlatform['deployments']
   readonly ports: ClientPorts
 }
 
@@ -155,6 +156,7 @@ export function checkOptions(options: ConnectOptions, platform: BarePlatform): C
     credentials: credentialsOf(options, platform),
     identity: options.identity,
     storage: storageOf(options, platform),
+    deployments: platform.deployments,
     ports: {
       clock: options.ports?.clock ?? systemClock,
       scheduler,

@@ -1,7 +1,7 @@
 /** What differs between the places where clients run: `node-client.ts` and `web-client.ts` each have one. */
 import type { DeviceKeys, Scheduler } from '../../base/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
-import type { Draws, Engine, EventStreams } from '../api/index.ts'
+import type { Deployments, Draws, Engine, EventStreams } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
@@ -17,6 +17,7 @@ export interface BarePlatform {
   readonly openStorage?: OpenStorage | undefined
   /** The key of the device, beside what else it keeps under this name. Undefined where nothing can be kept. */
   readonly deviceKeys?: (name: string) => DeviceKeys
+  readonly deployments: (engine: Engine, ports: UpdatePorts) => Deployments
   /** Asks several members at once. Undefined in web pages: whoever has sent a page can make it believe anything. */
   readonly agree?: (settings: ClientSettings) => Promise<Agreement>
 }

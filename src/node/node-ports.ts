@@ -1,13 +1,16 @@
 /** What a node takes from outside, by its options. */
 import {
   NitroError,
+  messageOf,
   readOrigin,
   silentLogger,
   silentMetrics,
   systemClock,
   systemRandom,
   systemScheduler,
+  systemWasm,
 } from '../../base/index.ts'
+import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import type { ReplicaPorts } from '../replica/index.ts'
@@ -81,9 +84,30 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     certificates: given.certificates,
     folding: given.folding ?? threadFolding({ scheduler, logger }),
     sharing: given.sharing ?? (async () => (await import('./sharing-thread.ts')).threadSharing({ scheduler, logger })),
+    wasm: given.wasm,
+    print: options.print ?? given.print,
     guard: given.guard ?? (options.checkPrograms === true ? strictMethodGuard : methodGuard),
   }
 }
+
+/** The flags that a node offers. Without WebAssembly, or without the addresses that each of its memories reserves, it leaves one out. */
+export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: ReplicaPorts): readonly number[] {
+  const flags = flagsUpTo(options.flagsUpTo)
+  if (!flags.includes(wasmFlag) || (wasm !== undefined && proven.has(wasm))) return flags
+  try {
+    if (wasm === undefined) throw new Error('this process has no WebAssembly')
+    new wasm.Memory({ initial: 0, maximum: 1 })
+    proven.add(wasm)
+    return flags
+  } catch (error) {
+    logger.warn(
+      { reason: messageOf(error) },
+      `this node can't run deployed programs, and does not offer flag ${wasmFlag}`,
+    )
+    return flags.filter((flag) => flag !== wasmFlag)
+  }
+}
+const proven = new WeakSet<object>()
 
 /**
  * Members that found a cluster together over TLS have to share a secret, or a stranger could be one of them. Throws `InvalidArgument`. A

@@ -2,7 +2,6 @@
  * The Node, which users open. It combines a replica, the listening port, the local engine and the interfaces over that engine.
  */
 import { NitroError, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
-import { flagsUpTo } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type {
   Actor,
@@ -30,6 +29,7 @@ import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
 import { Sessions, createLeases, createPrograms, createStore, holderMs } from '../store/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
+import { createDeployments } from '../store/deployments.ts'
 import { createDraws } from '../store/draws.ts'
 import { createStreams } from '../store/streams.ts'
 import { cronOf } from '../sync/cron.ts'
@@ -47,8 +47,8 @@ import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { Clients } from './clients.ts'
 import { Door } from './door.ts'
-import { checkFounding, encryptionOf, operatorOf, portsOf } from './node-ports.ts'
-import { localAdmin } from './admin/local-admin.ts'
+import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
+import { localAdmin, wholeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
@@ -146,7 +146,7 @@ export async function openNode<const List extends readonly Program[] = readonly 
         checkPrograms: options.checkPrograms,
         consensus: options.consensus,
         operator: options.operator,
-        flags: flagsUpTo(options.flagsUpTo),
+        flags: flagsOf(options, ports),
         limits: options.limits,
         timing: { tickMs, electionTicks: Math.max(3, Math.round((options.electionTimeoutMs ?? 10 * tickMs) / tickMs)) },
         sizes: { ...(options.dataDir === undefined ? memorySizes : {}), ...options.sizes },
@@ -235,7 +235,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     const appliedIndex = (): number | undefined => replica.group?.machine?.appliedIndex
     this.audit = new Audit({ ...ports, member: replica.options.name, streams: this.streams })
     this.acts = new Acts({ logger: ports.logger, audit: this.audit, wallMs: () => clock.wallMs(), appliedIndex })
-    this.admin = localAdmin(this.service, this.acts.ofProcess)
+    this.admin = wholeAdmin(this.service, createDeployments(engine, timing), this.acts.ofProcess)
     this.list = programs
     const asOwner: Engine = {
       ...engine,

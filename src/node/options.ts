@@ -78,6 +78,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    * lacks it. So one member with this option keeps the way back open. Default: all flags that this release knows.
    */
   readonly flagsUpTo?: number | undefined
+  /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */
+  readonly print?: ((text: string, program: string) => void) | undefined
   readonly logger?: Logger | undefined
   readonly metrics?: Metrics | undefined
   /** Answers plain HTTP requests on the same port. */
@@ -122,7 +124,7 @@ const optionNames: Readonly<Record<keyof NodeOptions, true>> = {
   },
   ...{ webSocket: true, tls: true, foundingSecret: true, invite: true, certificateTtlMs: true },
   ...{ certFile: true, keyFile: true, trustedCaFile: true },
-  ...{ allowOrigin: true, companyLogins: true },
+  ...{ allowOrigin: true, companyLogins: true, print: true },
   ...{
     tickMs: true,
     electionTimeoutMs: true,

@@ -310,6 +310,7 @@ export class Replica {
     if (this.ready) return ''
     if (group === undefined) return this.notThereYet().message
     if (group.machine === undefined) return 'waiting for a peer to send its state'
+    if (!group.modules.areReady) return 'preparing the deployed programs'
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
   }
 
@@ -340,7 +341,7 @@ export class Replica {
   get ready(): boolean {
     const { group } = this
     if (group === undefined || this.ending !== undefined) return false
-    return (group.applier.machine?.appliedIndex ?? 0) > 0 && group.leaderId !== 0
+    return (group.applier.machine?.appliedIndex ?? 0) > 0 && group.leaderId !== 0 && group.modules.areReady
   }
 
   /** Resolves at the next change of role, leader, members or readiness. */

@@ -22,9 +22,14 @@ export function prometheusMetrics(): PrometheusMetrics {
   const registry = new Registry()
   const values: Record<string, number> = {}
   const histograms: Record<string, Histogram> = {}
+  const labelled: Record<string, Counter> = {}
   for (const [name, [kind, help]] of Object.entries(metricTable)) {
     if (kind === 'histogram') {
       histograms[name] = new Histogram({ name, help, registers: [registry], buckets: secondsBuckets })
+      continue
+    }
+    if (name.startsWith('nitrostate_program_')) {
+      labelled[name] = new Counter({ name, help, registers: [registry], labelNames: ['program', 'outcome'] })
       continue
     }
     values[name] = 0
@@ -51,8 +56,9 @@ export function prometheusMetrics(): PrometheusMetrics {
   }
   collectDefaultMetrics({ register: registry })
   return {
-    add(name: MetricName, amount = 1) {
-      values[name] = (values[name] ?? 0) + amount
+    add(name: MetricName, amount = 1, labels?: Readonly<Record<string, string>>) {
+      if (labels === undefined) values[name] = (values[name] ?? 0) + amount
+      else labelled[name]?.inc(labels, amount)
     },
     set(name: MetricName, value: number) {
       values[name] = value

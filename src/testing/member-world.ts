@@ -4,7 +4,8 @@ import { provideLedgers } from '../../execution/index.ts'
 import { Documents } from '../documents/index.ts'
 import { Upkeep, again, provideAgain } from '../documents/device/upkeep.ts'
 import * as draws from '../replica/draws/index.ts'
-import { defaultTiming, provideDraws, provideSimplex } from '../replica/index.ts'
+import { defaultTiming, provideDraws, provideModules, provideSimplex } from '../replica/index.ts'
+import * as modules from '../replica/modules/index.ts'
 import * as simplex from '../replica/simplex/index.ts'
 import { provideDocuments } from '../store/index.ts'
 import { smallSizes } from './cluster-options.ts'
@@ -53,6 +54,7 @@ export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWo
   provideAgain(again)
   provideSimplex(simplex)
   provideDraws(draws)
+  provideModules(modules)
   return {
     time,
     network,

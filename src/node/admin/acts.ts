@@ -1,7 +1,15 @@
 /** Tells who has changed users, permissions, invites, members or encryption, and who was refused. */
 import { text } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import { authMethods, builtins, trustMethods } from '../../../execution/index.ts'
+import {
+  authMethods,
+  builtins,
+  deployedName,
+  moduleFields,
+  moduleMethods,
+  trustMethods,
+} from '../../../execution/index.ts'
+import type { CommandHeader } from '../../../execution/index.ts'
 import type { Act, Actor, Deed } from '../../api/index.ts'
 import type { CallParams } from '../../wire/index.ts'
 
@@ -51,12 +59,23 @@ const named = (program: string, methods: Readonly<Record<string, number>>): Read
 const commands: ReadonlyMap<number, ReadonlyMap<number, string>> = new Map([
   [builtins.auth, named('auth', authMethods)],
   [builtins.trust, named('trust', trustMethods)],
+  [builtins.modules, named('modules', moduleMethods)],
 ])
 
-/** The act that a command is which a client has encoded itself. Its arguments may hold secrets, so they are not looked at. */
-export function deedOfCommand(program: number, method: number): Deed | undefined {
+/** The act that a command is which a client has encoded itself. Its arguments may hold secrets: only a program's name is taken. */
+export function deedOfCommand(command: Uint8Array, { program, method, argsAt }: CommandHeader): Deed | undefined {
   const act = commands.get(program)?.get(method)
-  return act === undefined ? undefined : { act, object: '' }
+  if (act === undefined) return undefined
+  return { act, object: program === builtins.modules ? programNamed(command.subarray(argsAt)) : '' }
+}
+
+function programNamed(args: Uint8Array): string {
+  try {
+    return deployedName(moduleFields(args).text('name'))
+  } catch {
+    // The command is refused for it.
+    return ''
+  }
 }
 
 /** Does something for somebody who is known, and tells of it if it is an administrative act. */

@@ -1,13 +1,29 @@
 /** The Admin interface of a node in this process. */
 import { NitroError } from '../../../base/index.ts'
-import type { Admin, RequestOptions } from '../../api/index.ts'
+import type { Admin, Deployments, RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { deedOf, untold } from './acts.ts'
 import type { During } from './acts.ts'
 import type { AdminService } from './admin-service.ts'
 
-/** An {@link Admin} that asks `service` directly; changes still go through the leader. */
-export function localAdmin(service: AdminService, during: During = untold): Admin {
+/** What is done by calls and not by commands. */
+export type ClusterAdmin = Omit<Admin, keyof Deployments>
+
+/** The {@link Admin} of a node's own process. */
+export function wholeAdmin(service: AdminService, deployments: Deployments, during: During): Admin {
+  const told = <T>(method: string, name: string, work: () => Promise<T>): Promise<T> =>
+    during({ act: `modules.${method}`, object: typeof name === 'string' ? name : '' }, work)
+  return {
+    ...localAdmin(service, during),
+    ...deployments,
+    deployProgram: (name, ...rest) => told('deploy', name, () => deployments.deployProgram(name, ...rest)),
+    rollbackProgram: (name, options) => told('rollback', name, () => deployments.rollbackProgram(name, options)),
+    removeProgram: (name, options) => told('remove', name, () => deployments.removeProgram(name, options)),
+  }
+}
+
+/** Asks `service` directly; changes still go through the leader. */
+export function localAdmin(service: AdminService, during: During = untold): ClusterAdmin {
   const change = async (method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> => {
     options?.signal?.throwIfAborted()
     const { timeoutMs } = options ?? {}

@@ -1,5 +1,5 @@
 /** Operations on the cluster on behalf of a user. Most of them need the user to be root. */
-import type { Admin } from '../../api/index.ts'
+import type { ClusterAdmin } from '../admin/local-admin.ts'
 
 /** What a call needs while permissions are in force: nothing, any logged-in user, or root. */
 export type Needed = 'nobody' | 'user' | 'root'
@@ -24,7 +24,7 @@ export function neededFor(method: string): Needed {
 }
 
 /** The same operations, each with a call of `check` before it. `check` throws to refuse the operation. */
-export function guardedAdmin(admin: Admin, check: (needed: Needed) => void): Admin {
+export function guardedAdmin(admin: ClusterAdmin, check: (needed: Needed) => void): ClusterAdmin {
   const guarded = <T>(work: () => Promise<T>, needed: Needed = 'root'): Promise<T> => {
     try {
       check(needed)

@@ -157,7 +157,7 @@ export class ConnectionLogin {
     } catch (error) {
       return error as NitroError
     }
-    this.deed = deedOfCommand(header.program, header.method)
+    this.deed = deedOfCommand(command, header)
     if (isNamed) {
       const refusal = this.wrongCaller(command, header)
       if (refusal !== undefined) return refusal

@@ -19,9 +19,11 @@ import type {
 } from '../../api/index.ts'
 import { createLeases, createPrograms, createStore } from '../../store/index.ts'
 import type { UpdatePorts } from '../../store/index.ts'
+import { createDeployments } from '../../store/deployments.ts'
 import { createDraws } from '../../store/draws.ts'
 import { createStreams } from '../../store/streams.ts'
 import type { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
+import type { ClusterAdmin } from '../admin/local-admin.ts'
 import { guardedAdmin } from './guarded-admin.ts'
 import type { LocalAuth } from './node-auth.ts'
 
@@ -47,7 +49,7 @@ export interface NodeForOptions<List extends readonly Program[]> {
   readonly watches: WatchSession
   readonly timing: UpdatePorts
   readonly session: OpenSession
-  readonly admin: Admin
+  readonly admin: ClusterAdmin
   readonly sync: (engine: Engine) => Sync
   readonly programs: List | undefined
 }
@@ -90,8 +92,11 @@ export class ActingNode<List extends readonly Program[]> implements NodeFor<List
   }
 
   get admin(): Admin {
-    const { admin, auth, principal } = this.options
-    return this.part('admin', () => guardedAdmin(admin, (needed) => auth.require(needed, principal)))
+    const { admin, auth, principal, timing } = this.options
+    return this.part('admin', () => ({
+      ...guardedAdmin(admin, (needed) => auth.require(needed, principal)),
+      ...createDeployments(this.engine, timing),
+    }))
   }
 
   get auth(): Auth {

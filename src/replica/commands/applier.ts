@@ -11,7 +11,7 @@
 import { NitroError, assert } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
-import { answerBytes } from '../../../execution/index.ts'
+import { answerBytes, readEntryHeader } from '../../../execution/index.ts'
 import type { Answer, Machine, Trust } from '../../../execution/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
 import { loadLedgers } from './ledgers.ts'
@@ -108,7 +108,7 @@ export class Applier {
     return rests
   }
 
-  /** Goes on after `mustWait` or after a machine arrived. */
+  /** Goes on after `mustWait`, or after a machine arrived or a module became ready. */
   resume(): void {
     if (!this.scheduled) this.run()
   }
@@ -176,6 +176,7 @@ export class Applier {
         if (this.open === undefined && this.events.mustWait()) return
         const entry = run.entries[this.position] as Entry
         if (entry.index <= machine.appliedIndex) this.pass(entry)
+        else if (this.open === undefined && awaitsModule(machine, entry)) return
         else if (!this.applyEntry(machine, entry, run, untilMs)) return this.schedule()
         this.position++
         if (this.machine !== machine) break
@@ -213,8 +214,11 @@ export class Applier {
       machine.startEntry(entry.index, entry.term, entry.data, batch !== undefined || isOwn === true)
       this.open = { batch, done: 0 }
     }
+    const { modules } = machine
     for (let sinceLook = 1; machine.step(this.sink); sinceLook++) {
-      if (sinceLook % commandsPerLook === 0 && this.clock.monotonicMs() >= untilMs) return false
+      if (sinceLook % commandsPerLook !== 0 && !modules.hasRun) continue
+      modules.hasRun = false
+      if (this.clock.monotonicMs() >= untilMs) return false
     }
     if (machine.awaitsLedgers) {
       loadLedgers((error) => this.events.failed(error))
@@ -226,4 +230,10 @@ export class Applier {
     this.events.applied(entry)
     return true
   }
+}
+
+/** Whether a module is not ready that the entry could call. Throws what `startEntry` would for bytes that are no entry. */
+function awaitsModule({ logTime, modules }: Machine, { data, type }: Entry): boolean {
+  if (modules.unprepared.length === 0 || type !== 'normal' || data.length === 0) return false
+  return modules.lateFor(Math.max(logTime, readEntryHeader(data).logTime))
 }

@@ -11,7 +11,9 @@ import {
   datedOpen,
   drawsFlag,
   flagOfProgram,
+  moduleMethods,
   streamsFlag,
+  wasmFlag,
 } from '../../../execution/index.ts'
 import type { Caller, CommandHeader } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
@@ -36,12 +38,25 @@ export interface DrawsIntake {
   ): CommandOwner
 }
 
+/** What deployed programs need of commands and queries on their way in. Whoever is given an owner tells it of the outcome. */
+export interface ModulesIntake {
+  /** Checks the module of a deploy, and then queues the command. */
+  deploy(command: Uint8Array, owner: CommandOwner, tag: number): void
+  /** Checks a module, and answers. */
+  check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): void
+  /** At the leader: whether a call has to wait for its program's share of time, and will be queued then. */
+  holds(name: string, command: Uint8Array, owner: CommandOwner, tag: number): boolean
+  /** Lets a query run when its module is ready, and its program has time. */
+  query(name: string, waiter: { run(): void; fail(error: NitroError): void }): void
+}
+
 export interface IntakeOptions {
   readonly standing: Standing
   readonly proposals: Proposals
   readonly reads: ReadBarrier
   readonly ports: ReplicaPorts
   readonly draws: DrawsIntake
+  readonly modules: ModulesIntake
   /** Programs that this cluster can't have. */
   readonly impossible: ReadonlySet<string>
   /** Whether a member is known to lack a flag. */
@@ -115,18 +130,23 @@ export class Intake {
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     const { proposals, standing, wake } = this.options
     if (standing.halted) return owner.failed(tag, stopping())
-    if (!this.admit(command, owner, tag)) return
+    if (!this.admit(command, owner, tag, false)) return
     const uses = standing.machine?.sessionUses
     proposals.submit(uses === undefined ? command : datedOpen(command, uses), owner, tag)
     wake()
   }
 
-  /** Whether a command may come into the log; if not, its owner is told. An entry that the machine could not read would halt every node. */
-  admit(command: Uint8Array, owner: CommandOwner, tag: number): boolean {
+  /**
+   * Whether a command may come into the log at once; if not, it is queued later or its owner is told. An entry that the machine could not
+   * read would halt every node. `isPassedOn`: another member has admitted it.
+   */
+  admit(command: Uint8Array, owner: CommandOwner, tag: number, isPassedOn = true): boolean {
     try {
       const header = this.check(command)
-      if (header.program === 0) this.refuseAwaited(command, header)
-      return true
+      if (header.program === 0) return this.admitNamed(command, header, owner, tag)
+      if (header.program !== builtins.modules || header.method !== moduleMethods.deploy || isPassedOn) return true
+      this.options.modules.deploy(command, owner, tag)
+      return false
     } catch (error) {
       if (!isNitroError(error)) throw error
       owner.failed(tag, error)
@@ -152,13 +172,15 @@ export class Intake {
   }
 
   /** Refuses, as retryable, a program of which no version is in force yet: it may be in force in a moment, so `unknown` would mislead. */
-  private refuseAwaited(command: Uint8Array, { nameAt, nameEnd }: CommandHeader): void {
-    const { machine } = this.options.standing
+  private admitNamed(command: Uint8Array, header: CommandHeader, owner: CommandOwner, tag: number): boolean {
+    const { isLeader, machine } = this.options.standing
     if (machine === undefined) throw repairing()
-    const { activation } = machine
-    if (!activation.offersMore) return
-    const name = latin1(command, nameAt, nameEnd)
+    const { activation, modules } = machine
+    if (!activation.offersMore && modules.count === 0) return true
+    const name = latin1(command, header.nameAt, header.nameEnd)
+    if (modules.has(name)) return !isLeader || !this.options.modules.holds(name, command, owner, tag)
     if (activation.awaits(name)) throw notActive(name)
+    return true
   }
 
   /** Refuses what a flag brings until it is on: members of a release that lacks the flag would halt at such a command. */
@@ -213,13 +235,29 @@ export class Intake {
       owner.whenRoom(() => this.answer(program, method, args, owner, tag, caller))
       return
     }
+    const { machine } = this.options.standing
+    if (machine?.modules.has(program) === true) {
+      const run = (): void =>
+        this[owner.isFull === true ? 'answer' : 'answerNow'](program, method, args, owner, tag, caller)
+      this.options.modules.query(program, { run, fail: (error) => owner.failed(tag, error) })
+    } else if (program === 'nitro modules' && machine?.activation.flagOn(wasmFlag) === false) {
+      owner.failed(tag, this.unflagged(wasmFlag, 'modules'))
+    } else if (program === 'nitro modules' && method === 'check') this.options.modules.check(args, caller, owner, tag)
+    else if (machine?.activation.awaits(program) === true) owner.failed(tag, notActive(program))
+    else this.answerNow(program, method, args, owner, tag, caller)
+  }
+
+  private answerNow(
+    program: string,
+    method: string,
+    args: Uint8Array,
+    owner: CommandOwner,
+    tag: number,
+    caller: Caller,
+  ): void {
     const { halted, machine } = this.options.standing
     if (halted) return owner.failed(tag, stopping())
-    if (machine === undefined) {
-      owner.failed(tag, repairing())
-      return
-    }
-    if (machine.activation.awaits(program)) return owner.failed(tag, notActive(program))
+    if (machine === undefined) return owner.failed(tag, repairing())
     this.options.ports.metrics.add('nitrostate_server_reads_total')
     const result = machine.query(program, method, args, this.options.now(), caller)
     if (machine.damage === undefined) {

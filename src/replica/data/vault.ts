@@ -125,13 +125,9 @@ export class Vault {
     const { consensus, programs, flags, checkPrograms, limits, sizes } = this.options
     const { capacity, streamSizes } = sizes
     return new Machine({
-      programs,
-      flags,
-      limits,
-      checkPrograms,
-      capacity,
-      streamSizes,
+      ...{ programs, flags, limits, checkPrograms, capacity, streamSizes },
       guard: this.ports.guard,
+      print: this.ports.print,
       readBlock,
       lendsAnswers: true,
       ...(consensus === 'bft' ? { leaseGraceMs, opensOnce: true } : {}),

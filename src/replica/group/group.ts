@@ -13,6 +13,8 @@ import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
 import { Folds } from '../documents/folds.ts'
 import { documentsOf } from '../documents/machine-documents.ts'
 import { MemberDraws } from '../draws/member-draws.ts'
+import { modulesOf } from '../modules/member-modules.ts'
+import type { MemberModules } from '../modules/member-modules.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -49,6 +51,7 @@ export class Group implements Standing {
   /** Undefined without a port that folds. */
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
+  readonly modules: MemberModules
   readonly peers: Peers
   readonly parts: GroupParts
   private readonly options: GroupOptions
@@ -139,8 +142,10 @@ export class Group implements Standing {
       barrier: (waiter) => this.barrier(waiter),
       damaged: (error) => this.fail(error),
     })
+    this.modules = modulesOf(this, ports, { changed: () => this.changed(), failed: (error) => this.fail(error) })
     this.intake = new Intake({
       ...{ standing: this, proposals: this.proposals, reads: this.reads, draws: this.draws, ports },
+      modules: this.modules,
       impossible: this.ordering.impossible,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
       now: () => this.ordering.now(),
@@ -172,6 +177,7 @@ export class Group implements Standing {
   /** Begins to take part. */
   start(): void {
     this.ordering.start()
+    this.modules.review()
     if (this.applier.machine === undefined) this.snapshots.fetch(this.parts.position.index)
   }
 
@@ -255,6 +261,7 @@ export class Group implements Standing {
     this.snapshots.tick()
     this.folds?.tick()
     this.draws.tick()
+    this.modules.tick()
     if (this.applier.tick()) this.parts.log.rest()
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
     if (this.ordering.reachesLeader) this.leaderlessSinceMs = ports.clock.monotonicMs()
@@ -300,6 +307,7 @@ export class Group implements Standing {
     this.watches.wake()
     this.folds?.applied(entry.index)
     this.draws.applied()
+    this.modules.review()
     const { active } = machine.activation
     if (machine.trust.version === this.trustVersion && active === this.active) return
     this.trustVersion = machine.trust.version
@@ -315,6 +323,7 @@ export class Group implements Standing {
     this.ordering.jumped(machine, repaired)
     this.options.ports.observer?.loaded(machine)
     this.proposals.jumpedTo(index, term)
+    this.modules.review()
     this.applier.resume()
     this.reads.applied()
     this.watches.wake()
@@ -370,6 +379,7 @@ export class Group implements Standing {
     this.ordering.failChanges(closed)
     this.watches.stop(closed)
     this.folds?.stop()
+    this.modules.stop()
     this.changed()
   }
 

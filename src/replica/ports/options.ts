@@ -105,7 +105,8 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     bad('logSegmentBytes', 'must be a multiple of 512 from 1,024 on')
   }
   // Refused here, before a directory is locked.
-  manifestOf(settings.programs ?? [], settings.limits)
+  const programs = (settings.programs ?? []).filter((program) => program?.isDeployed !== true)
+  manifestOf(programs, settings.limits)
   return {
     name,
     dataDir: settings.dataDir,
@@ -117,7 +118,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     target: settings.learner === true ? 'learner' : 'voter',
     consensus: settings.consensus ?? 'raft',
     operator: operatorKey(settings),
-    programs: settings.programs ?? [],
+    programs,
     flags: settings.consensus === 'bft' ? bftFlags(settings.flags) : settings.flags,
     checkPrograms: settings.checkPrograms === true,
     limits: settings.limits ?? {},

@@ -12,6 +12,7 @@ import type {
   Scheduler,
   Secrets,
   Sharing,
+  Wasm,
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
 import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
@@ -72,6 +73,10 @@ export interface ReplicaPorts {
   readonly folding?: Folding | undefined
   /** Gives the mathematics of draws, when the cluster first has to do with them. Without it this member takes no part. */
   readonly sharing?: (() => Promise<Sharing>) | undefined
+  /** Compiles and runs deployed programs. Default: the platform's. */
+  readonly wasm?: Wasm | undefined
+  /** Gets what deployed programs print. */
+  readonly print?: ((text: string, program: string) => void) | undefined
   /** Keeps program methods away from everything that differs between nodes. */
   readonly guard?: MethodGuard | undefined
 }

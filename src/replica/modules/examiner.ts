@@ -1,0 +1,80 @@
+/** What the node that is asked does with a module before the log: it makes sure that the caller may deploy it, and that it runs. */
+import { NitroError, concatBytes, encodeValue } from '../../../base/index.ts'
+import {
+  CommandHeader,
+  callerOf,
+  decodeCommandHeader,
+  inCode,
+  okResult,
+  anonymous,
+  deployedName,
+  moduleFields,
+  moduleLimits,
+} from '../../../execution/index.ts'
+import type { Caller } from '../../../execution/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { ModulesOptions } from './options.ts'
+import { stopping } from './workshop.ts'
+import type { Workshop } from './workshop.ts'
+
+/** Modules that wait here; one is examined at a time. */
+const waitingMax = 16
+/** Other members get so many times as long to prepare a module as this one took, and at least `delayMsLeast`. */
+const delayFactor = 5
+const delayMsLeast = 1_000
+
+type Examined = {
+  readonly name: string
+  readonly module: Uint8Array
+  readonly methods: readonly string[]
+  readonly delayMs: number
+}
+
+export class Examiner {
+  private readonly options: ModulesOptions
+  private readonly workshop: Workshop
+  private last: Promise<unknown> = Promise.resolve()
+  private waiting = 0
+
+  constructor(options: ModulesOptions, workshop: Workshop) {
+    this.options = options
+    this.workshop = workshop
+  }
+
+  /** Passes a deploy on with the arguments that the machine takes. Rejects, and then the owner has not been told. */
+  async deploy(command: Uint8Array, owner: CommandOwner, tag: number): Promise<void> {
+    const header = new CommandHeader()
+    decodeCommandHeader(command, 0, command.length, header)
+    const caller = header.callerAt < 0 ? anonymous : callerOf(command, header)
+    const examined = await this.examined(command.subarray(header.argsAt), caller)
+    this.options.propose(concatBytes([command.subarray(0, header.argsAt), encodeValue(examined)]), owner, tag)
+  }
+
+  /** Answers what a deploy would find. Rejects as {@link deploy}. */
+  async check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): Promise<void> {
+    const { methods, module } = await this.examined(args, caller)
+    owner.completed(tag, okResult(encodeValue({ bytes: module.length, methods })))
+  }
+
+  private async examined(args: Uint8Array, caller: Caller): Promise<Examined> {
+    const { isAlone, ports, standing } = this.options
+    const { machine } = standing
+    if (machine === undefined) throw new NitroError('Unavailable', 'this node is repairing its state')
+    const fields = moduleFields(args)
+    const name = deployedName(fields.text('name'))
+    machine.gate.deployment(caller, name)
+    if (machine.activation.offer.programs.some((one) => one.name === name)) throw inCode(name)
+    if (this.waiting >= waitingMax) throw new NitroError('Overloaded', `${waitingMax} modules are already waiting`)
+    this.waiting++
+    const work = this.last.then(async () => {
+      const startedMs = ports.clock.monotonicMs()
+      const found = await this.workshop.examined(fields.bytes('module'))
+      const wantedMs = Math.max(delayMsLeast, Math.ceil(delayFactor * (ports.clock.monotonicMs() - startedMs)))
+      return { ...found, name, delayMs: isAlone() ? 1 : Math.min(wantedMs, moduleLimits.delayMs) }
+    })
+    this.last = work.catch(() => undefined).then(() => this.waiting--)
+    const examined = await work
+    if (standing.halted) throw stopping()
+    return examined
+  }
+}

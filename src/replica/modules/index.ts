@@ -1,0 +1,91 @@
+/** A member's part in deployed programs, once it has met a module: keeps the modules of its state ready, and watches their calls. */
+import { isNitroError } from '../../../base/index.ts'
+import type { Machine, ModuleWatcher } from '../../../execution/index.ts'
+import { Examiner } from './examiner.ts'
+import type { ModulesOptions } from './options.ts'
+import { Share } from './share.ts'
+import { Tally } from './tally.ts'
+import { Workshop } from './workshop.ts'
+
+export class Deployed implements ModuleWatcher {
+  readonly examiner: Examiner
+  readonly share: Share
+  private readonly options: ModulesOptions
+  private readonly workshop: Workshop
+  private readonly tally = new Tally()
+  private isPreparing = false
+  private beganMs = 0
+  /** Commands for deployed programs, and all others, that have been applied. */
+  private calls = 0
+  private others = 0
+
+  constructor(options: ModulesOptions) {
+    this.options = options
+    this.workshop = new Workshop(options)
+    this.examiner = new Examiner(options, this.workshop)
+    this.share = new Share(options, (name) => this.tally.refused(name))
+  }
+
+  seen(name: string): void {
+    this.calls++
+    this.share.seen(name)
+  }
+
+  began(): void {
+    this.beganMs = this.options.ports.clock.monotonicMs()
+  }
+
+  ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean): void {
+    const tookMs = this.options.ports.clock.monotonicMs() - this.beganMs
+    this.share.spent(name, tookMs, fuel, isQuery)
+    this.tally.ran(name, tookMs, fuel, failure)
+  }
+
+  /** Begins to prepare what the present state lacks. */
+  review(): void {
+    const { machine } = this.options.standing
+    if (machine === undefined) return
+    machine.modules.watcher = this
+    if (this.isPreparing || machine.modules.unprepared.length === 0) return
+    this.isPreparing = true
+    this.prepare(machine).then(
+      () => this.prepared(),
+      (error: unknown) => this.prepared(error),
+    )
+  }
+
+  private async prepare({ modules }: Machine): Promise<void> {
+    const [version] = modules.unprepared
+    if (version === undefined) return
+    const { name: program, origin } = version
+    const runnable = await this.workshop.prepared(modules.versions.moduleOf(version)).catch((error: unknown) => {
+      if (!isNitroError(error, 'InvalidModule')) throw error
+      this.options.ports.logger.warn({ program, version: origin, reason: error.message }, 'a stored module is invalid')
+      return null
+    })
+    modules.provide(version, runnable)
+  }
+
+  private prepared(error?: unknown): void {
+    const { failed, prepared, standing } = this.options
+    this.isPreparing = false
+    if (standing.halted) return
+    if (error !== undefined) return failed(error)
+    this.review()
+    this.share.wake()
+    prepared()
+  }
+
+  tick(): void {
+    const { commands, ports, standing } = this.options
+    if (commands() - this.calls > this.others) this.share.inCompany()
+    this.others = commands() - this.calls
+    this.share.tick()
+    this.tally.tell(ports.metrics)
+    ports.metrics.set('nitrostate_store_deployed_programs', standing.machine?.modules.count ?? 0)
+  }
+
+  stop(): void {
+    this.share.stop()
+  }
+}

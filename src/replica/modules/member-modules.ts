@@ -1,0 +1,118 @@
+/** A member's part in deployed programs, as the group sees it. Its code is loaded when the member first meets a module. */
+import { asNitroError } from '../../../base/index.ts'
+import type { Caller } from '../../../execution/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { Applier } from '../commands/applier.ts'
+import type { ModulesIntake } from '../commands/intake.ts'
+import type { Ordering } from '../commands/ordering.ts'
+import type { Proposals } from '../commands/proposals.ts'
+import type { Standing } from '../members/standing.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+import type { Deployed } from './index.ts'
+import type { ModulesOptions, Waiter } from './options.ts'
+
+type ModulesCode = typeof import('./index.ts')
+
+let provided: ModulesCode | undefined
+
+/** Gives the code at once: loading it takes real time, which a simulation does not wait for. */
+export function provideModules(code: ModulesCode): void {
+  provided = code
+}
+
+/** The parts of a member that its modules work with. */
+interface Member extends Standing {
+  readonly applier: Applier
+  readonly ordering: Ordering
+  readonly proposals: Proposals
+}
+
+/** `changed`: the member may have become ready. */
+export function modulesOf(
+  member: Member,
+  ports: ReplicaPorts,
+  { changed, failed }: Pick<ModulesOptions, 'failed'> & { readonly changed: () => void },
+): MemberModules {
+  return new MemberModules({
+    ...{ standing: member, ports, failed },
+    isAlone: () => member.ordering.configuration.members.length === 1,
+    commands: () => member.applier.commands,
+    propose: (command, owner, tag) => {
+      member.proposals.submit(command, owner, tag)
+      member.ordering.wake()
+    },
+    prepared: () => {
+      member.applier.resume()
+      changed()
+    },
+  })
+}
+
+export class MemberModules implements ModulesIntake {
+  private readonly options: ModulesOptions
+  private loading: Promise<Deployed> | undefined
+  private deployed: Deployed | undefined
+
+  constructor(options: ModulesOptions) {
+    this.options = options
+  }
+
+  /** Whether the modules of the state that this member was started with, or was sent, are ready. */
+  get areReady(): boolean {
+    const { machine } = this.options.standing
+    return machine === undefined || !machine.modules.lateFor(machine.logTime)
+  }
+
+  private async load(): Promise<Deployed> {
+    const { Deployed } = provided ?? (await import('./index.ts'))
+    const deployed = (this.deployed = new Deployed(this.options))
+    if (this.options.standing.halted) deployed.stop()
+    else deployed.review()
+    return deployed
+  }
+
+  private use(work: (deployed: Deployed) => void, failed: (error: unknown) => void): void {
+    if (this.deployed === undefined) (this.loading ??= this.load()).then(work).catch(failed)
+    else work(this.deployed)
+  }
+
+  /** To be called after each entry, and when another state is in place. */
+  review(): void {
+    if (this.deployed !== undefined) this.deployed.review()
+    else if (this.loading === undefined && (this.options.standing.machine?.modules.count ?? 0) > 0) {
+      this.use(() => undefined, this.options.failed)
+    }
+  }
+
+  tick(): void {
+    this.deployed?.tick()
+  }
+
+  deploy(command: Uint8Array, owner: CommandOwner, tag: number): void {
+    const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
+    this.use(({ examiner }) => void examiner.deploy(command, owner, tag).catch(failed), failed)
+  }
+
+  check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): void {
+    const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
+    this.use(({ examiner }) => void examiner.check(args, caller, owner, tag).catch(failed), failed)
+  }
+
+  holds(name: string, command: Uint8Array, owner: CommandOwner, tag: number): boolean {
+    if (this.deployed === undefined || this.deployed.share.passes(name)) return false
+    const run = (): void => this.options.propose(command, owner, tag)
+    this.deployed.share.queue(name, 'calls', { run, fail: (error) => owner.failed(tag, error) })
+    return true
+  }
+
+  query(name: string, waiter: Waiter): void {
+    this.use(
+      ({ share }) => share.query(name, waiter),
+      (error) => waiter.fail(asNitroError(error)),
+    )
+  }
+
+  stop(): void {
+    this.deployed?.stop()
+  }
+}

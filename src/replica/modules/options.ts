@@ -1,0 +1,26 @@
+/** What deployed programs need of their member. */
+import type { NitroError } from '../../../base/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { Standing } from '../members/standing.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+
+export interface ModulesOptions {
+  readonly standing: Standing
+  readonly ports: ReplicaPorts
+  /** Whether the cluster has no other member. */
+  readonly isAlone: () => boolean
+  /** How many commands this process has applied. */
+  readonly commands: () => number
+  /** Queues a command that was admitted before. */
+  readonly propose: (command: Uint8Array, owner: CommandOwner, tag: number) => void
+  /** One more module is ready. */
+  readonly prepared: () => void
+  /** This member can't go on as it is. */
+  readonly failed: (error: unknown) => void
+}
+
+/** Something that waits for its turn. Exactly one of the methods is called. */
+export interface Waiter {
+  run(): void
+  fail(error: NitroError): void
+}

@@ -1,0 +1,210 @@
+/**
+ * The share of a member's time that deployed programs get: half, and a sixth while other commands come.
+ *
+ * What a call takes beyond `freeMs` is a debt of its program, and the programs in debt pay off at equal parts of the share. The leader
+ * lets only so many calls of a program into the log as fit into `burstMs` beside its debt, by what its last calls took; every member
+ * does the same with queries. The others wait here, and get `Overloaded` after a second.
+ */
+import { NitroError } from '../../../base/index.ts'
+import type { Timer } from '../../../base/index.ts'
+import { moduleLimits } from '../../../execution/index.ts'
+import type { ModulesOptions, Waiter } from './options.ts'
+import { stopping } from './workshop.ts'
+
+const shares = { alone: 1 / 2, inCompany: 1 / 6 } as const
+/** For so long after another command, programs have company. */
+const companyMs = 500
+/** What any other command may take, too. */
+const freeMs = 0.01
+const burstMs = 5
+/** A measured time counts only within what its fuel can take: the process may have been interrupted, or the clock may be virtual. */
+const msPerFuel = { least: 0.1e-6, most: 20e-6 } as const
+/** With each cheaper call, the estimate falls to this part. */
+const decay = 0.9
+const waitMsMax = 1_000
+const waitingMax = 10_000
+/** Queries run for this long in one turn. */
+const sliceMs = 5
+
+type Kind = 'calls' | 'queries'
+
+class Account {
+  debtMs = 0
+  /** What a call is expected to take beyond `freeMs`, and its fuel. Until one has run, calls go one at a time. */
+  costMs = Infinity
+  fuel = 0
+  /** Calls that were let into the log and have not come out yet, and when the last one went in. */
+  underWay = 0
+  sentMs = 0
+  readonly waiting: Record<Kind, (Waiter & { readonly untilMs: number })[]> = { calls: [], queries: [] }
+  /** Calls and queries take turns. */
+  first: Kind = 'calls'
+
+  get takesCall(): boolean {
+    if (this.debtMs >= burstMs) return false
+    const count = this.underWay + 1
+    return count === 1 || (this.debtMs + count * this.costMs <= burstMs && count * this.fuel <= moduleLimits.entryFuel)
+  }
+
+  get isWaitedFor(): boolean {
+    return this.waiting.calls.length + this.waiting.queries.length > 0
+  }
+}
+
+export class Share {
+  private readonly options: ModulesOptions
+  private readonly accounts = new Map<string, Account>()
+  private readonly refused: (name: string) => void
+  private paidMs = 0
+  private companyUntilMs = 0
+  private timer: Timer | undefined
+  private isPlanned = false
+  /** What queries have taken since the last turn of {@link serve}. */
+  private queriesMs = 0
+
+  /** `refused` hears of each call or query that has waited in vain. */
+  constructor(options: ModulesOptions, refused: (name: string) => void) {
+    this.options = options
+    this.refused = refused
+  }
+
+  private get nowMs(): number {
+    return this.options.ports.clock.monotonicMs()
+  }
+
+  private accountOf(name: string): Account {
+    let account = this.accounts.get(name)
+    if (account === undefined) this.accounts.set(name, (account = new Account()))
+    return account
+  }
+
+  /** Whether a call may go into the log at once; it is counted as under way then. */
+  passes(name: string): boolean {
+    const account = this.accountOf(name)
+    if (account.waiting.calls.length > 0 || !account.takesCall) return false
+    if (account.underWay++ === 0) account.sentMs = this.nowMs
+    return true
+  }
+
+  /** Runs a query at once if it may. */
+  query(name: string, waiter: Waiter): void {
+    const account = this.accountOf(name)
+    if (account.waiting.queries.length === 0 && this.takesQuery(account)) waiter.run()
+    else this.queue(name, 'queries', waiter)
+  }
+
+  private takesQuery({ debtMs }: Account): boolean {
+    const { machine } = this.options.standing
+    return debtMs < burstMs && this.queriesMs < sliceMs && machine?.modules.lateFor(machine.logTime) !== true
+  }
+
+  queue(name: string, kind: Kind, waiter: Waiter): void {
+    if (this.options.standing.halted) return waiter.fail(stopping())
+    const waiting = this.accountOf(name).waiting[kind]
+    if (waiting.length >= waitingMax) return this.refuse(name, waiter)
+    waiting.push({ ...waiter, untilMs: this.nowMs + waitMsMax })
+    this.wake()
+  }
+
+  private refuse(name: string, waiter: Waiter): void {
+    this.refused(name)
+    const details = { program: name }
+    waiter.fail(new NitroError('Overloaded', `${name} has used up its share of time`, { details }))
+  }
+
+  /** A call has come out of the log. */
+  seen(name: string): void {
+    const account = this.accountOf(name)
+    if (account.underWay > 0) account.underWay--
+    if (account.waiting.calls.length > 0) this.wake()
+  }
+
+  /** Commands of others have been applied. */
+  inCompany(): void {
+    this.companyUntilMs = this.nowMs + companyMs
+  }
+
+  /** A call or a query has run. */
+  spent(name: string, tookMs: number, fuel: number, isQuery: boolean): void {
+    const account = this.accountOf(name)
+    const countedMs = Math.min(Math.max(tookMs, fuel * msPerFuel.least), fuel * msPerFuel.most)
+    const costMs = Math.max(0, countedMs - freeMs)
+    if (costMs > 0 && account.debtMs === 0) this.payOff()
+    account.debtMs += costMs
+    if (isQuery) this.queriesMs += countedMs
+    else {
+      account.costMs = account.costMs === Infinity ? costMs : Math.max(costMs, decay * account.costMs)
+      account.fuel = Math.max(fuel, decay * account.fuel)
+      account.sentMs = this.paidMs
+    }
+  }
+
+  /** Gives the part of the share that each program in debt has. */
+  private payOff(): number {
+    const { nowMs } = this
+    const debtors = [...this.accounts.values()].filter(({ debtMs }) => debtMs > 0)
+    const part = (nowMs < this.companyUntilMs ? shares.inCompany : shares.alone) / Math.max(1, debtors.length)
+    for (const account of debtors) account.debtMs = Math.max(0, account.debtMs - part * (nowMs - this.paidMs))
+    this.paidMs = nowMs
+    return part
+  }
+
+  /** Serves those who wait, at the end of the turn. */
+  wake(): void {
+    if (this.isPlanned) return
+    this.isPlanned = true
+    this.options.ports.scheduler.endOfTurn(() => {
+      this.isPlanned = false
+      this.serve()
+    })
+  }
+
+  private serve(): void {
+    const part = this.payOff()
+    this.queriesMs = 0
+    let inMs = Infinity
+    for (const [name, account] of [...this.accounts].sort(([, a], [, b]) => a.debtMs - b.debtMs)) {
+      this.release(name, account)
+      if (account.isWaitedFor && account.debtMs >= burstMs) inMs = Math.min(inMs, (account.debtMs - burstMs) / part)
+    }
+    if (this.queriesMs >= sliceMs) this.wake()
+    this.timer?.cancel()
+    this.timer = inMs === Infinity ? undefined : this.options.ports.scheduler.after(1 + inMs, () => this.serve())
+  }
+
+  private release(name: string, account: Account): void {
+    const { nowMs } = this
+    for (const kind of account.first === 'calls' ? (['calls', 'queries'] as const) : (['queries', 'calls'] as const)) {
+      const waiting = account.waiting[kind]
+      let served = 0
+      for (const waiter of waiting) {
+        if (waiter.untilMs <= nowMs) this.refuse(name, waiter)
+        else if (kind === 'calls' ? account.takesCall : this.takesQuery(account)) {
+          if (kind === 'calls' && account.underWay++ === 0) account.sentMs = nowMs
+          account.first = kind === 'calls' ? 'queries' : 'calls'
+          waiter.run()
+        } else break
+        served++
+      }
+      waiting.splice(0, served)
+    }
+  }
+
+  /** Once a tick. Calls that a change of leader has dropped never come out of the log, so they are forgotten after a while. */
+  tick(): void {
+    const { machine, isLeader } = this.options.standing
+    const { nowMs } = this
+    for (const [name, account] of this.accounts) {
+      if (!isLeader || nowMs - account.sentMs > waitMsMax) account.underWay = 0
+      if (!account.isWaitedFor && machine?.modules.has(name) === false) this.accounts.delete(name)
+    }
+    if (this.accounts.size > 0) this.serve()
+  }
+
+  stop(): void {
+    this.timer?.cancel()
+    for (const { waiting } of this.accounts.values()) {
+      for (const waiter of [...waiting.calls.splice(0), ...waiting.queries.splice(0)]) waiter.fail(stopping())
+    }
+  }
+}

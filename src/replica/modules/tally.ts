@@ -1,0 +1,47 @@
+/** Counts the calls of each deployed program, and hands the counts to the metrics once a tick. */
+import type { Metrics } from '../../../base/index.ts'
+
+/** Failures that are told apart. A module may make up any number of others. */
+const ownOutcomes: ReadonlySet<string> = new Set([
+  ...['BadArguments', 'OutOfFuel', 'TooDeep', 'Trap', 'OutOfBounds', 'ReadOnly'],
+])
+
+interface Counts {
+  readonly outcomes: Map<string, number>
+  fuel: number
+  ms: number
+  refused: number
+}
+
+export class Tally {
+  private readonly counts = new Map<string, Counts>()
+
+  private of(name: string): Counts {
+    let counts = this.counts.get(name)
+    if (counts === undefined) this.counts.set(name, (counts = { outcomes: new Map(), fuel: 0, ms: 0, refused: 0 }))
+    return counts
+  }
+
+  ran(name: string, ms: number, fuel: number, failure: string | undefined): void {
+    const counts = this.of(name)
+    const outcome = failure === undefined ? 'ok' : ownOutcomes.has(failure) ? failure : 'failed'
+    counts.outcomes.set(outcome, (counts.outcomes.get(outcome) ?? 0) + 1)
+    counts.fuel += fuel
+    counts.ms += ms
+  }
+
+  refused(name: string): void {
+    this.of(name).refused++
+  }
+
+  tell(metrics: Metrics): void {
+    for (const [program, { fuel, ms, outcomes, refused }] of this.counts) {
+      for (const [outcome, count] of outcomes)
+        metrics.add('nitrostate_program_calls_total', count, { program, outcome })
+      metrics.add('nitrostate_program_fuel_total', fuel, { program })
+      metrics.add('nitrostate_program_time_seconds_total', ms / 1000, { program })
+      metrics.add('nitrostate_program_refused_total', refused, { program })
+    }
+    this.counts.clear()
+  }
+}

@@ -1,0 +1,60 @@
+/** Prepares modules beside a member's other work: in slices on its thread, and by the engine's compiler apart from it. */
+import { NitroError, equalBytes, systemWasm } from '../../../base/index.ts'
+import { checked, hostFailed, started } from '../../../execution/wasm/index.ts'
+import type { CheckedModule, Runnable, Sliced } from '../../../execution/wasm/index.ts'
+import { nextTurn } from '../../waiting/index.ts'
+import type { ModulesOptions } from './options.ts'
+
+const sliceMs = 5
+
+export class Workshop {
+  private readonly options: ModulesOptions
+  /** The module that was examined last: it will most likely come through the log next. */
+  private spare: { readonly module: Uint8Array; readonly runnable: Runnable } | undefined
+
+  constructor(options: ModulesOptions) {
+    this.options = options
+  }
+
+  /** Gives a module as it is to be stored, and its methods. Throws as {@link prepared}. */
+  async examined(bytes: Uint8Array): Promise<{ readonly module: Uint8Array; readonly methods: readonly string[] }> {
+    const found = await this.inSlices(checked(bytes))
+    const runnable = await this.running(found)
+    const module = found.module.stripped()
+    this.spare = { module, runnable }
+    return { module, methods: found.methods }
+  }
+
+  /** Throws `InvalidModule`, `HostFailed`, `Closed`. */
+  async prepared(module: Uint8Array): Promise<Runnable> {
+    const { spare } = this
+    if (spare === undefined || !equalBytes(spare.module, module))
+      return this.running(await this.inSlices(checked(module)))
+    this.spare = undefined
+    return spare.runnable
+  }
+
+  private async running(module: CheckedModule): Promise<Runnable> {
+    const wasm = this.options.ports.wasm ?? systemWasm()
+    if (wasm === undefined) throw hostFailed('it has no WebAssembly')
+    const compiled = await wasm.compile(module.code).catch((error: unknown) => Promise.reject(hostFailed(error)))
+    return this.inSlices(started(wasm, compiled, module))
+  }
+
+  private async inSlices<Result>(work: Sliced<Result>): Promise<Result> {
+    const { ports, standing } = this.options
+    for (;;) {
+      await nextTurn(ports.scheduler)
+      if (standing.halted) throw stopping()
+      const untilMs = ports.clock.monotonicMs() + sliceMs
+      do {
+        const step = work.next()
+        if (step.done === true) return step.value
+      } while (ports.clock.monotonicMs() < untilMs)
+    }
+  }
+}
+
+export function stopping(): NitroError {
+  return new NitroError('Closed', 'the node is stopping', { executed: 'no', retryable: true })
+}

@@ -1,0 +1,144 @@
+/** Deploying programs over any engine. The node that is asked checks the module; the log takes it, and names the time of its switch. */
+import {
+  NitroError,
+  checkTimeout,
+  concatBytes,
+  decodeValue,
+  encodeValue,
+  isNitroError,
+  latin1,
+} from '../../base/index.ts'
+import type { ValueMap } from '../../base/index.ts'
+import { deployedName, moduleLimits } from '../../execution/format/module-codec.ts'
+import type { DeployedProgram, Deployments, Engine, ModuleFacts, RequestOptions } from '../api/index.ts'
+import { pause } from '../waiting/index.ts'
+import type { UpdatePorts } from './conditional.ts'
+
+const program = 'nitro modules'
+/** A large module is prepared for some seconds. */
+const deployMs = 60_000
+const askAgainMs = 20
+/** What a command has room for. */
+const sentBytesMax = 1400 * 1024
+
+export function createDeployments(
+  engine: Engine,
+  { clock, scheduler, defaultTimeoutMs = 10_000 }: UpdatePorts,
+): Deployments {
+  async function ask<T>(
+    how: 'command' | 'query',
+    method: string,
+    args: ValueMap,
+    options?: RequestOptions,
+  ): Promise<T> {
+    try {
+      return decodeValue(await engine[how](program, method, encodeValue(args), options)) as T
+    } catch (error) {
+      throw explained(error)
+    }
+  }
+
+  /** Gives options with what is left of one deadline. */
+  function deadline({ signal, timeoutMs }: RequestOptions = {}): () => RequestOptions & { readonly timeoutMs: number } {
+    const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs ?? Math.max(deployMs, defaultTimeoutMs))
+    return () => ({ signal, timeoutMs: Math.max(1, Math.floor(untilMs - clock.monotonicMs())) })
+  }
+
+  async function wait(ms: number, { signal, timeoutMs }: ReturnType<ReturnType<typeof deadline>>): Promise<boolean> {
+    if (ms < timeoutMs) await pause(scheduler, ms, signal)
+    signal?.throwIfAborted()
+    return ms < timeoutMs
+  }
+
+  /** Changes of one program take turns: each waits for the switch of the one before. */
+  async function change<T>(method: string, args: ValueMap, left: ReturnType<typeof deadline>): Promise<T> {
+    for (;;) {
+      try {
+        return await ask<T>('command', method, args, left())
+      } catch (error) {
+        if (!isNitroError(error, 'Conflict') || !(await wait(Number(error.details['inMs']), left()))) throw error
+      }
+    }
+  }
+
+  return {
+    listPrograms: (options) => ask('query', 'list', {}, options),
+    async deployProgram(name, module, options) {
+      const left = deadline(options)
+      const args = { name: deployedName(name), module: slim(module) }
+      const { inMs, ...deployed } = await change<DeployedProgram & { readonly inMs: number }>('deploy', args, left)
+      for (let ms = inMs; await wait(ms, left()); ms = askAgainMs) {
+        const { version } = deployed
+        if ((await ask('query', 'awaits', { name, version }, left()).catch(passOverTimeout)) === false) return deployed
+      }
+      const message = `${name} ${deployed.version} is in the log, but was not in force before the deadline`
+      throw new NitroError('Timeout', message, { executed: 'yes' })
+    },
+    checkProgram: async (name, module, options) =>
+      ask<ModuleFacts>('query', 'check', { name: deployedName(name), module: slim(module) }, deadline(options)()),
+    rollbackProgram: async (name, options) => change('rollback', { name: deployedName(name) }, deadline(options)),
+    removeProgram: async (name, options) =>
+      void (await ask('command', 'remove', { name: deployedName(name) }, options)),
+  }
+}
+
+function passOverTimeout(error: unknown): undefined {
+  if (!isNitroError(error, 'Timeout')) throw error
+}
+
+/**
+ * A module without the custom sections at its end, where compilers put megabytes for debuggers; so every byte of code keeps its place.
+ * The names of functions stay if there is room, for messages. What is no module is left for the node to say so.
+ */
+function slim(module: Uint8Array): Uint8Array {
+  if (!(module instanceof Uint8Array)) {
+    throw new NitroError('InvalidArgument', 'a module is a Uint8Array with the bytes of a .wasm file')
+  }
+  if (module.length <= sentBytesMax) return module
+  if (latin1(module, 0, 8) !== '\0asm\x01\0\0\0') return module.subarray(0, 8)
+  let end = 8
+  let names = module.subarray(0, 0)
+  for (let at = 8; at < module.length;) {
+    const from = at++
+    let length = 0
+    for (let scale = 1, byte = 0x80; byte >= 0x80 && scale < 2 ** 35; scale *= 0x80) {
+      length += ((byte = module[at++] ?? 0) & 0x7f) * scale
+    }
+    if (module[from] !== 0) end = at + length
+    else if (latin1(module, at, at + 5) === '\x04name') names = module.subarray(from, at + length)
+    at += length
+  }
+  const kept = module.subarray(0, end)
+  if (kept.length <= sentBytesMax) return kept.length + names.length <= sentBytesMax ? concatBytes([kept, names]) : kept
+  const reason = `code and data have more than ${moduleLimits.bytes} bytes; build for size, as with -Os`
+  throw new NitroError('InvalidModule', reason, { details: { reason, function: null, byte: null } })
+}
+
+/** A node's refusal has code and details only. */
+function explained(cause: unknown): unknown {
+  if (!isNitroError(cause)) return cause
+  const { code, details, executed } = cause
+  // The first release knows no such command.
+  if (
+    code === 'UnsupportedFormat' ||
+    (code === 'UnknownProgram' && /^(?:nitro )?modules$/.test(String(details['program'])))
+  ) {
+    const message = 'deployed programs need flag 8, which a member lacks: "nitrostate status" shows which one'
+    return new NitroError('UnknownProgram', message, { details: { program: 'modules' }, cause })
+  }
+  const message = messageFor(cause)
+  return message === undefined ? cause : new NitroError(code, message, { details, executed, cause })
+}
+
+function messageFor({ code, details }: NitroError): string | undefined {
+  const { isInCode, limit, reason } = details
+  const name = String(details['program'])
+  if (code === 'InvalidModule' && typeof reason === 'string') return reason
+  if (isInCode === true) return `${name} is a program in code on this cluster; deploy under another name`
+  if (code === 'UnknownProgram') return `no program ${name} is deployed`
+  if (code === 'NotFound') return `${name} has had one version only, so there is none to go back to`
+  if (code === 'Conflict') return `another deploy of ${name} is not in force yet`
+  if (code === 'ProtocolMismatch') return 'a cluster that runs BFT has no deployed programs'
+  if (details['name'] === 'deployedPrograms') return `${String(limit)} programs are deployed; remove one first`
+  return undefined
+}
