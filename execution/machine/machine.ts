@@ -64,6 +64,7 @@ export class Machine {
   private readonly leases: Leases
   private readonly builtins: Builtins
   private readonly programs: NamedPrograms
+  private readonly retention: Parts['retention']
   readonly documents: Parts['documents']
   readonly streams: Parts['streams']
   readonly draws: Parts['draws']
@@ -93,6 +94,7 @@ export class Machine {
     this.streams = parts.streams
     this.draws = parts.draws
     this.modules = parts.modules
+    this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
     const programs = (this.programs = new NamedPrograms(options, parts))
@@ -127,7 +129,7 @@ export class Machine {
     this.leases.logTime = metadata.logTime
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
-    this.parts.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
+    this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
   }
 
   /** The revision of the last change. */
@@ -373,7 +375,7 @@ export class Machine {
   private finish(index: number, term: number, what: number, kind: number): void {
     const { state } = this
     state.mixChain(index, term, what, kind)
-    state.history.compact(this.parts.retention.compactable(state.revision, this.logTime))
+    state.history.compact(this.retention.compactable(state.revision, this.logTime))
     if (this.documents.revisions > 0) this.documents.compact(state.revision)
     this.appliedIndex = index
     this.appliedTerm = term

@@ -18,6 +18,8 @@ import type { Sections, Signature } from './sections.ts'
 const scratch = { fuel: 0, low: 1, span: 2, address: 3, length: 4, source: 5, value: 6 } as const
 /** From `scratch.value` on, there is one of each. */
 const valueTypes: readonly number[] = [i32, i64, f32, f64]
+/** A call in a loop makes engines keep its values in memory, even if it is rare. Marks without a call are long, so few stores get them. */
+const inlineMarksMax = 16
 const canonicalF32 = Uint8Array.of(op.f32Const, 0, 0, 0xc0, 0x7f)
 const canonicalF64 = Uint8Array.of(op.f64Const, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f)
 
@@ -34,6 +36,9 @@ export class Instrumenter {
   /** Where the price of the straight piece under way goes; -1 between pieces. */
   private priceBlank = -1
   private price = 0
+  /** How many more stores mark without a call. */
+  private inlineMarks = inlineMarksMax
+  private hasLoop = false
 
   /** Throws a `Flaw`. */
   constructor(module: Sections, added: Additions, reader: Reader, type: Signature, out: Code) {
@@ -103,8 +108,10 @@ export class Instrumenter {
     if (code === op.call || code === op.callIndirect) this.out.getGlobal(this.added.globals.fuel).set(this.fuel)
     if (code < op.loop || code > op.return) return
     this.endPiece()
-    if (code === op.loop) this.chargeAndLook(1 + this.checker.meetingPrice)
-    else if (code === op.end) this.charge(this.checker.meetingPrice)
+    if (code === op.end) this.charge(this.checker.meetingPrice)
+    if (code !== op.loop) return
+    this.chargeAndLook(1 + this.checker.meetingPrice)
+    this.hasLoop = true
   }
 
   private finish(): void {
@@ -158,7 +165,8 @@ export class Instrumenter {
     out.set(this.valueOf(type)).tee(address).get(address)
     if (checker.offset !== 0) out.int(checker.offset).op(op.add).tee(address)
     out.get(low).op(op.sub).get(span).op(op.geU).when()
-    out.get(address).op(op.call, added.functions.mark)
+    if (this.hasLoop && this.inlineMarks-- > 0) added.mark(out, address)
+    else out.get(address).op(op.call, added.functions.mark)
     out.getGlobal(added.globals.high).getGlobal(added.globals.low).tee(low).op(op.sub).set(span).op(op.end)
     out.get(this.valueOf(type))
   }
