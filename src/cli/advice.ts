@@ -22,7 +22,7 @@ const seeLeases = 'see "nitrostate lease list"'
 const seeMembers = 'see "nitrostate member list"'
 const seeUsers = 'see "nitrostate user list"'
 const seeRoles = 'see "nitrostate role list"'
-const seePrograms = 'see the programs in force with "nitrostate status"; "nitrostate server --programs FILE" loads one'
+const seePrograms = 'see the programs in force with "nitrostate program list"'
 const tooLarge = `send less at a time; ${seeHelp}`
 const anotherIdentity =
   'get another identity with "nitrostate login INVITE"; a member makes invites with "nitrostate invite --user NAME --data-dir DIR"'
@@ -36,8 +36,9 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   ValueTooLarge: `spread the value over several keys; ${seeHelp}`,
   RequestTooLarge: tooLarge,
   LimitExceeded: `ask for less at a time, or end what is no longer needed; ${seeHelp}`,
-  InvalidModule: 'build the module as the message says; "program deploy FILE --check" tries it without deploying',
-  HostFailed: "see the node's log: it lacks WebAssembly, memory or addresses (ulimit -v)",
+  InvalidModule:
+    'build the module as the message says; "nitrostate program deploy FILE --check" tries it without deploying',
+  HostFailed: `the node lacks WebAssembly, memory or addresses (ulimit -v): read its log, and ${seeStatus}`,
   NotCanonical: seeHelp,
   UnknownProgram: seePrograms,
   UnknownMethod: seePrograms,
@@ -147,6 +148,7 @@ export const lists: Readonly<Record<string, string>> = {
   get: 'range --keys-only',
   history: 'range --keys-only',
   doc: 'doc list',
+  program: 'program list',
   env: 'env list',
   logs: 'services',
   services: 'services',

@@ -11,6 +11,7 @@ const changing: Readonly<Record<string, readonly string[]>> = {
     ]),
   ),
   lease: ['grant', 'revoke'],
+  program: ['deploy', 'call', 'rollback', 'remove'],
   doc: ['delete', 'forget'],
   trust: ['revoke', 'require', 'allow-plain'],
   auth: ['enable', 'disable'],

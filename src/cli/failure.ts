@@ -87,16 +87,24 @@ function withName({ code, details: { name } }: NitroError): string | undefined {
     : `there is no ${what.toLowerCase()} ${name}`
 }
 
+/** The built-in programs that come with a flag: what people call them, and what a member needs besides its release. */
+const flagged: ReadonlyMap<string, readonly [what: string, flag: number, needs?: string]> = new Map([
+  ['streams', ['streams', 5]],
+  ['draws', ['draws', 6]],
+  ['modules', ['deployed programs', 8, ' with WebAssembly and']],
+])
+
 /** A node's answer has code and details only, and the usual words for this code are about programs of the user. */
 function withFlag({ code, details }: NitroError, words: readonly string[]): string | undefined {
   // The first release answers with the name by which a built-in was called.
   const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
-  if (code !== 'UnknownProgram' || (program !== 'streams' && program !== 'draws')) return undefined
-  // Only a service that is called can have asked for a program of the user, which may have such a name.
+  const [what, flag, needs = ''] = flagged.get(program) ?? []
+  if (code !== 'UnknownProgram' || what === undefined) return undefined
+  // Only a call can have asked for a program of the user, which may have such a name.
   if (words.includes('call') && program === details['program']) return undefined
   return (
-    `${program} are not in force yet: every member must run a release that has them, without --flags-up-to; ` +
-    `"nitrostate status" shows who lacks flag ${program === 'streams' ? 5 : 6}`
+    `${what} are not in force yet: every member must run a release that has them,${needs} without --flags-up-to; ` +
+    `"nitrostate status" shows who lacks flag ${flag}`
   )
 }
 

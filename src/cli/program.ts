@@ -30,6 +30,7 @@ import { logsCommand } from './commands/logs.ts'
 import { memberCommand } from './commands/member.ts'
 import { newCommand } from './commands/new.ts'
 import { observeCommand } from './commands/observe.ts'
+import { programCommand } from './commands/program.ts'
 import { putCommand } from './commands/put.ts'
 import { rangeCommand } from './commands/range.ts'
 import { roleCommand } from './commands/role.ts'
@@ -76,7 +77,7 @@ export function buildProgram(context: CliContext, childWords: number): Command {
       [
         ...[putCommand(context), getCommand(context), delCommand(context), rangeCommand(context)],
         ...[watchCommand(context, childWords), txnCommand(context), leaseCommand(context)],
-        ...[historyCommand(context), compactCommand(context)],
+        ...[historyCommand(context), compactCommand(context), programCommand(context)],
       ],
     ],
     [

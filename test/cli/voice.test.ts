@@ -18,7 +18,10 @@ beforeAll(async () => {
 afterAll(() => node.close())
 
 const run = (line: string): Promise<Outcome> =>
-  runBoxed(line.split(' '), { node, admin: { status: () => node.admin.status() } })
+  runBoxed(line.split(' '), {
+    node,
+    admin: { status: () => node.admin.status(), listPrograms: () => node.admin.listPrograms() },
+  })
 const wanted = { release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
 const options = [...actions].flatMap(([path, command]) => command.options.map((option) => ({ path, option })))
 
@@ -89,6 +92,7 @@ test('every command has --output, unless it is a process or prints no data', () 
 
 test('an empty list is a note in place of a table, and [] in JSON', async () => {
   const lists = {
+    ...{ 'program list': 'programs' },
     ...{ range: 'keys', 'lease list': 'leases', locks: 'locks', services: 'services', 'doc list': 'documents' },
     ...{ 'service stream list': 'streams', 'service host list': 'hosts', 'trust invites': 'invites' },
     ...{ 'user list': 'users', 'role list': 'roles' },

@@ -11,8 +11,9 @@ Examples:
   source <(nitrostate completion zsh)     # add this line to ~/.zshrc
   nitrostate completion fish | source     # add this line to ~/.config/fish/config.fish`
 
-/** Where the name of a service or an environment may follow. */
-const asking = /^(|\/(call|logs|services)|\/service\/(update|start|stop|remove|config\/\w+)|\/env\/(use|remove))$/
+/** Where the name of a service, a program or an environment may follow. */
+const asking =
+  /^(|\/(call|logs|services)|\/service\/(update|start|stop|remove|config\/\w+)|\/env\/(use|remove)|\/program\/(call|rollback|remove))$/
 
 /** Prints a script that makes a shell complete commands, flags and their values. */
 export function completionCommand(context: CliContext, root: Command): Command {

@@ -5,6 +5,7 @@ import { endpointName, serviceName } from '../../service/tools.ts'
 import { withApp, type Guest } from '../app.ts'
 import { describe } from '../call/calling.ts'
 import { fieldsOf, isSwitch, shapeOf } from '../../service/codec.ts'
+import { programsIn } from '../commands/program.ts'
 import type { CliContext } from '../context.ts'
 import { localName, readEnvironments } from '../environments.ts'
 import { callWordsOf, commandOf, inTime, usesCall, type CallWords } from '../service-words.ts'
@@ -34,8 +35,17 @@ async function wordsAfter(context: CliContext, root: Command, typed: Words): Pro
   const ours = typed.filter(
     (word, at) => flags.includes(word.split('=', 1)[0] ?? '') || flags.includes(typed[at - 1] ?? ''),
   )
+  const [first, verb, ...more] = typed.filter((word) => !word.startsWith('-') && !ours.includes(word))
+  if (first === 'program') return ask(ours, (guest) => programWords(guest, verb === 'call', more))
   const names = await ask(ours, servicesOf).catch(() => [])
   return typed.includes('call') ? [...names, ...flags, '--help'] : names
+}
+
+/** Names of programs, and for a call then the methods. */
+async function programWords({ client, timeoutMs }: Guest, isCall: boolean, [name, method]: Words): Promise<Words> {
+  const all = (await programsIn(client.admin, timeoutMs)).filter(({ methods }) => isCall || methods !== undefined)
+  if (name === undefined) return all.map((one) => one.name)
+  return isCall && method === undefined ? (all.find((one) => one.name === name)?.methods ?? []) : []
 }
 
 /** Those that run, and those that are wanted, as far as the user may see them. */

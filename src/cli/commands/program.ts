@@ -1,0 +1,186 @@
+/** `nitrostate program deploy|call|list|rollback|remove` */
+import { Command } from 'commander'
+import { isNitroError } from '../../../base/index.ts'
+import type { Admin, DeployedProgram } from '../../api/index.ts'
+import type { CliContext } from '../context.ts'
+import { jsonValue } from '../doc/values.ts'
+import { printJson } from '../json-output.ts'
+import { printList } from '../listing.ts'
+import { Measure } from '../measures.ts'
+import { printDone, printRecord, valueFor, type OutputFormat, type Row } from '../output.ts'
+import { callFailure, changeFailure } from '../programs/advice.ts'
+import { argumentsOf } from '../programs/call-arguments.ts'
+import { nameOfFile, readModule } from '../programs/module-file.ts'
+import { usesCluster, withClient } from '../shared.ts'
+
+const examples = `
+A program is state code of your own that runs on every member. A deployed one is a module of
+WebAssembly. It needs no restart, and reaches only the keys that begin with its name and a slash.
+
+Examples:
+  nitrostate program deploy counter.wasm               # prints its version and methods
+  nitrostate program call counter add key=visits by=1  # prints the result
+  nitrostate program rollback counter                  # go back to the version before`
+
+const aboutArguments = `
+In NAME=VALUE, 7, -7 and 1.5 are numbers, and true and false are themselves. All else is text,
+also 007, 1e3 and the empty value.
+
+Examples:
+  nitrostate program call counter add key=visits by=1
+  nitrostate program call counter count --json '{"key":"7"}' --query`
+
+/** Programs: deployed ones, and calls of those in code, too. */
+export function programCommand(context: CliContext): Command {
+  return new Command('program')
+    .description('deploy and call programs, which change keys by rules of your own')
+    .addHelpText('after', examples)
+    .addCommand(deployCommand(context))
+    .addCommand(callCommand(context))
+    .addCommand(listCommand(context))
+    .addCommand(rollbackCommand(context))
+    .addCommand(removeCommand(context))
+}
+
+/** A command that may wait for a switch has the longer deadline of `admin`, unless one is typed. */
+function waitsForSwitch(name: string): Command {
+  const command = usesCluster(new Command(name))
+  for (const option of command.options)
+    if (option.long === '--timeout') option.description = 'time limit, such as 30s or 2m (default: 1m)'
+  return command
+}
+
+/** Makes a change, and explains its failure. */
+function changing(
+  context: CliContext,
+  command: Command,
+  name: string,
+  change: (admin: Admin, output: OutputFormat, options: { readonly timeoutMs: number | undefined }) => Promise<void>,
+): Promise<void> {
+  const timeoutMs = command.optsWithGlobals<{ readonly timeout?: number }>().timeout
+  return withClient(context, command, ({ admin }, { output = 'table' }) =>
+    change(admin, output, { timeoutMs }).catch(async (error: unknown) => {
+      throw await changeFailure(context, name, error)
+    }),
+  )
+}
+
+function rowOf({ name, version, bytes, methods, origin }: DeployedProgram): Row {
+  return { name, version, sizeBytes: Measure.size(bytes), methods, origin }
+}
+
+/** A line for people, or else the record. */
+function tell(context: CliContext, output: OutputFormat, line: string, row: Row): Promise<void> {
+  if (output === 'table') return context.stdout.write(`${line}\n`)
+  return printRecord(context, output, row, 'version' in row ? 'version' : 'name')
+}
+
+const listed = (methods: readonly string[]): string => methods.join(', ') || 'no methods'
+
+function deployCommand(context: CliContext): Command {
+  return waitsForSwitch('deploy')
+    .description('make a module the next version of a program; ends when that is in force')
+    .argument('<file>', 'module of WebAssembly, a .wasm file')
+    .option('--name <name>', 'name of the program (default: that of the file, without .wasm)')
+    .option('--check', 'only let a node check the module; nothing is changed')
+    .action(async (file: string, options: { readonly name?: string; readonly check?: true }, command: Command) => {
+      const module = await readModule(file)
+      const name = options.name ?? nameOfFile(file)
+      await changing(context, command, name, async (admin, output, deadline) => {
+        if (options.check === true) {
+          const { bytes, methods } = await admin.checkProgram(name, module, deadline)
+          const row = { name, sizeBytes: Measure.size(bytes), methods }
+          return tell(context, output, `${name}: ${listed(methods)}; checked, not deployed`, row)
+        }
+        const deployed = await admin.deployProgram(name, module, deadline)
+        const { methods, version } = deployed
+        const replaces = version > 1 ? `; replaces ${version - 1}` : ''
+        await tell(context, output, `${name} ${version}: ${listed(methods)}${replaces}`, rowOf(deployed))
+      })
+    })
+}
+
+function callCommand(context: CliContext): Command {
+  type Options = { readonly json?: string; readonly query?: true }
+  return usesCluster(new Command('call'))
+    .description('call a method of a program, deployed or in code; prints its result')
+    .argument('<name>', 'name of the program')
+    .argument('<method>', 'name of the method')
+    .argument('[arguments...]', 'its arguments, each as NAME=VALUE')
+    .option('--json <json>', 'all arguments as JSON; or a file with it, or - for standard input')
+    .option('--query', 'only read, without the log')
+    .addHelpText('after', aboutArguments)
+    .action(
+      async (name: string, method: string, words: readonly string[], { json, query }: Options, command: Command) => {
+        const args = await argumentsOf(context, words, json)
+        await withClient(context, command, async ({ admin, programs }, { output = 'table', timeoutMs }) => {
+          const isQuery = query === true
+          const result = await programs[isQuery ? 'query' : 'call'](name, method, args, { timeoutMs }).catch(
+            async (error: unknown) => {
+              throw await callFailure(context, admin, { name, method, isQuery }, error)
+            },
+          )
+          if (output === 'value' && result instanceof Uint8Array) await context.stdout.write(valueFor(context, result))
+          else await printJson(context, output, jsonValue(result))
+        })
+      },
+    )
+}
+
+/** A program that can be called. */
+type Listed = DeployedProgram | { readonly name: string; readonly version: number; readonly methods?: undefined }
+
+/** The programs in force, by name. */
+export async function programsIn(admin: Admin, timeoutMs: number): Promise<readonly Listed[]> {
+  const deployed = await admin.listPrograms({ timeoutMs }).catch((error: unknown) => {
+    // A cluster that can't have deployed programs has none.
+    if (isNitroError(error, 'UnknownProgram') || isNitroError(error, 'ProtocolMismatch')) return []
+    throw error
+  })
+  const inCode = (await admin.status({ timeoutMs })).active.flatMap((text) => {
+    const [name = '', version] = text.split(' ')
+    return name === 'flag' ? [] : [{ name, version: Number(version) }]
+  })
+  return [...inCode, ...deployed].toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
+}
+
+function listCommand(context: CliContext): Command {
+  return usesCluster(new Command('list'))
+    .description('list the programs in force, with their versions and methods')
+    .action((_options: unknown, command: Command) =>
+      withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
+        const rows = (await programsIn(admin, timeoutMs)).map((one): Row => {
+          const row = one.methods === undefined ? { ...one, inCode: true } : { ...rowOf(one), inCode: false }
+          if (output !== 'table') return row
+          const sizeBytes = one.methods && Measure.size(one.bytes)
+          return { name: one.name, version: one.version, sizeBytes, methods: one.methods ?? '(in code)' }
+        })
+        const hint = '"nitrostate program deploy FILE" adds one'
+        await printList(context, output, rows, { main: 'name', what: 'programs', hint })
+      }),
+    )
+}
+
+function rollbackCommand(context: CliContext): Command {
+  return waitsForSwitch('rollback')
+    .description('make the module of the version before the next version; keys stay as they are')
+    .argument('<name>', 'name of a deployed program')
+    .action((name: string, _options: unknown, command: Command) =>
+      changing(context, command, name, async (admin, output, deadline) => {
+        const next = await admin.rollbackProgram(name, deadline)
+        await tell(context, output, `${name} ${next.version}: the module of ${next.origin}`, rowOf(next))
+      }),
+    )
+}
+
+function removeCommand(context: CliContext): Command {
+  return usesCluster(new Command('remove'))
+    .description('remove a deployed program with its modules; its keys stay')
+    .argument('<name>', 'name of a deployed program')
+    .action((name: string, _options: unknown, command: Command) =>
+      changing(context, command, name, async (admin, output, deadline) => {
+        await admin.removeProgram(name, deadline)
+        await printDone(context, output, { removed: name }, `Removed ${name}; its keys stay.`)
+      }),
+    )
+}
