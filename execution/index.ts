@@ -32,7 +32,8 @@ export {
   wasmFlag,
 } from './format/flags.ts'
 export type { Flag } from './format/flags.ts'
-export { deployedName, moduleFields, moduleLimits } from './format/module-codec.ts'
+export { moduleFields } from './format/module-args.ts'
+export { deployedName, moduleLimits } from './format/module-codec.ts'
 export type { ModuleWatcher } from './modules/modules.ts'
 export { inCode } from './programs/modules.ts'
 export { Machine } from './machine/machine.ts'

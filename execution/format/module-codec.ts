@@ -1,14 +1,5 @@
-/**
- * The modules program. Arguments and results are canonical maps:
- *
- *   deploy     name, module; and from the node that has checked it: methods, delayMs     gives a `Deployment` and `inMs`
- *   rollback   name                                                                      gives a `Deployment`
- *   remove     name
- *   check      as a client's deploy; a query that the node answers by itself             gives bytes, methods
- *   awaits     name, version; a query                                                    whether that is still to take force
- *   list       a query                                                                   gives the `Deployment`s in force
- */
-import { Fields, NitroError, decodeValue } from '../../base/index.ts'
+/** Deployed programs as clients and nodes both know them: bounds, names and versions. */
+import { NitroError } from '../../base/index.ts'
 import { callsBuiltin } from './command.ts'
 
 /** Bounds of deployed programs. They are the same in every release that has flag 8. */
@@ -55,11 +46,5 @@ export function deployedName(name: unknown): string {
 }
 
 function invalidName(why: string): NitroError {
-  const reason = `the name of a deployed program ${why}`
-  return new NitroError('InvalidArgument', reason, { details: { reason } })
-}
-
-/** The arguments of a method. Throws `MalformedFrame`, `NotCanonical`. */
-export function moduleFields(args: Uint8Array): Fields {
-  return new Fields(decodeValue(args), 'a request about a deployed program')
+  return new NitroError('InvalidArgument', `the name of a deployed program ${why}`)
 }

@@ -15,6 +15,9 @@ export interface Runnable {
   readonly spent: number
   /** The code with which the last call has failed. */
   readonly failure: string | undefined
-  /** Runs a method, commits it if it has succeeded, and gives its result; undefined for no such method. Throws `HostFailed`, `StateDamaged`. */
+  /**
+   * Runs a method, commits it if it has succeeded, and gives its result; undefined for no such method.
+   * Throws `HostFailed`, `StateDamaged`.
+   */
   run(place: RunPlace, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined
 }

@@ -1,7 +1,8 @@
 /** The built-in modules program. It takes a module unopened: the node that was asked has checked it, and each member will again. */
 import { NitroError, encodeValue } from '../../base/index.ts'
 import { moduleMethods } from '../format/command.ts'
-import { deployedName, isMethodName, moduleFields, moduleLimits } from '../format/module-codec.ts'
+import { moduleFields } from '../format/module-args.ts'
+import { deployedName, isMethodName, moduleLimits } from '../format/module-codec.ts'
 import type { Deployment } from '../format/module-codec.ts'
 import { okResult } from '../format/result.ts'
 import type { Modules } from '../modules/modules.ts'
@@ -13,7 +14,7 @@ export function runModules(modules: Modules, method: number, args: Uint8Array, l
   const name = deployedName(fields.text('name'))
   if (method === moduleMethods.remove) {
     versions.remove(name)
-    return okResult(encodeValue(null))
+    return okResult(encodeValue({}))
   }
   if (modules.isInCode(name)) throw inCode(name)
   if (method === moduleMethods.rollback) return okResult(encodeValue(told(versions.rollback(name, logTime))))
@@ -41,11 +42,11 @@ export function queryModules(
   if (method === 'awaits') {
     const fields = moduleFields(args)
     const last = versions.byName.get(fields.text('name'))?.at(-1)
-    return okResult(encodeValue(last?.version === fields.count('version') && last.fromMs > logTime))
+    return okResult(encodeValue({ isAwaited: last?.version === fields.count('version') && last.fromMs > logTime }))
   }
   if (method !== 'list') return undefined
   const inForce = [...versions.byName.keys()].sort().flatMap((name) => versions.inForce(name, logTime) ?? [])
-  return okResult(encodeValue(inForce.map(told)))
+  return okResult(encodeValue({ programs: inForce.map(told) }))
 }
 
 function told({ name, version, origin, bytes, methods }: Deployment): Deployment {

@@ -2,7 +2,7 @@
 import { NitroError } from '../../base/index.ts'
 import type {
   Admin,
-  Deployments,
+  Engine,
   HashInfo,
   MemberInfo,
   NodeCard,
@@ -10,18 +10,25 @@ import type {
   RequestOptions,
   WatchList,
 } from '../api/index.ts'
+import { createDeployments } from '../store/deployments.ts'
+import type { UpdatePorts } from '../store/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { Calls } from './calls.ts'
 
-export type OpenStream = (
-  method: string,
-  params: CallParams,
-  options: RequestOptions | undefined,
-) => AsyncIterable<Uint8Array>
+/** What the requests of an operator go through. */
+export interface AdminParts extends UpdatePorts {
+  readonly calls: Calls
+  readonly engine: Engine
+  readonly openStream: (
+    method: string,
+    params: CallParams,
+    options: RequestOptions | undefined,
+  ) => AsyncIterable<Uint8Array>
+}
 
-export function createAdmin(calls: Calls, openStream: OpenStream, deployments: Deployments): Admin {
+export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts): Admin {
   return {
-    ...deployments,
+    ...createDeployments(engine, ports),
     async status(options) {
       return checked<NodeStatus>(await calls.read('status', {}, options), statusFields)
     },

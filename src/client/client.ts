@@ -21,7 +21,6 @@ import type { StoreEngine } from '../store/index.ts'
 import { inTime, pause } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
-import { createAdmin } from './admin.ts'
 import type { Agreement } from './agree/agree.ts'
 import { createAuth } from './auth.ts'
 import type { UserCalls } from './auth.ts'
@@ -204,7 +203,7 @@ export class RemoteClient implements BareClient {
     this.auth = createAuth(calls)
     this.trust = createTrust(calls)
     this.identity = settings.identity && clientIdentity(settings.identity)
-    this.admin = createAdmin(this.calls, (...args) => this.stream(...args), settings.deployments(engine, common))
+    this.admin = settings.admin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
   }
 
   /** Runs a request as the logged-in user; without a login, runs the request as it is. */

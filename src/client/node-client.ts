@@ -1,11 +1,11 @@
 /** Clients in Node. */
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
-import { createDeployments } from '../store/deployments.ts'
 import { createDraws } from '../store/draws.ts'
 import { createStreams } from '../store/streams.ts'
 import { cronOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
+import { createAdmin } from './admin.ts'
 import { started } from './client.ts'
 import type { Client } from './client.ts'
 import { LearningClient } from './members.ts'
@@ -19,7 +19,7 @@ export const nodePlatform: Platform = {
   cronOf,
   streams: createStreams,
   draws: createDraws,
-  deployments: createDeployments,
+  admin: createAdmin,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),
 }

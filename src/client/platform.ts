@@ -1,10 +1,11 @@
 /** What differs between the places where clients run: `node-client.ts` and `web-client.ts` each have one. */
 import type { DeviceKeys, Scheduler } from '../../base/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
-import type { Deployments, Draws, Engine, EventStreams } from '../api/index.ts'
+import type { Admin, Draws, Engine, EventStreams } from '../api/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
+import type { AdminParts } from './admin.ts'
 import type { Agreement } from './agree/agree.ts'
 import type { ClientSettings } from './options.ts'
 
@@ -17,7 +18,7 @@ export interface BarePlatform {
   readonly openStorage?: OpenStorage | undefined
   /** The key of the device, beside what else it keeps under this name. Undefined where nothing can be kept. */
   readonly deviceKeys?: (name: string) => DeviceKeys
-  readonly deployments: (engine: Engine, ports: UpdatePorts) => Deployments
+  readonly admin: (parts: AdminParts) => Admin
   /** Asks several members at once. Undefined in web pages: whoever has sent a page can make it believe anything. */
   readonly agree?: (settings: ClientSettings) => Promise<Agreement>
 }

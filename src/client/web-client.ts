@@ -2,14 +2,16 @@
 import type { Program } from '../../execution/index.ts'
 import { lazyDraws, lazyStreams } from '../store/index.ts'
 import { cronLater } from '../sync/index.ts'
-import { barePlatform } from './bare.ts'
 import type { Client } from './client.ts'
+import { lazyAdmin } from './lazy-admin.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
+import { webPorts } from './web-ports.ts'
 import { connectOn } from './whole-client.ts'
 
 const webPlatform: Platform = {
-  ...barePlatform,
+  ...webPorts,
+  admin: lazyAdmin,
   cronOf: cronLater,
   streams: lazyStreams,
   draws: lazyDraws,

@@ -1,5 +1,6 @@
 /** Deploying programs over any engine. The node that is asked checks the module; the log takes it, and names the time of its switch. */
 import {
+  Fields,
   NitroError,
   checkTimeout,
   concatBytes,
@@ -9,6 +10,7 @@ import {
   latin1,
 } from '../../base/index.ts'
 import type { ValueMap } from '../../base/index.ts'
+import { maxCommandBytes } from '../../execution/codec.ts'
 import { deployedName, moduleLimits } from '../../execution/format/module-codec.ts'
 import type { DeployedProgram, Deployments, Engine, ModuleFacts, RequestOptions } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
@@ -19,67 +21,85 @@ const program = 'nitro modules'
 const deployMs = 60_000
 const askAgainMs = 20
 /** What a command has room for. */
-const sentBytesMax = 1400 * 1024
+const sentBytesMax = maxCommandBytes - 4096
 
-export function createDeployments(
-  engine: Engine,
-  { clock, scheduler, defaultTimeoutMs = 10_000 }: UpdatePorts,
-): Deployments {
-  async function ask<T>(
+/** Gives options with what is left of one deadline. */
+type Left = () => RequestOptions & { readonly timeoutMs: number }
+
+export function createDeployments(engine: Engine, ports: UpdatePorts): Deployments {
+  const { clock, scheduler, defaultTimeoutMs = 10_000 } = ports
+
+  async function ask(
     how: 'command' | 'query',
     method: string,
     args: ValueMap,
     options?: RequestOptions,
-  ): Promise<T> {
+  ): Promise<Fields> {
     try {
-      return decodeValue(await engine[how](program, method, encodeValue(args), options)) as T
+      return new Fields(
+        decodeValue(await engine[how](program, method, encodeValue(args), options)),
+        "the node's answer",
+      )
     } catch (error) {
       throw explained(error)
     }
   }
 
-  /** Gives options with what is left of one deadline. */
-  function deadline({ signal, timeoutMs }: RequestOptions = {}): () => RequestOptions & { readonly timeoutMs: number } {
+  function deadline({ signal, timeoutMs }: RequestOptions = {}): Left {
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs ?? Math.max(deployMs, defaultTimeoutMs))
     return () => ({ signal, timeoutMs: Math.max(1, Math.floor(untilMs - clock.monotonicMs())) })
   }
 
-  async function wait(ms: number, { signal, timeoutMs }: ReturnType<ReturnType<typeof deadline>>): Promise<boolean> {
+  /** False at once if the deadline would pass meanwhile. */
+  async function wait(ms: number, left: Left): Promise<boolean> {
+    const { signal, timeoutMs } = left()
     if (ms < timeoutMs) await pause(scheduler, ms, signal)
     signal?.throwIfAborted()
     return ms < timeoutMs
   }
 
   /** Changes of one program take turns: each waits for the switch of the one before. */
-  async function change<T>(method: string, args: ValueMap, left: ReturnType<typeof deadline>): Promise<T> {
+  async function change(method: string, args: ValueMap, left: Left): Promise<Fields> {
     for (;;) {
       try {
-        return await ask<T>('command', method, args, left())
+        return await ask('command', method, args, left())
       } catch (error) {
-        if (!isNitroError(error, 'Conflict') || !(await wait(Number(error.details['inMs']), left()))) throw error
+        if (!isNitroError(error, 'Conflict') || !(await wait(Number(error.details['inMs']), left))) throw error
       }
     }
   }
 
   return {
-    listPrograms: (options) => ask('query', 'list', {}, options),
     async deployProgram(name, module, options) {
       const left = deadline(options)
-      const args = { name: deployedName(name), module: slim(module) }
-      const { inMs, ...deployed } = await change<DeployedProgram & { readonly inMs: number }>('deploy', args, left)
-      for (let ms = inMs; await wait(ms, left()); ms = askAgainMs) {
-        const { version } = deployed
-        if ((await ask('query', 'awaits', { name, version }, left()).catch(passOverTimeout)) === false) return deployed
+      const answer = await change('deploy', { name: deployedName(name), module: slim(module) }, left)
+      const deployed = programOf(answer)
+      const { version } = deployed
+      for (let ms = answer.count('inMs'); await wait(ms, left); ms = askAgainMs) {
+        const state = await ask('query', 'awaits', { name, version }, left()).catch(passOverTimeout)
+        if (state?.isTrue('isAwaited') === false) return deployed
       }
-      const message = `${name} ${deployed.version} is in the log, but was not in force before the deadline`
+      const message = `${name} ${version} is in the log, but was not in force before the deadline`
       throw new NitroError('Timeout', message, { executed: 'yes' })
     },
     checkProgram: async (name, module, options) =>
-      ask<ModuleFacts>('query', 'check', { name: deployedName(name), module: slim(module) }, deadline(options)()),
-    rollbackProgram: async (name, options) => change('rollback', { name: deployedName(name) }, deadline(options)),
+      factsOf(await ask('query', 'check', { name: deployedName(name), module: slim(module) }, deadline(options)())),
+    rollbackProgram: async (name, options) =>
+      programOf(await change('rollback', { name: deployedName(name) }, deadline(options))),
     removeProgram: async (name, options) =>
       void (await ask('command', 'remove', { name: deployedName(name) }, options)),
+    listPrograms: async (options) =>
+      (await ask('query', 'list', {}, options)).list('programs', (one) => programOf(new Fields(one, 'a program'))),
   }
+}
+
+function factsOf(fields: Fields): ModuleFacts {
+  return { bytes: fields.count('bytes'), methods: fields.texts('methods') }
+}
+
+function programOf(fields: Fields): DeployedProgram {
+  const [name, version, origin] = [fields.text('name'), fields.count('version'), fields.count('origin')]
+  return { name, version, origin, ...factsOf(fields) }
 }
 
 function passOverTimeout(error: unknown): undefined {

@@ -5,6 +5,7 @@ import type { RawNode } from '../../consensus/index.ts'
 import { encodeCommand } from '../../execution/index.ts'
 import { ForwardedOwner, Forwarder } from '../../src/replica/raft/forwarder.ts'
 import { Intake } from '../../src/replica/commands/intake.ts'
+import type { ModulesIntake } from '../../src/replica/commands/intake.ts'
 import { Proposer } from '../../src/replica/raft/proposer.ts'
 import type { Peers } from '../../src/replica/members/peers.ts'
 import type { LogClock } from '../../src/replica/raft/log-clock.ts'
@@ -45,6 +46,7 @@ function setUp(leaderId: number) {
       wake: () => undefined,
     },
     draws: { check: () => expect.unreachable('a draw'), begin: () => expect.unreachable('a draw') },
+    modules: {} as ModulesIntake,
     failed: (error) => expect.unreachable(String(error)),
   })
   const peers = {
@@ -330,7 +332,7 @@ test('while the state is away, no command of a user program is taken: nobody can
 test('a program that is not in force yet is refused to clients, but not to members that may know more', () => {
   const { intake, standing } = setUp(1)
   const activation = { offersMore: true, awaits: (name: string) => name === 'counter', flagOn: () => false }
-  Object.assign(standing, { machine: { activation } })
+  Object.assign(standing, { machine: { activation, modules: { count: 0, has: () => false } } })
   const commandOf = (program: string, method: string): Uint8Array => {
     const writer = new ByteWriter(64)
     encodeCommand(writer, { program, method, args: new Uint8Array() })
