@@ -1,5 +1,5 @@
 /** Whole nodes on a memory network under virtual time. */
-import type { KvFactory, Secrets, Sharing } from '../../base/index.ts'
+import type { KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -31,6 +31,8 @@ export class World {
   folding: Folding | undefined
   /** What computes draws for a node. Default: a thread, too. */
   sharing: ((name: string) => Sharing) | undefined
+  /** What runs modules for a node. Default: the platform's, whose compiler this time does not wait for. */
+  wasm: ((name: string) => Wasm) | undefined
   private readonly random = seededRandom(5)
   private running = true
   private end: () => void = () => undefined
@@ -74,6 +76,7 @@ export class World {
     const ports = {
       ...{ clock: this.time, scheduler: this.time, random: this.random, crypto: nodeCrypto },
       ...{ files, kv: this.kv(name), transport: this.network.transport(name), secrets: this.secrets },
+      wasm: this.wasm?.(name),
       ...(this.folding && { folding: this.folding }),
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),
     }
