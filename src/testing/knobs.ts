@@ -26,13 +26,15 @@ import type { DiskTiming } from './disk/disk.ts'
 import { knobsOfDraws } from './draws/knobs.ts'
 import type { DrawKnobs } from './draws/knobs.ts'
 import type { FoldSizes } from './folding.ts'
+import { knobsOfModules } from './modules/knobs.ts'
+import type { ModuleKnobs } from './modules/knobs.ts'
 import type { SeededRandom } from './random.ts'
 
 /** How damage to disks is placed. `minority` leaves a quorum of good copies. `any` may not, so then the run checks only safety. */
 export type DamageRule = 'none' | 'minority' | 'any'
 
 /** A run's knobs. Times are in virtual milliseconds. */
-export interface Knobs extends DrawKnobs {
+export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly nodes: number
   /** What orders the log. */
   readonly consensus: 'raft' | 'bft'
@@ -135,11 +137,6 @@ export interface Knobs extends DrawKnobs {
   readonly trustPauseMs: readonly [min: number, max: number]
 }
 
-/** The same knobs without apps, devices, runners and draws. */
-export function withoutGuests(knobs: Knobs): Knobs {
-  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0 }
-}
-
 /** Ranges of the pause between faults, from long enough for normal work down to so short that there is hardly ever a quorum. */
 const rhythms: readonly (readonly [number, number])[] = [
   [4_000, 12_000],
@@ -215,6 +212,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
     ...drawDocuments(random.split('documents')),
     ...drawRunners(random.split('runners')),
     ...knobsOfDraws(random.split('draws')),
+    ...knobsOfModules(random.split('modules')),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
     leaseExpiries: random.split('expiries').pick([500, 500, 1]),
     everyMs: random.between(500, 1_000),

@@ -44,6 +44,7 @@ const endings = {
   full: 'repair: end because the disk was full',
   log: 'repair: damaged log refused',
   identity: 'repair: lost identity refused',
+  engine: 'module: member halted by its engine',
 } as const satisfies Record<string, CoverageRow>
 
 export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWorld {

@@ -19,6 +19,8 @@ import { VirtualProcess } from './process.ts'
 import type { Life } from './process.ts'
 import { operatorKey, simulatedKeys } from './liars/keys.ts'
 import type { Liar } from './liars/liar.ts'
+import { engineError, simulatedWasm } from './modules/engine.ts'
+import type { ModuleKnobs } from './modules/knobs.ts'
 import type { SeededRandom } from './random.ts'
 import type { Habit } from './reached/draw-rows.ts'
 import { socketTransport } from './socket.ts'
@@ -63,8 +65,8 @@ export interface MemberWorld {
   failed(name: string, code: string): void
   /** A node could not be opened, or ended by itself, without a good reason. */
   ended(name: string, reason: string): void
-  /** A node ended for a good reason: its disk failed, was full, or was damaged beyond repair. */
-  gaveUp(name: string, why: 'sync' | 'full' | 'log' | 'identity'): void
+  /** A node ended for a good reason: its disk failed, was full, or was damaged beyond repair; or its engine of WebAssembly failed. */
+  gaveUp(name: string, why: 'sync' | 'full' | 'log' | 'identity' | 'engine'): void
 }
 
 /** How a node becomes a member: as a founder, or by joining. A cluster that is encrypted lets machines in by invite alone. */
@@ -104,6 +106,7 @@ export class Member {
   mischief: Mischief | undefined
   /** What the node does in draws otherwise than an honest one. */
   habits: readonly Habit[] = []
+  engineFaults: ModuleKnobs['engineFaults'] | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
   private readonly world: MemberWorld
@@ -178,6 +181,7 @@ export class Member {
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
         keys: consensus === 'bft' ? (liar?.keys ?? simulatedKeys) : keys,
         sharing,
+        wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(network.transport(name), life, log, {
           ...{
             mischief: () => this.mischief,
@@ -338,6 +342,10 @@ export class Member {
       this.world.gaveUp(this.name, reason.includes(syncError) ? 'sync' : 'full')
       this.crash()
       this.process.outside(afterDiskFailureMs, () => this.start())
+    } else if (reason.includes(engineError)) {
+      this.world.gaveUp(this.name, 'engine')
+      this.kill()
+      this.process.outside(afterRefusalMs, () => this.start())
     } else if (damaged !== undefined && this.ruin !== 'no') {
       this.ruin = 'sure'
       this.kill()

@@ -14,6 +14,7 @@ import type { Cluster } from './cluster.ts'
 import type { DrawWork } from './draws/work.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from './member.ts'
+import type { ModuleWork } from './modules/work.ts'
 import type { SavedSnapshot } from './operator.ts'
 import { limitsOf, sizesOf } from './settings-of-knobs.ts'
 import { standardPrograms } from './workload/standard.ts'
@@ -29,6 +30,7 @@ export async function checkRestored(
   run: Cluster,
   knobs: Knobs,
   drawWork: DrawWork,
+  moduleWork: ModuleWork,
 ): Promise<void> {
   const world = cluster(3, {
     ...{
@@ -73,6 +75,9 @@ export async function checkRestored(
   if (next <= revision + 1_000_000_000) report(`revision ${next} follows a backup of revision ${revision}`)
   await world.answer(drawWork.restored(client, revision)).catch((error: unknown) => {
     run.violations.add('draws come', `restored: ${messageOf(error)}`)
+  })
+  await world.answer(moduleWork.restored(client, revision)).catch((error: unknown) => {
+    run.violations.add('modules answer', `restored: ${messageOf(error)}`)
   })
   await world.until(() => world.converged(), formMs)
   for (const { property, what } of world.violations.all) run.violations.add(property, `restored: ${what}`)

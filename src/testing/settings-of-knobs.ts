@@ -7,6 +7,11 @@ import type { Knobs } from './knobs.ts'
 const apartSkew = 0.01
 const apartTtlMs = 180_000
 
+/** The same knobs without apps, devices, runners, draws and modules. */
+export function withoutGuests(knobs: Knobs): Knobs {
+  return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0, moduleCallers: 0 }
+}
+
 export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): Partial<MachineLimits> {
   return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
 }

@@ -22,14 +22,16 @@ import { planRunnerFaults } from './faults/runners.ts'
 import { Faults, planFaults } from './faults/schedule.ts'
 import type { PlannedFault } from './faults/schedule.ts'
 import { planTrustFaults } from './faults/trust.ts'
-import { drawKnobs, drawLiars, withoutGuests } from './knobs.ts'
+import { drawKnobs, drawLiars } from './knobs.ts'
 import type { Knobs } from './knobs.ts'
+import { moduleCallersOf } from './modules/knobs.ts'
+import { ModuleWork } from './modules/work.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from './random.ts'
 import type { CoverageList } from './reached/coverage.ts'
 import { watchRejections } from './real-turn.ts'
 import { checkRestored } from './restored.ts'
-import { certificateTtlMs, limitsOf, sizesOf } from './settings-of-knobs.ts'
+import { certificateTtlMs, limitsOf, sizesOf, withoutGuests } from './settings-of-knobs.ts'
 import type { Trace } from './trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workload/standard.ts'
 import type { WorkloadOperation } from './workload/operation.ts'
@@ -78,6 +80,7 @@ const progressRequests = 10
 const replacementMs = 30_000
 const formMs = 10_000
 const fewSessions = 100
+const onlyOnRaft = { drawers: 0, moduleCallers: 0 }
 /** The part of the time of faults during which members of an older release can start. */
 const upgradedAfter = 0.6
 
@@ -86,8 +89,8 @@ const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFault
 /** The knobs of a seed, with some overridden. */
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
-  const knobs = { ...drawKnobs(random), drawers: drawersOf(seed), ...given }
-  if (given.consensus === 'bft') Object.assign(knobs, drawLiars(random, given.nodes), given, { drawers: 0 })
+  const knobs = { ...drawKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
+  if (given.consensus === 'bft') Object.assign(knobs, drawLiars(random, given.nodes), given, onlyOnRaft)
   // Where sessions are few, so many more clients would take each other's all the time.
   return knobs.sessions < fewSessions ? withoutGuests(knobs) : knobs
 }
@@ -113,6 +116,7 @@ class Run {
   private readonly documentWork: DocumentWork
   private readonly runnerWork: RunnerWork
   private readonly drawWork: DrawWork
+  private readonly moduleWork: ModuleWork
   private readonly atlas: Atlas
   private readonly faults: Faults
   private readonly planned: readonly PlannedFault[]
@@ -155,6 +159,7 @@ class Run {
     this.documentWork = new DocumentWork(this.world, knobs)
     this.runnerWork = new RunnerWork(this.world, knobs)
     this.drawWork = new DrawWork(this.world, knobs)
+    this.moduleWork = new ModuleWork(this.world, knobs)
     this.atlas = new Atlas(this.world, knobs.damage)
     this.faults = new Faults(this.world, this.atlas)
     const all = planFaults(this.world, knobs)
@@ -239,6 +244,7 @@ class Run {
     this.documentWork.start(later)
     this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
     this.drawWork.start(later)
+    this.moduleWork.start(later)
     void this.operator.begin()
     this.faults.begin(this.planned)
     await world.run(knobs.faultsMs)
@@ -249,8 +255,7 @@ class Run {
     const { world, workload, operator, knobs } = this
     operator.end()
     this.syncWork.hurry = true
-    this.streamWork.calm()
-    this.drawWork.calm()
+    for (const work of [this.streamWork, this.drawWork, this.moduleWork]) work.calm()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -266,10 +271,8 @@ class Run {
     await this.progress()
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
-    await this.streamWork.settle()
-    await this.documentWork.settle()
-    await this.runnerWork.settle()
-    await this.drawWork.settle()
+    for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
+      await work.settle()
     await this.convergence('')
     await this.stateSettles()
     const finals = workload.busy === 0 ? await this.finals('late') : undefined
@@ -381,7 +384,7 @@ class Run {
     const { world, history, operator, knobs, seed } = this
     assert(operator.saved !== undefined, 'a snapshot')
     world.note('operator', 'restores the last snapshot into a new cluster')
-    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, this.drawWork)
+    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, this.drawWork, this.moduleWork)
   }
 }
 

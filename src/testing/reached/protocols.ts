@@ -27,8 +27,8 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   ...[...trustFaultKinds, ...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
 ])
 
-/** The rows that runs of a protocol can reach. Calls, documents and runners are the same on any, so only runs of Raft have them. */
+/** The rows that runs of a protocol can reach. Calls, documents and runners are the same on any, so only runs of Raft have them, as they have modules. */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner): /.test(row))
+  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner|module): /.test(row))
 }

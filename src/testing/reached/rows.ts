@@ -6,6 +6,7 @@
  * line in {@link marks}; a row that comes from reports needs a handler in `picture.ts`.
  */
 import { drawRows } from './draw-rows.ts'
+import { moduleRows } from './module-rows.ts'
 
 /** The named durability points of nodes. A run may cut a node's power there. */
 export const durabilityPoints = [
@@ -311,6 +312,7 @@ export const coverageRows = [
   ...deviceFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...drawRows,
+  ...moduleRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
   ...lieNames.map((name) => `liar: ${name}` as const),
 ] as const

@@ -64,6 +64,8 @@ test('each promise about nodes and clients has a checker', () => {
     'folds are right',
     'what is wanted runs',
     ...['one value for a name', 'draws are true', 'the key stays', 'draws come'],
+    ...['the version in force answers', 'modules count each call once', 'modules begin afresh'],
+    ...['modules compute alike', 'modules keep to their folder', 'queries of modules change nothing', 'modules answer'],
   ]
   expect([...new Set([...names, ...byTheRun])].toSorted()).toEqual([...properties].toSorted())
 })

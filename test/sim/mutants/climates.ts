@@ -4,6 +4,7 @@
  */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { drawClimates } from './draw-climates.ts'
+import { moduleClimates } from './module-climates.ts'
 import { guestClimates } from './guest-climates.ts'
 import { runnerClimates } from './runner-climates.ts'
 import { dense, only, steady } from './weather.ts'
@@ -325,6 +326,7 @@ export const climates = {
   ...guestClimates,
   ...runnerClimates,
   ...drawClimates,
+  ...moduleClimates,
   /** Answers to clients are late or lost, and hardly any session is. */
   callers,
   /** The machine keeps the answers of few clients. */

@@ -15,6 +15,7 @@ export const dense: Partial<Knobs> = {
   devices: 0,
   runners: 0,
   drawers: 0,
+  moduleCallers: 0,
   nodes: 3,
   faultsMs: 12_000,
   everyMs: 250,

@@ -2,12 +2,13 @@
  * The simulator at the command line.
  *
  * ```
- * npm run sim -- --seed N [--trace] [--log] [--minimize] [--only 3,7] [--climate NAME] [--knobs JSON] [--draws]
+ * npm run sim -- --seed N [--trace] [--log] [--minimize] [--only 3,7] [--climate NAME] [--knobs JSON] [--draws] [--modules]
  * npm run sim -- --runs N [--jobs 2] [--from SEED] [--out FILE] [--minutes M] [--found] [--older] [--climate NAME] [--consensus bft]
  * ```
  * The first replays one run with a timeline. The second runs fresh seeds, with `--found` after those that once found a bug,
  * prints what they reached, and ends with `N passed, N failed`; with a file it can be broken off and goes on where it was.
- * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`). With `--draws` every seed draws.
+ * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`). With `--draws` every seed draws,
+ * and with `--modules` every seed deploys and calls modules.
  */
 import type { Knobs, SimulationOptions } from '../../../src/testing/index.ts'
 import { climates } from '../mutants/climates.ts'
@@ -36,6 +37,7 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     found: { type: 'boolean', default: false },
     older: { type: 'boolean', default: false },
     draws: { type: 'boolean', default: false },
+    modules: { type: 'boolean', default: false },
     worker: { type: 'boolean', default: false },
   },
 })
@@ -61,6 +63,7 @@ const options: SimulationOptions = {
     ...(values.consensus === 'bft' ? { consensus: 'bft' as const } : {}),
     ...climateOf(values.climate),
     ...(values.draws ? { drawers: 2, sessions: 10_000 } : {}),
+    ...(values.modules ? { moduleCallers: 2, sessions: 10_000 } : {}),
     ...(JSON.parse(values.knobs ?? '{}') as Partial<Knobs>),
   },
 }
