@@ -8,6 +8,7 @@ import { liars } from './liars.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
 import { members } from './members.ts'
+import { modules } from './modules.ts'
 import type { Mutant } from './mutant.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
@@ -39,6 +40,7 @@ export const mutants: readonly Mutant[] = [
   ...documents,
   ...runners,
   ...draws,
+  ...modules,
   ...liars,
   ...states,
 ]
