@@ -48,10 +48,10 @@ export function proseAndCode(): Source[] {
     .filter((source) => !source.text.includes('\0'))
 }
 
-/** All TypeScript files. */
+/** All TypeScript files. AssemblyScript has the same ending, and rules of its own. */
 export function typescript(): Source[] {
   return listFiles()
-    .filter((path) => /\.tsx?$/.test(path))
+    .filter((path) => /\.tsx?$/.test(path) && !/^(?:guest|test\/guest\/programs)\//.test(path))
     .map(readSource)
 }
 
