@@ -16,6 +16,7 @@ export interface Language {
   readonly counter: string
   /** Without optimization, with the strictest warnings, and with messages of failed checks. */
   readonly tour: string
+  readonly editions?: readonly number[]
 }
 
 function outputOf(program: string, ...args: string[]): string | undefined {
@@ -26,6 +27,8 @@ function outputOf(program: string, ...args: string[]): string | undefined {
 const rustTarget = ['--target', 'wasm32-unknown-unknown']
 const hasTarget = (rustc: string): boolean =>
   existsSync(outputOf(rustc, ...rustTarget, '--print', 'target-libdir') ?? '')
+const rustc = ['rustc', '/usr/bin/rustc'].find(hasTarget)
+const rustMinor = Number(outputOf(rustc ?? 'rustc', '--version')?.split('.')[1])
 const linker = outputOf('clang', '--target=wasm32', '-print-prog-name=wasm-ld')
 
 export const languages: readonly Language[] = [
@@ -40,7 +43,8 @@ export const languages: readonly Language[] = [
   {
     name: 'Rust',
     ending: 'rs',
-    compiler: ['rustc', '/usr/bin/rustc'].find(hasTarget),
+    compiler: rustc,
+    editions: [2015, 2018, 2021, ...(rustMinor >= 85 ? [2024] : [])],
     needs: 'a rustc with the target wasm32-unknown-unknown',
     counter: 'rustc --target wasm32-unknown-unknown -O --crate-type cdylib counter.rs',
     tour: 'rustc --target wasm32-unknown-unknown --edition 2021 -D warnings --crate-type cdylib tour.rs',
@@ -62,10 +66,10 @@ export function workshop(): string {
   return folder
 }
 
-/** Runs a command with the language's compiler in place of its first word, and gives what that has printed. */
+/** Runs a command with the language's compiler in place of its first word, and gives its warnings. */
 export async function compile({ compiler, needs }: Language, folder: string, command: string): Promise<string> {
   if (compiler === undefined) throw new Error(`install ${needs}`)
-  return (await promisify(execFile)(compiler, command.split(' ').slice(1), { cwd: folder })).stdout
+  return (await promisify(execFile)(compiler, command.split(' ').slice(1), { cwd: folder })).stderr
 }
 
 export async function build(language: Language, folder: string, program: 'counter' | 'tour'): Promise<Uint8Array> {

@@ -187,19 +187,16 @@ for (const language of languages) {
       }
     })
 
-    if (ending === 'c') {
-      test('the header stands in for the C library, and copies for little fuel', async () => {
-        expect(await call('library', { length: 100_000 })).toEqual({ text: 'aabctt', order: 3 })
-      })
-    }
+    test.each(ending === 'c' ? [100_000] : [])(
+      'the header copies %i bytes again and again within the fuel',
+      async (length) => {
+        expect(await call('library', { length })).toEqual({ text: 'aabctt', order: 3 })
+      },
+    )
 
-    if (ending === 'rs') {
-      test('the library compiles without warnings in each edition that the compiler has', async () => {
-        const minor = Number((await compile(language, folder, 'rustc --version')).split('.')[1])
-        const editions = [2015, 2018, 2021, ...(minor >= 85 ? [2024] : [])]
-        const check = 'rustc --target wasm32-unknown-unknown -D warnings --crate-type lib --emit metadata nitro.rs'
-        for (const edition of editions) await compile(language, folder, `${check} --edition ${edition}`)
-      })
-    }
+    test.each(language.editions ?? [])('the library compiles without warnings in edition %i', async (edition) => {
+      const check = 'rustc --target wasm32-unknown-unknown --crate-type lib --emit metadata nitro.rs'
+      expect(await compile(language, folder, `${check} --edition ${edition}`)).toBe('')
+    })
   })
 }
