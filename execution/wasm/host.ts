@@ -125,15 +125,10 @@ export class Host {
     },
     get_int: (key: number, length: number): bigint => {
       const value = this.read(key, length)
-      if (value === undefined) return 0n
-      const digits = latin1(value, 0, Math.min(value.length, 21))
-      if (!wholeNumber.test(digits)) throw noNumber
-      const number = BigInt(digits)
-      if (BigInt.asIntN(64, number) !== number) throw tooLarge
-      return number
+      return value === undefined ? 0n : integerOf(value)
     },
     put_int: (key: number, length: number, value: bigint): void => {
-      this.enter(prices.state).folder.changing.put(this.key(key, length), fromLatin1(String(value)))
+      this.enter(prices.state).folder.changing.put(this.key(key, length), digitsOf(value))
     },
     delete: (key: number, length: number): number =>
       Number(this.enter(prices.state).folder.changing.delete(this.key(key, length))),
@@ -255,6 +250,27 @@ function safe(value: bigint): number {
   const number = Number(value)
   if (!Number.isSafeInteger(number)) throw tooLarge
   return number
+}
+
+/** Most numbers are short and not negative, and parsing those as text would take a tenth of a counter's call. */
+function integerOf(bytes: Uint8Array): bigint {
+  let short = bytes.length > 0 && bytes.length <= 15 ? 0 : Number.NaN
+  for (let at = 0; at < bytes.length && short >= 0; at++) {
+    const digit = (bytes[at] as number) - 0x30
+    short = digit >= 0 && digit <= 9 ? 10 * short + digit : Number.NaN
+  }
+  if (short >= 0) return BigInt(short)
+  const digits = latin1(bytes, 0, Math.min(bytes.length, 21))
+  if (!wholeNumber.test(digits)) throw noNumber
+  const number = BigInt(digits)
+  if (BigInt.asIntN(64, number) !== number) throw tooLarge
+  return number
+}
+
+/** Engines print a number much faster than a bigint. */
+function digitsOf(value: bigint): Uint8Array {
+  const number = Number(value)
+  return fromLatin1(String(Number.isSafeInteger(number) ? number : value))
 }
 
 function isMap(value: Value | undefined): value is ValueMap {

@@ -15,6 +15,8 @@ export class ModuleProgram implements Runnable {
   spent = 0
   failure: string | undefined
   private readonly host = new Host()
+  /** For results that are numbers: with others it would keep the memory of the longest. */
+  private readonly numbers = new ByteWriter(16)
   private readonly methods: ReadonlyMap<string, () => unknown>
   private place: RunPlace | undefined
   private home: Home | undefined
@@ -57,7 +59,8 @@ export class ModuleProgram implements Runnable {
   }
 
   private resultOf({ result }: Call, limit: number): Uint8Array {
-    const writer = new ByteWriter(64)
+    const writer = typeof result === 'number' ? this.numbers : new ByteWriter(64)
+    writer.clear()
     writer.u8(okStatus)
     encodeValueTo(writer, result)
     if (writer.length <= limit) return writer.take()

@@ -114,6 +114,10 @@ describe('keys', () => {
       '!IntegerTooLarge',
       ...Array(4).fill('!NoNumber'),
     ])
+    expect(['1/', ':', '-', '1-1'].map(after)).toEqual(Array(4).fill('!NoNumber'))
+    for (const value of ['0', '007', '-1', '-20', '9'.repeat(15), '9007199254740992', '-9007199254740994']) {
+      expect([after(value), box.get('p/k')]).toEqual([null, String(BigInt(value) + 1n)])
+    }
   })
 
   test('a call changes 128 of them in one revision, and with one more, or any failure, none', () => {
