@@ -1,5 +1,6 @@
 /** The deterministic machine: it takes entries, and gives results, state and hash. This module also exports everything of `codec.ts`. */
 export * from './codec.ts'
+export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts'
 export type { EventKind, EventView, PreviousRecord } from './format/event.ts'
 export type { EventVisitor } from './keys/events.ts'
 export { defineProgram } from './user-programs/define-program.ts'
