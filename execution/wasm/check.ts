@@ -54,6 +54,7 @@ export class Checker {
   private readonly blocks: Block[] = []
   private block: Block
   private highest = 0
+  private forks = 0
   /** Instructions whose value an optimizing compiler may compute early, or keep for a second use. */
   private values = 0
 
@@ -73,6 +74,8 @@ export class Checker {
       for (let left = count; left > 0; left--) this.locals.push(type)
     }
     this.tangle = this.locals.length
+    // The caller puts them on the stack, and the function may copy them.
+    this.values = 2 * takes.length
     this.block = { code: op.block, takes: [], gives, height: 0, isEntered: true, isLeft: false }
     this.blocks.push(this.block)
   }
@@ -119,11 +122,14 @@ export class Checker {
     this.push(gives)
     this.price = price
     this.values++
+    // The dear instructions are those that may trap, or of which engines make several.
+    if (price >= prices.load) this.fork(price === prices.load ? 1 : 2)
+    else if (takes !== gives && takes <= f32) this.fork(1)
   }
 
   private control(code: number): void {
     const { reader } = this
-    this.entangle(1)
+    if (code !== op.nop) this.entangle(code === op.loop ? 3 : 1)
     switch (code) {
       case op.nop:
         return
@@ -165,6 +171,7 @@ export class Checker {
     // Values that one call gives and the next takes are moved without an instruction of their own.
     this.price = price + (type.gives.length >> 1)
     this.values += 1 + 2 * type.gives.length
+    this.fork((type.takes.length + type.gives.length) >> 3)
   }
 
   private begin(code: number): void {
@@ -300,13 +307,20 @@ export class Checker {
       this.memory(code === op.memoryCopy ? 2 : 1)
       this.popAll([i32, i32, i32])
       this.price = prices.bulk
-      this.values += 4
+      this.values += 12
     } else this.reader.refuse(refusalOf(code))
-    this.entangle(number < 8 ? 1 : 3)
+    this.entangle(number < 8 ? 1 : 4)
     return code
   }
 
+  private fork(ways: number): void {
+    this.forks += ways
+    if (this.forks <= this.module.limits.forks) return
+    this.reader.refuse('the function has too many branches, calls, loads and stores; split it, or build for size')
+  }
+
   private entangle(ways: number): void {
+    this.fork(ways)
     this.tangle += ways * (frameWeight + this.locals.length + this.operands.length)
     if (this.tangle <= this.module.limits.tangle) return
     this.reader.refuse('the function has too many branches for its locals; split it, or build with optimization')

@@ -66,6 +66,15 @@ export class Code extends ByteWriter {
     this.fill(blank, this.length - blank - blankBytes)
   }
 
+  /** Does nothing if so much has been written. */
+  nopsUpTo(length: number): this {
+    if (length <= this.length) return this
+    this.reserve(length - this.length)
+    this.bytes.fill(op.nop, this.length, length)
+    this.length = length
+    return this
+  }
+
   copy(bytes: Uint8Array, from: number, to: number): void {
     this.reserve(to - from)
     for (let at = from; at < to; at++) this.bytes[this.length++] = bytes[at] as number

@@ -21,12 +21,12 @@ export const hostTypes = {
 } as const
 
 const prices = {
-  /** Fuel for any function; for one that may read a disk or change the state; for one that makes or ends a lease. */
-  ...{ call: 100, state: 2000, seldom: 80_000 },
+  /** Fuel for any function; for one that makes bytes; for one that may read a disk or change the state; for one that makes or ends a lease. */
+  ...{ call: 100, making: 200, state: 2000, seldom: 80_000 },
   /** For a byte of a value; of a key or a text; of all arguments, once. */
   ...{ byte: 1, nameByte: 8, argumentByte: 4 },
   /** For each change that a scan has to sort in, and each key of a lease. */
-  ...{ change: 100, leaseKey: 20 },
+  ...{ change: 400, leaseKey: 20 },
 } as const
 const scanFlags = { reverse: 1, prefix: 2 } as const
 const codeBytesMax = 256
@@ -173,7 +173,7 @@ export class Host {
     wall_time: (): bigint => BigInt(this.enter(prices.call).folder.view.wallTime),
     revision: (): bigint => BigInt(this.enter(prices.call).folder.view.revision),
     random: (): bigint => {
-      const bytes = this.enter(prices.call).folder.changing.randomBytes(8)
+      const bytes = this.enter(prices.call + prices.making).folder.changing.randomBytes(8)
       return new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0, true)
     },
     print: (at: number, length: number): void => {
@@ -232,7 +232,7 @@ export class Host {
 
   private bytesOf(value: Value | undefined): Uint8Array | undefined {
     const bytes = typeof value === 'string' ? utf8(value) : value instanceof Uint8Array ? value : undefined
-    if (bytes !== undefined) this.instance.pay(prices.byte * bytes.length)
+    if (bytes !== undefined) this.instance.pay(prices.making + prices.byte * bytes.length)
     return bytes
   }
 

@@ -10,7 +10,8 @@ import { stops } from './additions.ts'
 import type { Additions } from './additions.ts'
 import { Checker } from './check.ts'
 import type { Code } from './code.ts'
-import { accessTypes, bulkShift, f32, f64, i32, i64, op, voidBlock } from './opcodes.ts'
+import { pageBytes } from './limits.ts'
+import { accessTypes, bulkShift, f32, f64, far, i32, i64, op, voidBlock } from './opcodes.ts'
 import type { Reader } from './reader.ts'
 import type { Sections, Signature } from './sections.ts'
 
@@ -20,6 +21,11 @@ const scratch = { fuel: 0, low: 1, span: 2, address: 3, length: 4, source: 5, va
 const valueTypes: readonly number[] = [i32, i64, f32, f64]
 /** A call in a loop makes engines keep its values in memory, even if it is rare. Marks without a call are long, so few stores get them. */
 const inlineMarksMax = 16
+/**
+ * V8 inlines functions of up to 500 bytes, whose values then lie in the frames of callers that do not weigh them. Shorter functions are
+ * filled up to this length.
+ */
+const bodyBytesMin = 512
 const canonicalF32 = Uint8Array.of(op.f32Const, 0, 0, 0xc0, 0x7f)
 const canonicalF64 = Uint8Array.of(op.f64Const, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f)
 
@@ -88,10 +94,11 @@ export class Instrumenter {
   private before(code: number): boolean {
     const { added, checker, out } = this
     if (code >= op.firstStore && code <= op.lastStore) this.beforeStore(accessTypes[code - op.firstLoad] as number)
+    else if (code >= op.firstLoad && code < op.firstStore) this.chargeIfFar(checker.offset)
     else if (code === op.bitsOfF32 || code === op.f32Copysign) this.canonical(f32)
     else if (code === op.bitsOfF64 || code === op.f64Copysign) this.canonical(f64)
     else if (code === op.call || code === op.callIndirect) out.get(this.fuel).setGlobal(added.globals.fuel)
-    else if (code === op.memoryCopy || code === op.memoryFill) this.beforeBulk()
+    else if (code === op.memoryCopy || code === op.memoryFill) this.beforeBulk(code)
     else if (code === op.unreachable) {
       out.get(this.fuel).setGlobal(added.globals.fuel).int(stops.trap).setGlobal(added.globals.stop)
     } else {
@@ -120,7 +127,8 @@ export class Instrumenter {
     this.endPiece()
     out.get(this.fuel)
     this.stopIfNegative(stops.fuel)
-    out.get(this.fuel).setGlobal(fuel).getGlobal(room).int(checker.weight).op(op.add).setGlobal(room).op(op.end)
+    out.get(this.fuel).setGlobal(fuel).getGlobal(room).int(checker.weight).op(op.add).setGlobal(room)
+    out.nopsUpTo(this.lengthBlank + bodyBytesMin).op(op.end)
     out.fill(this.weightBlank, checker.weight)
     out.fillLength(this.lengthBlank)
   }
@@ -153,6 +161,19 @@ export class Instrumenter {
     this.out.int(0).op(op.ltS).when().int(stop).setGlobal(this.added.globals.stop).op(op.unreachable).op(op.end)
   }
 
+  /** For reading at the address that is the last operand, and stays so. */
+  private chargeIfFar(offset: number): void {
+    const { added, fuel, out } = this
+    if (added.pages * pageBytes <= far.address) return
+    const source = this.first + scratch.source
+    out
+      .tee(source)
+      .get(fuel)
+      .get(source)
+      .int(Math.max(0, far.address - offset))
+    out.op(op.geU).int(far.shift).op(op.shl).op(op.sub).set(fuel)
+  }
+
   private valueOf(type: number): number {
     return this.first + scratch.value + valueTypes.indexOf(type)
   }
@@ -172,10 +193,12 @@ export class Instrumenter {
   }
 
   /** A copy or a fill that does not fit writes nothing. */
-  private beforeBulk(): void {
+  private beforeBulk(code: number): void {
     const { added, first, fuel, out } = this
     const [address, source, length] = [first + scratch.address, first + scratch.source, first + scratch.length]
-    out.set(length).set(source).tee(address)
+    out.set(length)
+    if (code === op.memoryCopy) this.chargeIfFar(0)
+    out.set(source).tee(address)
     out.get(fuel).get(length).int(bulkShift).op(op.shrU).op(op.sub).tee(fuel)
     this.stopIfNegative(stops.fuel)
     out.get(address).op(op.call, added.functions.mark)

@@ -31,6 +31,8 @@ export const wasmLimits = {
   nesting: 1024,
   /** Of a function: its branches, blocks, calls and stores, each times the locals and operands that a compiler has to follow there. */
   tangle: 2_000_000,
+  /** Of a function: its instructions that branch, call, may trap or get code added, some of them counted several times. */
+  forks: 10_000,
   fuel: moduleLimits.fuel as number,
   /** What the frames of a call may weigh together. A unit is at most 10 bytes of the engine's stack. */
   stack: 65_536,

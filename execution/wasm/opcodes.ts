@@ -14,7 +14,7 @@ export const op = {
   ...{ firstLoad: 0x28, firstStore: 0x36, lastStore: 0x3e, memorySize: 0x3f, memoryGrow: 0x40 },
   ...{ i32Const: 0x41, i64Const: 0x42, f32Const: 0x43, f64Const: 0x44 },
   ...{ ltS: 0x48, ltU: 0x49, gtU: 0x4b, geU: 0x4f, f32Eq: 0x5b, f64Eq: 0x61 },
-  ...{ add: 0x6a, sub: 0x6b, and: 0x71, or: 0x72, shrU: 0x76 },
+  ...{ add: 0x6a, sub: 0x6b, and: 0x71, or: 0x72, shl: 0x74, shrU: 0x76 },
   ...{ f32Copysign: 0x98, f64Copysign: 0xa6, bitsOfF32: 0xbc, bitsOfF64: 0xbd },
   // An instruction behind this prefix is known here by the prefix and its number.
   ...{ prefix: 0xfc, memoryCopy: 0xfc0a, memoryFill: 0xfc0b },
@@ -25,6 +25,12 @@ export const prices = { plain: 1, load: 3, table: 2, call: 4, indirect: 8, grow:
 
 /** Copying and filling cost a unit for each 2^3 bytes. */
 export const bulkShift = 3
+
+/**
+ * Reading from this address on costs 2^5 more. What lies below fits into the caches of a processor, and holds the stack, the data and
+ * some heap of usual programs; a load that misses the caches takes fifty times as long as one that does not.
+ */
+export const far = { address: 1536 * 1024, shift: 5 } as const
 
 /** Where ways meet, and where a function begins, values may have to be moved: a unit for each 2^5 locals and operands. */
 export const meetingShift = 5
@@ -55,14 +61,15 @@ const rows: readonly Row[] = [
   [0x79, 0x7b, i64, 1, i64, 1],
   [0x7c, 0x8a, i64, 2, i64, 1],
   [0x7f, 0x82, i64, 2, i64, 24],
-  // floats, their roots and their division
+  // floats, their roots, products and quotients, which some processors take long for if they are denormal
   [0x8b, 0x91, f32, 1, f32, 2],
   [0x91, 0x91, f32, 1, f32, 10],
   [0x92, 0x98, f32, 2, f32, 2],
-  [0x95, 0x95, f32, 2, f32, 8],
+  [0x94, 0x95, f32, 2, f32, 8],
   [0x99, 0x9f, f64, 1, f64, 2],
   [0x9f, 0x9f, f64, 1, f64, 16],
   [0xa0, 0xa6, f64, 2, f64, 2],
+  [0xa2, 0xa2, f64, 2, f64, 8],
   [0xa3, 0xa3, f64, 2, f64, 12],
   // conversions
   [0xa7, 0xa7, i64, 1, i32, 1],
