@@ -1,0 +1,32 @@
+/** Calls modules as the machine does, without deploying them. */
+import { encodeValue, isNitroError } from '../../base/index.ts'
+import type { NitroError, Value, Wasm } from '../../base/index.ts'
+import { Machine } from '../../execution/index.ts'
+import { checked } from '../../execution/wasm/index.ts'
+import type { Runnable } from '../../execution/wasm/index.ts'
+import { whole } from '../../execution/wasm/rewrite.ts'
+
+export const engine = (globalThis as unknown as { WebAssembly: Wasm & { validate(bytes: Uint8Array): boolean } })
+  .WebAssembly
+
+/** Gives what calls a method in a machine of its own, and answers the code of its failure. */
+export function callerOf(program: Runnable): (method: string, args?: Value) => string | undefined {
+  const machine = new Machine({ programs: [], readBlock: () => undefined })
+  machine.finishLoad()
+  const place = { name: 'test', base: machine.modules['base'], print: undefined }
+  return (method, args = null) => {
+    program.run(place, method, encodeValue(args), { index: 1, position: 0, logTime: 0, wallTime: 0 }, false)
+    return program.failure
+  }
+}
+
+/** Undefined for a module that passes the checks. Throws what is no `InvalidModule`. */
+export function refusalOf(bytes: Uint8Array): NitroError | undefined {
+  try {
+    whole(checked(bytes))
+    return undefined
+  } catch (error) {
+    if (isNitroError(error, 'InvalidModule')) return error
+    throw error
+  }
+}
