@@ -10,8 +10,8 @@ export const modules: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/wasm/instrument.ts',
-        find: 'if (code === op.loop) this.chargeAndLook(',
-        replace: 'if (code === op.loop) this.price = -(2 ** 20)\n    if (code === op.loop) this.charge(',
+        find: 'chargeAndLook(1 + ',
+        replace: 'chargeAndLook(-Infinity + ',
       },
       {
         file: 'execution/wasm/instrument.ts',
