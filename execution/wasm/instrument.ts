@@ -55,7 +55,11 @@ export class Instrumenter {
     this.first = checker.locals.length
     this.fuel = this.first + scratch.fuel
     this.lengthBlank = out.blank()
-    this.declare([...checker.locals.slice(type.takes.length), ...Array<number>(scratch.value).fill(i32), ...valueTypes])
+    this.declareLocals([
+      ...checker.locals.slice(type.takes.length),
+      ...Array<number>(scratch.value).fill(i32),
+      ...valueTypes,
+    ])
     const { fuel, room } = added.globals
     out.getGlobal(room).op(op.i32Const)
     this.weightBlank = out.blank()
@@ -69,7 +73,7 @@ export class Instrumenter {
     else out.u8(type.gives[0] ?? voidBlock)
   }
 
-  private declare(types: readonly number[]): void {
+  private declareLocals(types: readonly number[]): void {
     const starts = types.flatMap((type, at) => (type === types[at - 1] ? [] : [at]))
     this.out.uint(starts.length)
     for (const [group, at] of starts.entries()) {
