@@ -23,6 +23,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['documents', []],
   ['streams', []],
   ['draws', []],
+  ['modules', asServers],
   ['gateway', []],
   ['embedded', []],
   ['start', []],

@@ -62,6 +62,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
     long(e2e('streams --only volume', limits.streamsMemory)),
   ],
   draws: [bench('draws --rounds 6 --seconds 1', ...Object.values(limits.draws), ...limits.putsBesideDraws.values())],
+  modules: [bench('modules', ...Object.values(limits.modules))],
   documents: [
     bench(
       'documents --only rate,delay --peers= --rounds 3 --seconds 0.5 --warmup 3',

@@ -96,6 +96,12 @@ export const putsBesideDraws = new Map([
   [1, below(1.1, 'x', 'p99 of puts of one client meanwhile', 'without draws')],
 ])
 
+export const modules = {
+  sieve: atMost(1.7, 'x', 'a metered sieve', 'the plain module'),
+  counter: atMost(1.1, 'x', 'a counter in C through the machine', 'TypeScript'),
+  ticks: atMost(50, 'ms', 'the latest tick while modules are deployed'),
+}
+
 /** By the changes that each client has open. */
 export const documentRates = new Map(
   [1, 10, 30].map((open) => [open, atLeast(0.6, 'x', `changes of 1,000 clients, ${open} open each: rate`, 'puts')]),

@@ -1,13 +1,13 @@
 /** A machine without a log and a disk. */
 import { ByteWriter, latin1 } from '../../base/index.ts'
 import { EntryBuilder, Machine, answerLength, blockKey } from '../../execution/index.ts'
-import type { Flush, Program } from '../../execution/index.ts'
+import type { Flush, MachineOptions, Program } from '../../execution/index.ts'
 import { activateAll } from '../../test/support/activation.ts'
 
 const overlayBytesMax = 4 << 20
 
 /** An entry with so many commands, each written by `command`. */
-export function entryOf(count: number, command: (writer: ByteWriter) => void): Uint8Array {
+export function entryOf(count: number, command: (writer: ByteWriter) => void, logTime = 1_000): Uint8Array {
   const builder = new EntryBuilder()
   const writer = new ByteWriter(512)
   for (let i = 0; i < count; i++) {
@@ -15,7 +15,7 @@ export function entryOf(count: number, command: (writer: ByteWriter) => void): U
     command(writer)
     builder.add(writer.view())
   }
-  return builder.finish(1_000, 1_700_000_000_000)
+  return builder.finish(logTime, 1_700_000_000_000)
 }
 
 /** A machine with its blocks in a Map. */
@@ -24,10 +24,10 @@ export class Stage {
   private readonly blocks = new Map<string, Uint8Array>()
   private results = 0
 
-  constructor(programs: readonly Program[] = []) {
+  constructor(programs: readonly Program[] = [], options: Pick<MachineOptions, 'guard' | 'modules'> = {}) {
     const readBlock = (id: number, offset = 0, length = Infinity): Uint8Array | undefined =>
       this.blocks.get(latin1(blockKey(id)))?.subarray(offset, offset + length)
-    this.machine = new Machine({ programs, readBlock })
+    this.machine = new Machine({ ...options, programs, readBlock })
     this.machine.finishLoad()
     activateAll(this.machine)
   }

@@ -1,0 +1,74 @@
+/** What a call of a module costs within one process. */
+import { encodeValue, latin1, systemWasm, utf8 } from '../../base/index.ts'
+import type { Value, Wasm } from '../../base/index.ts'
+import { ProgramError, decodeGetResult, decodeResult, encodeCommand } from '../../execution/index.ts'
+import type { Program } from '../../execution/index.ts'
+import { moduleMaker } from '../../execution/wasm/index.ts'
+import type { ModuleProgram } from '../../execution/wasm/program.ts'
+import { methodGuard } from '../../src/node/method-guard.ts'
+import { Stage, entryOf } from '../subjects/stage.ts'
+import { inPairs } from './pairs.ts'
+import type { Pair } from './pairs.ts'
+
+export const callsPerEntry = 100
+const wasm = systemWasm() as Wasm
+
+/** A method with its fuel, its marks and the wiping after it, beside the same method as the compiler has made it. */
+export function meteredAndPlain(module: Uint8Array<ArrayBuffer>, method: string, rounds: number): Pair[] {
+  const plain = new wasm.Instance(new wasm.Module(module), {}).exports[method] as () => void
+  const { instance } = moduleMaker(wasm)(module) as ModuleProgram
+  const metered = instance.exported(method)
+  const call = (): void => {
+    instance.run(metered)
+    instance.wipe()
+  }
+  return inPairs(rounds, 150, call, plain)
+}
+
+/** It stores what the module stores, under the same key. */
+const counter: Program = {
+  name: 'counter',
+  version: 1,
+  methods: {
+    add(tx, args) {
+      const { key, by } = args as { readonly key: string; readonly by: number }
+      const stored = `counter/${key}`
+      const before = tx.get(stored)
+      const count = (before === undefined ? 0 : Number(latin1(before))) + by
+      if (count < 0) throw new ProgramError('Negative')
+      tx.put(stored, String(count))
+      return count
+    },
+  },
+}
+
+function entry(count: number, program: string, method: string, args: Value, logTime?: number): Uint8Array {
+  return entryOf(count, (writer) => encodeCommand(writer, { program, method, args: encodeValue(args) }), logTime)
+}
+
+/** Entries of a deployed counter, beside those of the same program in code. Throws unless both have counted each call. */
+export function deployedAndInCode(module: Uint8Array, rounds: number): Pair[] {
+  const deployed = new Stage([], { modules: moduleMaker(wasm) })
+  const inCode = new Stage([counter], { guard: methodGuard })
+  deployed.apply(entry(1, 'nitro modules', 'deploy', { name: 'counter', module, methods: ['add'], delayMs: 1 }, 0))
+  const calls = entry(callsPerEntry, 'counter', 'add', { key: 'visits', by: 1 })
+  const runs = 250
+  const flush = (): void => [deployed, inCode].forEach((stage) => stage.flushWhenFull())
+  const pairs = inPairs(
+    rounds,
+    runs,
+    () => deployed.apply(calls),
+    () => inCode.apply(calls),
+    flush,
+  )
+  const counts = [deployed, inCode].map(countIn)
+  const wanted = (rounds + 1) * runs * callsPerEntry
+  if (counts.some((count) => count !== wanted)) throw new Error(`${wanted} calls have counted ${counts.join(' and ')}`)
+  return pairs
+}
+
+function countIn({ machine }: Stage): number {
+  const result = decodeResult(machine.query('kv', 'get', utf8('counter/visits')))
+  if (!result.ok) throw result.error
+  return Number(latin1(decodeGetResult(result.payload).record?.value ?? new Uint8Array()))
+}
