@@ -52,6 +52,7 @@ test('each TypeScript program in README.md and docs/coding and each example comp
         paths: {
           nitrostate: [join(root, 'src/index.ts')],
           'nitrostate/execution': [join(root, 'execution/index.ts')],
+          'nitrostate/execution/wasm': [join(root, 'execution/wasm/index.ts')],
           'nitrostate/service': [join(root, 'src/service/index.ts')],
           'nitrostate/testing': [join(root, 'src/testing/index.ts')],
           'nitrostate/draws': [join(root, 'src/draws/index.ts')],

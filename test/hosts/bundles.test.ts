@@ -1,0 +1,19 @@
+import { build } from 'esbuild'
+import { expect, test } from 'vitest'
+import { root } from '../sources.ts'
+
+test.each(['execution', 'execution/wasm', 'consensus', 'crdt'])(
+  'bundled for browsers, nitrostate/%s imports nothing of Node',
+  async (entry) => {
+    const { metafile } = await build({
+      stdin: { contents: `export * from 'nitrostate/${entry}'`, resolveDir: root },
+      ...{ absWorkingDir: root, platform: 'browser', conditions: ['source'], external: ['node:*'] },
+      ...{ bundle: true, write: false, metafile: true, format: 'esm', logLevel: 'silent' },
+    })
+    expect(Object.keys(metafile.inputs)).toContain(`${entry}/index.ts`)
+    const outside = Object.entries(metafile.inputs).flatMap(([from, { imports }]) =>
+      imports.filter(({ path }) => path.startsWith('node:')).map(({ path }) => `${from} imports ${path}`),
+    )
+    expect(outside).toEqual([])
+  },
+)

@@ -1,0 +1,6 @@
+/** What the bundler puts into each entry. */
+import type { Modules } from '../proof.ts'
+
+declare const MODULES: Modules
+
+export const modules: Modules = MODULES

@@ -1,0 +1,16 @@
+/** Opens a node, in the directory that is named or else in memory, and prints what it finds. A new one gets a key and a counter. */
+import { openNode } from 'nitrostate'
+import { modules } from './given.ts'
+
+const dataDir = process.argv[2]
+const node = await openNode(dataDir === undefined ? {} : { name: 'n1', dataDir })
+await node.ready()
+const found = (await node.store.get('greeting'))?.text() ?? null
+if (found === null) {
+  await node.store.put('greeting', 'hello')
+  await node.admin.deployProgram('counter', Uint8Array.from(modules.c))
+}
+const count = await node.programs.call('counter', 'add', { key: 'visits', by: 1 })
+const stored = (await node.store.get('counter/visits'))?.text()
+await node.close()
+process.stdout.write(JSON.stringify({ found, count, stored }))

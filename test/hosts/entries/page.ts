@@ -1,0 +1,5 @@
+/** The proof in a web page. */
+import { prove } from '../proof.ts'
+import { modules } from './given.ts'
+
+await fetch('/result', { method: 'POST', body: JSON.stringify(prove(modules)) })
