@@ -1,6 +1,6 @@
 /**
- * Deployed programs: metered code beside plain code, a counter in C beside the same in TypeScript, and the ticks of three servers while
- * modules are deployed and first called.
+ * Deployed programs: metered code beside plain code, a counter in C beside the same in TypeScript, and the ticks
+ * of three servers while modules are deployed and first called.
  *
  *   npm run bench:modules [-- --only metering,counter,ticks --rounds 7 --deploys 3]
  *

@@ -46,7 +46,7 @@ function entry(count: number, program: string, method: string, args: Value, logT
   return entryOf(count, (writer) => encodeCommand(writer, { program, method, args: encodeValue(args) }), logTime)
 }
 
-/** Entries of a deployed counter, beside those of the same program in code. Throws unless both have counted each call. */
+/** Entries of a deployed counter, beside those of the same in code. Throws unless both have counted each call. */
 export function deployedAndInCode(module: Uint8Array, rounds: number): Pair[] {
   const deployed = new Stage([], { modules: moduleMaker(wasm) })
   const inCode = new Stage([counter], { guard: methodGuard })

@@ -1,5 +1,5 @@
-// Nearly a mebibyte of real code with Rust 1.63. Linked with --no-gc-sections, the module keeps all of each library that it
-// touches, which takes no time to compile; the collections fill the rest.
+// Nearly a mebibyte of real code with Rust 1.63. Linked with --no-gc-sections, the module keeps all of each library
+// that it touches, which takes no time to compile; the collections fill the rest.
 extern crate proc_macro;
 #[path = "../../guest/nitro.rs"]
 mod nitro;

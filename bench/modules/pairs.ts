@@ -7,7 +7,7 @@ export interface Pair {
   readonly other: number
 }
 
-/** The least of many short runs is what no other process has disturbed. A first round, in which the engine compiles, is dropped. */
+/** The least of many short runs is the undisturbed one. A first round, in which the engine compiles, is dropped. */
 export function inPairs(
   rounds: number,
   runs: number,

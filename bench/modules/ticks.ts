@@ -10,11 +10,11 @@ const askEveryMs = 10
 /** The worst of all members, in milliseconds. */
 export interface Delays {
   readonly tickMs: number
-  /** The processor time of its thread between two answers. Other processes add nothing to it, unless they delay the asking. */
+  /** The processor time of its thread between two answers. Others add to it only by delaying the asking. */
   readonly busyMs: number
 }
 
-/** Asks each member how late its last tick was, during the work and two ticks more. `worstLateMs` would include the minute before. */
+/** Asks for each tick during the work, and for two more: `worstLateMs` would include the minute before. */
 export async function delaysDuring(
   { addresses, members }: NitrostateTarget,
   work: () => Promise<unknown>,

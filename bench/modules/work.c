@@ -1,4 +1,4 @@
-// Work without the host, each within the fuel of one call. Inputs and results are volatile, so that the compiler leaves the work in.
+// Work without the host, each within the fuel of one call. Volatile ends keep the compiler from dropping it.
 #include "nitro.h"
 
 #define COUNT 100000
@@ -17,7 +17,9 @@ METHOD(sieve) {
   result = primes;
 }
 
-__attribute__((noinline)) static unsigned fibonacci(unsigned n) { return n < 2 ? n : fibonacci(n - 1) + fibonacci(n - 2); }
+__attribute__((noinline)) static unsigned fibonacci(unsigned n) {
+  return n < 2 ? n : fibonacci(n - 1) + fibonacci(n - 2);
+}
 
 METHOD(fib) { result = fibonacci(input); }
 

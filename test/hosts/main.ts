@@ -3,8 +3,9 @@
  *
  *   npm run hosts [-- --without deno,bun,chromium,workerd]
  *
- * Needs clang, lld and Debian's chromium. Deno, Bun and workerd are installed from npm into node_modules/.cache at the first run.
- * NODES names more Node binaries, with colons between them. A host that can't be had is a failure, unless it is left out.
+ * Needs clang, lld and Debian's chromium. Deno, Bun and workerd are installed from npm into node_modules/.cache at the
+ * first run. NODES names more Node binaries, with colons between them. A host that can't be had is a failure,
+ * unless it is left out.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

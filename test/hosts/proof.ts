@@ -1,4 +1,4 @@
-/** What every host runs: one log through a bare machine. It uses the package as users have it, and nothing of its host. */
+/** What every host runs: one log through a bare machine. It uses the package as users have it. */
 import {
   ByteWriter,
   EntryBuilder,

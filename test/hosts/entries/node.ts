@@ -1,4 +1,4 @@
-/** Opens a node, in the directory that is named or else in memory, and prints what it finds. A new one gets a key and a counter. */
+/** Prints what a node has, in the directory that is named or else in memory. A new one gets a key and a counter. */
 import { openNode } from 'nitrostate'
 import { modules } from './given.ts'
 
