@@ -4,6 +4,7 @@ import type { Value } from '../../base/index.ts'
 import { decodeResult } from '../../execution/index.ts'
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import { activateAll } from '../support/activation.ts'
+import { engine } from '../support/wasm.ts'
 import { Box, call } from './harness.ts'
 import type { Options } from './harness.ts'
 
@@ -25,7 +26,7 @@ export class ModulesBox extends Box {
   nowMs = 0
 
   constructor(options: Options = {}) {
-    super({ modules: moduleMaker(WebAssembly), ...options, activate: false })
+    super({ modules: moduleMaker(engine), ...options, activate: false })
     activateAll(this.machine)
   }
 

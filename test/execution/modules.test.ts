@@ -3,7 +3,7 @@ import { encodeValue } from '../../base/index.ts'
 import type { Wasm } from '../../base/index.ts'
 import { defineProgram, flagsUpTo, moduleLimits } from '../../execution/index.ts'
 import { moduleMaker } from '../../execution/wasm/index.ts'
-import { counterModule, guestModule, wat } from '../support/wasm.ts'
+import { counterModule, engine, guestModule, wat } from '../support/wasm.ts'
 import { call, codeOf, numbered, open, put } from './harness.ts'
 import { ModulesBox, command, deploy, outcomeOf } from './modules-box.ts'
 
@@ -133,7 +133,7 @@ test('the calls of a program that has had its fuel are put off to a later entry,
 })
 
 test('a machine whose engine fails answers no command, and tells a query so', () => {
-  const broken = Object.create(WebAssembly, {
+  const broken = Object.create(engine, {
     Instance: {
       value: function () {
         throw new RangeError('out of memory')

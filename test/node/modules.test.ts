@@ -6,7 +6,7 @@ import { connect } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { provideModules } from '../../src/replica/index.ts'
 import * as code from '../../src/replica/modules/index.ts'
-import { counterModule, guestModule, wat } from '../support/wasm.ts'
+import { counterModule, engine, guestModule, wat } from '../support/wasm.ts'
 import { World } from './world.ts'
 
 provideModules(code)
@@ -23,9 +23,9 @@ beforeEach(() => {
   world.wasm = (name) => {
     const compile: Wasm['compile'] = async (bytes) => {
       await compiling.get(name)?.()
-      return new WebAssembly.Module(bytes)
+      return new engine.Module(bytes)
     }
-    return Object.create(WebAssembly, { compile: { value: compile } }) as Wasm
+    return Object.create(engine, { compile: { value: compile } }) as Wasm
   }
 })
 
@@ -159,7 +159,7 @@ describe('a deploy', () => {
     const Memory = function (): never {
       throw new RangeError('could not allocate memory')
     }
-    world.wasm = (name) => Object.create(WebAssembly, name === 'c' ? { Memory: { value: Memory } } : {}) as Wasm
+    world.wasm = (name) => Object.create(engine, name === 'c' ? { Memory: { value: Memory } } : {}) as Wasm
     for (const { admin } of await three()) {
       const works = [
         admin.deployProgram('p', counterModule()),
@@ -242,8 +242,9 @@ test('`holds` tells a module whether the lock of its caller is still held', asyn
     guestModule(`(func (export "f") (call $return_int (i64.extend_i32_u (call $holds 'grant'))))`),
   )
   const lock = await node.sync.lock('jobs/7')
-  const { grant } = lock.guard()
-  const ask = (): Promise<unknown> => node.programs.call('p', 'f', { grant: { ...grant } })
+  const guard = lock.guard()
+  const grant = guard.target === 'held' ? { ...guard.grant } : null
+  const ask = (): Promise<unknown> => node.programs.call('p', 'f', { grant })
   expect(await ask()).toBe(1)
   await lock.unlock()
   expect(await ask()).toBe(0)

@@ -1,8 +1,13 @@
 /** Modules for tests, from the text form of WebAssembly. */
 import loadWabt from 'wabt'
+import { systemWasm } from '../../base/index.ts'
+import type { Wasm } from '../../base/index.ts'
 import { hostTypes } from '../../execution/wasm/host.ts'
 
 const wabt = await loadWabt()
+
+/** The global `WebAssembly`, which Node's types leave out. */
+export const engine = systemWasm() as Wasm
 
 /** The binary of a module's text, which is not validated. With `names`, it has a section of names. */
 export function wat(text: string, { names = false } = {}): Uint8Array {
