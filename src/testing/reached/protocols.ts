@@ -27,7 +27,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   ...[...trustFaultKinds, ...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
 ])
 
-/** The rows that runs of a protocol can reach. Calls, documents and runners are the same on any, so only runs of Raft have them, as they have modules. */
+/** The rows that runs of a protocol can reach. Only runs of Raft have calls, documents and runners, which are alike on any, and modules. */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
   return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner|module): /.test(row))
