@@ -92,6 +92,11 @@ export class Applier {
     return this.work.reduce((sum, run) => sum + run.entries.length, 0) - this.position
   }
 
+  /** The last index before the hand-outs that are not finished: the core takes all behind it for unapplied, and may read it. */
+  get acknowledgedIndex(): number {
+    return (this.work[0]?.entries[0]?.index ?? Infinity) - 1
+  }
+
   /** Takes a hand-out of committed entries; they are applied in this turn as far as time allows. */
   push(run: CommittedRun): void {
     this.work.push(run)

@@ -120,6 +120,7 @@ export class StoredState {
     const { applier, ordering, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
-    this.compactor.run(this.flusher.durable.index, Math.min(this.snapshots.neededFrom, ordering.neededFrom))
+    const done = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
+    this.compactor.run(done, Math.min(this.snapshots.neededFrom, ordering.neededFrom))
   }
 }
