@@ -15,6 +15,7 @@ export class Deployed implements ModuleWatcher {
   private readonly tally = new Tally()
   private isPreparing = false
   private beganMs = 0
+  private beganBytes = 0
   /** Commands for deployed programs, and all others, that have been applied. */
   private calls = 0
   private others = 0
@@ -31,13 +32,18 @@ export class Deployed implements ModuleWatcher {
     this.share.seen(name)
   }
 
+  private get unflushedBytes(): number {
+    return this.options.standing.machine?.overlayBytes ?? 0
+  }
+
   began(): void {
+    this.beganBytes = this.unflushedBytes
     this.beganMs = this.options.ports.clock.monotonicMs()
   }
 
   ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean): void {
     const tookMs = this.options.ports.clock.monotonicMs() - this.beganMs
-    this.share.spent(name, tookMs, fuel, isQuery)
+    this.share.spent(name, tookMs, fuel, this.unflushedBytes - this.beganBytes, failure, isQuery)
     this.tally.ran(name, tookMs, fuel, failure)
   }
 

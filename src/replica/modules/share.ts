@@ -1,9 +1,10 @@
 /**
- * The share of a member's time that deployed programs get: half, and a sixth while other commands come.
+ * The share of a member's time that deployed programs get: half, and an eighth while other commands come.
  *
- * What a call takes beyond `freeMs` is a debt of its program, and the programs in debt pay off at equal parts of the share. The leader
- * lets only so many calls of a program into the log as fit into `burstMs` beside its debt, by what its last calls took; every member
- * does the same with queries. The others wait here, and get `Overloaded` after a second.
+ * What a call takes beyond a plain command is a debt of its program, and the programs in debt pay off at equal parts of the share. The
+ * leader lets only so many calls of a program into the log as fit into `burstMs` beside its debt, by what its last calls took; every member
+ * does the same with queries. The others wait here until the debt is paid, so that they go on in batches; after a second
+ * they get `Overloaded`.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
@@ -11,14 +12,21 @@ import { moduleLimits } from '../../../execution/index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
 import { stopping } from './workshop.ts'
 
-const shares = { alone: 1 / 2, inCompany: 1 / 6 } as const
+const shares = { alone: 1 / 2, inCompany: 1 / 8 } as const
 /** For so long after another command, programs have company. */
 const companyMs = 500
-/** What any other command may take, too. */
-const freeMs = 0.01
-const burstMs = 5
+/** What a small transaction takes, too. Little fuel is enough to be free, or a counter would be held back while its code is cold. */
+const free = { ms: 0.01, fuel: 8_000, bytes: 4096 } as const
 /** A measured time counts only within what its fuel can take: the process may have been interrupted, or the clock may be virtual. */
 const msPerFuel = { least: 0.1e-6, most: 20e-6 } as const
+/** A crash takes hardly any fuel, but an exception of the engine on each member. */
+const crashMs = 2
+const crashes: ReadonlySet<string | undefined> = new Set(['Trap', 'TooDeep', 'OutOfBounds'])
+/** What a call writes takes its time later, on the way to the disk. */
+const msPerByte = 25e-6
+const burstMs = 10
+/** Calls that this member has not let in add nothing to a higher debt: it may be slower than the leader, or catch up on hours of them. */
+const foreignDebtMs = 50
 /** With each cheaper call, the estimate falls to this part. */
 const decay = 0.9
 const waitMsMax = 1_000
@@ -30,20 +38,20 @@ type Kind = 'calls' | 'queries'
 
 class Account {
   debtMs = 0
-  /** What a call is expected to take beyond `freeMs`, and its fuel. Until one has run, calls go one at a time. */
+  /** What a call is expected to add to the debt, and its fuel. Until one has run, calls go one at a time. */
   costMs = Infinity
   fuel = 0
-  /** Calls that were let into the log and have not come out yet, and when the last one went in. */
+  /** Calls that were let into the log and have not come out yet, and about when the first went in or the last came out. */
   underWay = 0
-  sentMs = 0
+  movedMs = 0
+  /** Whether the call that came out last was one of those. */
+  isOwn = false
   readonly waiting: Record<Kind, (Waiter & { readonly untilMs: number })[]> = { calls: [], queries: [] }
-  /** Calls and queries take turns. */
-  first: Kind = 'calls'
 
   get takesCall(): boolean {
-    if (this.debtMs >= burstMs) return false
     const count = this.underWay + 1
-    return count === 1 || (this.debtMs + count * this.costMs <= burstMs && count * this.fuel <= moduleLimits.entryFuel)
+    if (count === 1) return this.debtMs < burstMs
+    return this.debtMs + count * this.costMs <= burstMs && count * this.fuel <= moduleLimits.entryFuel
   }
 
   get isWaitedFor(): boolean {
@@ -52,10 +60,10 @@ class Account {
 }
 
 export class Share {
-  private readonly options: ModulesOptions
+  private readonly options: Pick<ModulesOptions, 'ports' | 'standing'>
   private readonly accounts = new Map<string, Account>()
   private readonly refused: (name: string) => void
-  private paidMs = 0
+  private paidMs: number
   private companyUntilMs = 0
   private timer: Timer | undefined
   private isPlanned = false
@@ -63,9 +71,10 @@ export class Share {
   private queriesMs = 0
 
   /** `refused` hears of each call or query that has waited in vain. */
-  constructor(options: ModulesOptions, refused: (name: string) => void) {
+  constructor(options: Pick<ModulesOptions, 'ports' | 'standing'>, refused: (name: string) => void) {
     this.options = options
     this.refused = refused
+    this.paidMs = this.nowMs
   }
 
   private get nowMs(): number {
@@ -81,15 +90,19 @@ export class Share {
   /** Whether a call may go into the log at once; it is counted as under way then. */
   passes(name: string): boolean {
     const account = this.accountOf(name)
-    if (account.waiting.calls.length > 0 || !account.takesCall) return false
-    if (account.underWay++ === 0) account.sentMs = this.nowMs
+    return !account.isWaitedFor && this.letsIn(account)
+  }
+
+  private letsIn(account: Account): boolean {
+    if (!account.takesCall) return false
+    if (account.underWay++ === 0) account.movedMs = this.nowMs
     return true
   }
 
   /** Runs a query at once if it may. */
   query(name: string, waiter: Waiter): void {
     const account = this.accountOf(name)
-    if (account.waiting.queries.length === 0 && this.takesQuery(account)) waiter.run()
+    if (!account.isWaitedFor && this.takesQuery(account)) waiter.run()
     else this.queue(name, 'queries', waiter)
   }
 
@@ -115,8 +128,10 @@ export class Share {
   /** A call has come out of the log. */
   seen(name: string): void {
     const account = this.accountOf(name)
-    if (account.underWay > 0) account.underWay--
-    if (account.waiting.calls.length > 0) this.wake()
+    account.isOwn = account.underWay > 0
+    if (account.isOwn) account.underWay--
+    account.movedMs = this.paidMs
+    if (account.isWaitedFor) this.wake()
   }
 
   /** Commands of others have been applied. */
@@ -124,18 +139,25 @@ export class Share {
     this.companyUntilMs = this.nowMs + companyMs
   }
 
-  /** A call or a query has run. */
-  spent(name: string, tookMs: number, fuel: number, isQuery: boolean): void {
+  /** A call or a query has run, and written so many bytes. */
+  spent(
+    name: string,
+    tookMs: number,
+    fuel: number,
+    bytes: number,
+    failure: string | undefined,
+    isQuery: boolean,
+  ): void {
     const account = this.accountOf(name)
-    const countedMs = Math.min(Math.max(tookMs, fuel * msPerFuel.least), fuel * msPerFuel.most)
-    const costMs = Math.max(0, countedMs - freeMs)
-    if (costMs > 0 && account.debtMs === 0) this.payOff()
-    account.debtMs += costMs
+    const countedMs = Math.max(tookMs, fuel * msPerFuel.least)
+    const beyondMs = Math.min(countedMs - free.ms, (fuel - free.fuel) * msPerFuel.most)
+    const costMs =
+      Math.max(0, beyondMs) + Math.max(0, bytes - free.bytes) * msPerByte + (crashes.has(failure) ? crashMs : 0)
+    if (isQuery || account.isOwn || account.debtMs < foreignDebtMs) account.debtMs += costMs
     if (isQuery) this.queriesMs += countedMs
     else {
       account.costMs = account.costMs === Infinity ? costMs : Math.max(costMs, decay * account.costMs)
       account.fuel = Math.max(fuel, decay * account.fuel)
-      account.sentMs = this.paidMs
     }
   }
 
@@ -163,27 +185,30 @@ export class Share {
     const part = this.payOff()
     this.queriesMs = 0
     let inMs = Infinity
-    for (const [name, account] of [...this.accounts].sort(([, a], [, b]) => a.debtMs - b.debtMs)) {
+    for (const [name, account] of [...this.accounts]) {
+      if (!account.isWaitedFor) continue
+      const hadRoom = this.queriesMs < sliceMs
       this.release(name, account)
-      if (account.isWaitedFor && account.debtMs >= burstMs) inMs = Math.min(inMs, (account.debtMs - burstMs) / part)
+      if (account.isWaitedFor && account.debtMs > 0) inMs = Math.min(inMs, account.debtMs / part)
+      // Who has used up the slice is the last in the next turn.
+      if (hadRoom && this.queriesMs >= sliceMs && this.accounts.delete(name)) this.accounts.set(name, account)
     }
     if (this.queriesMs >= sliceMs) this.wake()
     this.timer?.cancel()
     this.timer = inMs === Infinity ? undefined : this.options.ports.scheduler.after(1 + inMs, () => this.serve())
   }
 
+  /** Calls come first: they make no debt until they have run, so queries still get their turn. */
   private release(name: string, account: Account): void {
     const { nowMs } = this
-    for (const kind of account.first === 'calls' ? (['calls', 'queries'] as const) : (['queries', 'calls'] as const)) {
+    const isPaid = account.debtMs === 0
+    for (const kind of ['calls', 'queries'] as const) {
       const waiting = account.waiting[kind]
       let served = 0
       for (const waiter of waiting) {
         if (waiter.untilMs <= nowMs) this.refuse(name, waiter)
-        else if (kind === 'calls' ? account.takesCall : this.takesQuery(account)) {
-          if (kind === 'calls' && account.underWay++ === 0) account.sentMs = nowMs
-          account.first = kind === 'calls' ? 'queries' : 'calls'
-          waiter.run()
-        } else break
+        else if (isPaid && (kind === 'calls' ? this.letsIn(account) : this.takesQuery(account))) waiter.run()
+        else break
         served++
       }
       waiting.splice(0, served)
@@ -195,10 +220,10 @@ export class Share {
     const { machine, isLeader } = this.options.standing
     const { nowMs } = this
     for (const [name, account] of this.accounts) {
-      if (!isLeader || nowMs - account.sentMs > waitMsMax) account.underWay = 0
+      if (!isLeader || nowMs - account.movedMs > waitMsMax) account.underWay = 0
       if (!account.isWaitedFor && machine?.modules.has(name) === false) this.accounts.delete(name)
     }
-    if (this.accounts.size > 0) this.serve()
+    this.serve()
   }
 
   stop(): void {
