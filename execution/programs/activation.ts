@@ -1,6 +1,6 @@
 /** The programs and flags that are active on this machine, and the ones that this node offers. Only this module switches them. */
 import { NitroError } from '../../base/index.ts'
-import { documentsFlag, streamsFlag } from '../format/flags.ts'
+import { documentsFlag, streamsFlag, wasmFlag } from '../format/flags.ts'
 import { activeVersion, afterActivation, emptyProgramSet, lacking, newIn } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
@@ -68,6 +68,9 @@ export class Activation {
 }
 
 function adviceOn(missing: readonly string[]): string {
+  if (missing.join() === `flag ${wasmFlag}`) {
+    return "it can't run WebAssembly (--jitless, ulimit -v), or is held back by --flags-up-to (flagsUpTo)"
+  }
   return missing.some((name) => name.startsWith('flag '))
     ? 'it needs a newer release, or is held back by --flags-up-to (flagsUpTo)'
     : 'start it with these versions of its programs'
