@@ -41,10 +41,11 @@ export async function install(directory: string): Promise<Builds> {
   }
 }
 
-async function installed(project: string, archive: string): Promise<Build> {
+/** Installs a packed package in a new project, and other packages beside it. */
+export async function installed(project: string, archive: string, beside = compiler): Promise<Build> {
   mkdirSync(project, { recursive: true })
   writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "private": true, "type": "module" }\n')
-  await run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', archive, ...compiler], project)
+  await run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', archive, ...beside], project)
   const path = join(project, 'node_modules/nitrostate')
   return { project, path, main: join(path, 'dist/src/cli/main.js') }
 }

@@ -1,0 +1,25 @@
+/**
+ * Deployed programs on real servers. Needs Debian's `clang` and `lld`, and the packed release (see `../compat/builds.ts`).
+ *
+ * Parts: three, hostile, versions, upgrade, unable. Name some to run only those. `--short` is the run for every change: the first
+ * three, with fewer calls.
+ * NODES names the Node binaries for `versions` and `unable`, with colons between them. Default: the one that runs this.
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { chosenParts, main } from './harness/index.ts'
+import { hostile } from './modules/hostile.ts'
+import { unable, upgrade, versions } from './modules/mixed.ts'
+import { three } from './modules/three.ts'
+
+const parts = { three, hostile, versions, upgrade, unable }
+const { chosen, isShort } = chosenParts('modules', parts)
+const areAll = chosen.length === Object.keys(parts).length
+
+await main('modules', async (scene) => {
+  for (const [name, part] of isShort && areAll ? chosen.slice(0, 3) : chosen) {
+    const directory = join(scene.directory, name)
+    mkdirSync(directory)
+    await part({ ...scene, directory }, isShort)
+  }
+})

@@ -1,0 +1,41 @@
+/** What the parts ask of a cluster with deployed programs. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Cluster, expect } from '../harness/index.ts'
+import type { ClusterOptions } from '../harness/index.ts'
+
+export const founders = ['n1', 'n2', 'n3']
+
+/** Runs `work` with three places, where nothing is started yet. */
+export async function withCluster(
+  options: Omit<ClusterOptions, 'founders'>,
+  work: (cluster: Cluster) => Promise<void>,
+): Promise<void> {
+  const cluster = await Cluster.make({ ...options, founders })
+  try {
+    await work(cluster)
+  } finally {
+    await cluster.close()
+  }
+}
+
+/** Gives the path of a new file with this module. */
+export function saved(directory: string, name: string, module: Uint8Array): string {
+  const path = join(directory, `${name}.wasm`)
+  writeFileSync(path, module)
+  return path
+}
+
+/** Checks that each running server, asked by itself, has this count for `visits`. */
+export async function allCount(cluster: Cluster, count: number): Promise<void> {
+  for (const name of cluster.running) {
+    const found = await (await cluster.only(name)).programs.query('counter', 'count', { key: 'visits' })
+    expect(found === count, `${name} counts ${JSON.stringify(found)}, not ${count}`)
+  }
+}
+
+/** The sum of the lines of a server's metrics that begin so. */
+export async function metric(cluster: Cluster, name: string, beginning: string): Promise<number> {
+  const lines = (await (await fetch(`http://${cluster.at(name).address}/metrics`)).text()).split('\n')
+  return lines.reduce((sum, line) => sum + (line.startsWith(beginning) ? Number(line.split(' ').at(-1)) : 0), 0)
+}

@@ -1,0 +1,209 @@
+/** Clusters whose members differ: by their Node, by their release, or by what their process may do. */
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { isNitroError, messageOf } from '../../../base/index.ts'
+import { installed, packedRelease } from '../../compat/builds.ts'
+import { counterModule, guestModule } from '../../support/wasm.ts'
+import { printed, typed } from '../draws/asking.ts'
+import { expect, mainPath, nitrostate, until } from '../harness/index.ts'
+import type { Cluster, Scene, StartOptions } from '../harness/index.ts'
+import { allCount, founders, saved, withCluster } from './asking.ts'
+
+const nodes = (process.env['NODES'] ?? process.execPath).split(':')
+
+/** Stores what engines might disagree on: the bits of a NaN, chance, how deep a recursion gets, and what the last call has left behind. */
+const mixer = (step: number): Uint8Array =>
+  guestModule(`
+    (global $left (mut i64) (i64.const ${step}))
+    (func $down (param $depth i64) (if (i64.ne (local.get $depth) (i64.const 0))
+      (then (call $down (i64.sub (local.get $depth) (i64.const 1))))))
+    (func $key (result i32 i32) (i32.const 0) (call $arg 'key' (i32.const 0) (i32.const 64)))
+    (func (export "mix") (local $n f64)
+      (local.set $n (f64.convert_i64_s (call $arg_int 'n')))
+      (call $down (call $arg_int 'depth'))
+      (global.set $left (i64.add (global.get $left) (i64.add (i64.load (i32.const 100)) (call $random))))
+      (i64.store (i32.const 100) (i64.reinterpret_f64 (f64.div (f64.sqrt (local.get $n)) (local.get $n))))
+      (call $put_int (call $key)
+        (i64.add (i64.rotl (call $get_int (call $key)) (i64.const 7)) (i64.xor (global.get $left) (i64.load (i32.const 100)))))
+      (call $return_int (i64.const ${step})))`)
+
+/** Runs the part. */
+export function versions({ report, directory }: Scene, isShort: boolean): Promise<void> {
+  const total = isShort ? 5_000 : 100_000
+  report.section('members on different versions of Node')
+  return withCluster({ directory }, async (cluster) => {
+    // The wrapper drops the Node that the harness names.
+    for (const [at, name] of founders.entries())
+      cluster.start(name, { wrapper: ['sh', '-c', 'shift; exec "$0" "$@"', nodes[at % nodes.length] as string] })
+    await cluster.whole(founders)
+    const { admin, programs } = await cluster.client(founders, 60_000)
+    await report.check(`they have one hash after ${total} calls with deploys and rollbacks`, async () => {
+      await admin.deployProgram('mixer', mixer(1))
+      const answers = new Map<unknown, number>()
+      let calls = 0
+      let changes = 0
+      const rounds = isShort ? 2 : 10
+      const caller = async (): Promise<void> => {
+        while (calls < total || changes < rounds) {
+          const n = calls++
+          const args = { key: `k${n % 100}`, n: (n % 7) - 3, depth: n % 500 === 0 ? (7 * n) % 13_000 : 1 }
+          const answer = await programs.call('mixer', 'mix', args).catch((error: unknown) => {
+            if (!isNitroError(error, 'ProgramError')) throw error
+            return error.details['code']
+          })
+          answers.set(answer, (answers.get(answer) ?? 0) + 1)
+        }
+      }
+      const calling = Promise.all(Array.from({ length: 200 }, caller))
+      calling.catch(() => undefined)
+      for (; changes < rounds; changes++) {
+        const due = calls + total / rounds / 2
+        await until('more calls are made', () => calls >= due, { everyMs: 20 })
+        await (changes % 2 === 0 ? admin.deployProgram('mixer', mixer(2 + changes)) : admin.rollbackProgram('mixer'))
+      }
+      await calling
+      const told = [...answers].map(([answer, count]) => `${String(answer)}: ${count}`).join(', ')
+      expect(
+        [1, 2, 'TooDeep'].every((answer) => answers.has(answer)),
+        told,
+      )
+      await cluster.hashesAgree(founders)
+      const hashes = (await printed(cluster, 'hash -o value')).split('\n')
+      expect(hashes.length === 3 && new Set(hashes).size === 1, hashes.join('\n'))
+      return `Node ${(await Promise.all(founders.map((name) => nodeOf(cluster, name)))).join(', ')}; answers ${told}`
+    })
+  })
+}
+
+async function nodeOf(cluster: Cluster, name: string): Promise<string | undefined> {
+  const metrics = await (await fetch(`http://${cluster.at(name).address}/metrics`)).text()
+  return /^nodejs_version_info.*major="(\d+)"/m.exec(metrics)?.[1]
+}
+
+/** Checks that each member, asked by itself, refuses a deploy for the lacking flag. */
+async function allRefuse(cluster: Cluster): Promise<void> {
+  for (const name of founders) {
+    const { admin } = await cluster.only(name)
+    const outcome = await admin
+      .deployProgram('counter', counterModule(), { timeoutMs: 10_000 })
+      .catch((error: unknown) => error)
+    expect(
+      isNitroError(outcome, 'UnknownProgram') && outcome.message.includes('flag 8'),
+      `${name}: ${messageOf(outcome)}`,
+    )
+  }
+}
+
+async function restart(cluster: Cluster, name: string, options?: StartOptions): Promise<void> {
+  await cluster.server(name).stop()
+  cluster.start(name, options)
+  await cluster.whole(founders)
+}
+
+async function deploysAndCounts(cluster: Cluster): Promise<void> {
+  await until('flag 8 is in force', async () => (await cluster.status('n1'))?.active.includes('flag 8'))
+  const { admin, programs } = await cluster.client()
+  await admin.deployProgram('counter', counterModule())
+  await programs.call('counter', 'add', { key: 'visits', by: 3 })
+  await allCount(cluster, 3)
+}
+
+/** Runs the part. */
+export async function upgrade({ report, directory }: Scene): Promise<void> {
+  report.section('members of the last release and of this one')
+  const released = await installed(join(directory, 'released'), packedRelease(), [])
+  const file = saved(directory, 'counter', counterModule())
+  await withCluster({ directory }, async (cluster) => {
+    cluster.start('n1')
+    cluster.main = released.main
+    for (const name of ['n2', 'n3']) cluster.start(name)
+    cluster.main = mainPath
+    await cluster.whole(founders)
+    const { admin, store } = await cluster.client()
+    const ledBy = async (name: string): Promise<void> => {
+      await admin.transferLeadership(name)
+      await until(`${name} leads`, async () => (await cluster.whole(founders)) === name)
+      await store.put('leader', name)
+    }
+    await report.check('with one new member, deploy is UnknownProgram at each, whoever leads', async () => {
+      for (const name of ['n2', 'n1']) {
+        await ledBy(name)
+        await allRefuse(cluster)
+      }
+    })
+    await report.check('so it is with two, and the command line says which flag is lacking', async () => {
+      await restart(cluster, 'n2')
+      for (const name of ['n1', 'n3']) {
+        await ledBy(name)
+        await allRefuse(cluster)
+      }
+      const { code, err } = await nitrostate(['program', 'deploy', file, '--endpoints', cluster.at('n3').address])
+      expect(code === 1 && /^error: UnknownProgram: .*\nhint: .*status.*flag 8\n$/.test(err), err)
+    })
+    await report.check('it works when all are new', async () => {
+      await restart(cluster, 'n3')
+      await deploysAndCounts(cluster)
+    })
+  })
+}
+
+type Hindrance = readonly [name: string, how: string, start: StartOptions, cause: RegExp]
+
+/** Later releases of Node do without reserved addresses if there are too few, so the limit hinders only some. */
+function hindrances(): readonly Hindrance[] {
+  const limited = (node: string): string[] => ['-c', 'ulimit -v 6000000; shift; exec "$0" "$@"', node]
+  const probe = ['', '-e', 'new WebAssembly.Memory({ initial: 1 })']
+  const node = nodes.find((one) => spawnSync('sh', [...limited(one), ...probe]).stderr.includes('could not allocate'))
+  const jitless: Hindrance = [
+    'n2',
+    'with --jitless',
+    { environment: { NODE_OPTIONS: '--jitless' } },
+    /has no WebAssembly/,
+  ]
+  if (node === undefined) return [jitless]
+  return [jitless, ['n3', 'under ulimit -v', { wrapper: ['sh', ...limited(node)] }, /could not allocate memory/]]
+}
+
+/** Runs the part. */
+export function unable({ report, directory }: Scene): Promise<void> {
+  report.section("members that can't run WebAssembly")
+  return withCluster({ directory }, async (cluster) => {
+    const hindered = hindrances()
+    if (hindered.length === 1) report.note('ulimit -v is left out: it hinders no Node in NODES, as it does Node 20')
+    for (const name of founders) cluster.start(name, hindered.find(([one]) => one === name)?.[2])
+    await cluster.whole(founders)
+    for (const [name, how, , cause] of hindered) {
+      await report.check(`one ${how} serves, holds flag 8 back and says why`, async () => {
+        const line = await cluster.server(name).wrote(/^.*does not offer flag 8.*$/m)
+        expect(cause.test(line), line)
+        await (await cluster.only(name)).store.put(name, 'serves')
+        expect((await cluster.status(name))?.offered.includes('flag 8') === false, 'it offers the flag')
+      })
+    }
+    await report.check('deploy is UnknownProgram at each, and status shows who lacks the flag', async () => {
+      await allRefuse(cluster)
+      const { out } = await typed(cluster, 'status')
+      expect(out.match(/flag 8 held back$/gm)?.length === hindered.length, out)
+    })
+    await report.check('it works once they are started as usual', async () => {
+      for (const [name] of hindered) await restart(cluster, name)
+      await deploysAndCounts(cluster)
+    })
+    for (const [, how, start, cause] of hindered) {
+      await report.check(`from then on, one ${how} refuses to start, and names the cause`, async () => {
+        await cluster.server('n3').stop()
+        const server = cluster.start('n3', start)
+        const { code } = await server.end()
+        const last = server.tail(3)
+        expect(
+          code !== 0 && cause.test(last) && /^error: .*can't run WebAssembly/m.test(last),
+          `exit code ${code}\n${last}`,
+        )
+      })
+    }
+    await report.check('and has lost nothing by that', async () => {
+      await restart(cluster, 'n3')
+      await allCount(cluster, 3)
+    })
+  })
+}

@@ -1,0 +1,108 @@
+/** Those who share a cluster with a hostile module: writers of keys, and callers of a counter. */
+import type { Client } from '../../../src/client/index.ts'
+import { expect, sleep } from '../harness/index.ts'
+import type { Cluster, Report } from '../harness/index.ts'
+import { founders, metric } from './asking.ts'
+
+/** Puts in a second, of one writer and of many. */
+type Rates = Readonly<Record<'one' | 'many', number>>
+/** The rates around an attack. */
+export type Stretch = Readonly<Record<'before' | 'during' | 'after', Rates>>
+
+/** A list of so many things. */
+export function times<T>(count: number, make: (at: number) => T): T[] {
+  return Array.from({ length: count }, (_, at) => make(at))
+}
+
+/** Takes turns between kinds of requests, so that all meet every phase of what else goes on. Gives the rate of each in a second. */
+async function byTurns(
+  ms: number,
+  kinds: readonly (readonly [callers: number, request: (at: number) => Promise<unknown>])[],
+): Promise<number[]> {
+  const sums = kinds.map(([callers, request]) => ({ callers, request, count: 0, ms: 0 }))
+  for (const endMs = performance.now() + ms; performance.now() < endMs;) {
+    for (const sum of sums) {
+      const startedMs = performance.now()
+      const caller = async (at: number): Promise<void> => {
+        for (; performance.now() < startedMs + 250; sum.count++) await sum.request(at)
+      }
+      await Promise.all(times(sum.callers, caller))
+      sum.ms += performance.now() - startedMs
+    }
+  }
+  return sums.map((sum) => (1000 * sum.count) / sum.ms)
+}
+
+/** Measures for so long. */
+export async function rates({ store }: Client, ms: number): Promise<Rates> {
+  const put = (at: number): Promise<unknown> => store.put(`others/${at}`, 'value')
+  const [one = 0, many = 0] = await byTurns(ms, [
+    [1, put],
+    [64, put],
+  ])
+  return { one, many }
+}
+
+/** The smaller of the parts of their puts that the two kinds of writers have kept, and both in words. */
+export function kept(stretches: readonly Stretch[]): { readonly part: number; readonly told: string } {
+  const found = (['one', 'many'] as const).map((kind) => {
+    const mean = (when: keyof Stretch): number =>
+      stretches.reduce((sum, one) => sum + one[when][kind], 0) / stretches.length
+    const calm = (mean('before') + mean('after')) / 2
+    const part = mean('during') / calm
+    return { part, told: `${kind}: ${Math.round(100 * part)} % of ${Math.round(calm)} a second` }
+  })
+  return { part: Math.min(...found.map(({ part }) => part)), told: found.map(({ told }) => told).join(', ') }
+}
+
+/** Fails unless both kinds have kept half. */
+export function keptHalf(stretches: readonly Stretch[]): string {
+  const { part, told } = kept(stretches)
+  expect(part >= 0.5, told)
+  return told
+}
+
+/** Calls the counter ten times a second, until it is stopped. */
+export class Counter {
+  private isOver = false
+  private readonly ended: Promise<string>
+
+  constructor(client: Client) {
+    this.ended = this.count(client)
+    this.ended.catch(() => undefined)
+  }
+
+  private async count({ programs }: Client): Promise<string> {
+    let [calls, slowestMs] = [0, 0]
+    for (; !this.isOver; await sleep(100)) {
+      const startedMs = performance.now()
+      const count = await programs.call('counter', 'add', { key: 'slow', by: 1 }, { timeoutMs: 3000 })
+      expect(count === ++calls, `call ${calls} has counted ${JSON.stringify(count)}`)
+      slowestMs = Math.max(slowestMs, performance.now() - startedMs)
+    }
+    return `${calls} calls, the slowest in ${Math.round(slowestMs)} ms`
+  }
+
+  /** Rejects if a call has failed. */
+  stop(): Promise<string> {
+    this.isOver = true
+    return this.ended
+  }
+}
+
+/** In fresh processes calls reach about half the rate of puts; held to the share, they reach a sixth. */
+export async function fullSpeed(report: Report, cluster: Cluster, { programs, store }: Client): Promise<void> {
+  await report.check('a counter at full speed is not held to the share', async () => {
+    const [puts = 0, calls = 0] = await byTurns(2000, [
+      [500, () => store.put('visits', '1')],
+      [500, () => programs.call('counter', 'add', { key: 'visits', by: 1 })],
+    ])
+    for (const name of founders) {
+      const refused = await metric(cluster, name, 'nitrostate_program_refused_total{program="counter"')
+      expect(refused === 0, `${name} has refused ${refused} calls`)
+    }
+    const told = `${Math.round(calls)} calls and ${Math.round(puts)} puts a second`
+    expect(4 * calls > puts, told)
+    return told
+  })
+}
