@@ -25,6 +25,10 @@ const anyType = 0
 const nothing: Signature = { takes: [], gives: [] }
 /** What a frame weighs beside its values: the address to return to, and the locals that are added. */
 const frameWeight = 24
+/** Where that is not 1; see `forks` of the limits. */
+const controlForks: Readonly<Record<number, number>> = {
+  ...{ [op.block]: 0, [op.end]: 0, [op.loop]: 6, [op.if]: 3, [op.brIf]: 3, [op.call]: 2, [op.callIndirect]: 4 },
+}
 
 interface Block extends Signature {
   readonly code: number
@@ -105,6 +109,8 @@ export class Checker {
     const operator = operators[code]
     if (operator !== undefined) {
       if (operator.count === 2) this.pop(operator.takes)
+      // The optimizer of Node 20 takes time and memory with the cube of their number.
+      if (code === op.i64DivS) this.fork(18)
       this.compute(operator.takes, operator.gives, operator.price)
     } else if (code <= op.callIndirect) this.control(code)
     else if (code <= op.globalSet) this.variable(code)
@@ -129,7 +135,7 @@ export class Checker {
 
   private control(code: number): void {
     const { reader } = this
-    if (code !== op.nop) this.entangle(code === op.loop ? 3 : 1)
+    if (code !== op.nop) this.entangle(code === op.loop ? 3 : 1, controlForks[code] ?? 1)
     switch (code) {
       case op.nop:
         return
@@ -227,6 +233,7 @@ export class Checker {
     const count = this.reader.count('cases', this.module.limits.elements)
     for (let left = count; left > 0; left--) labels.add(this.label())
     this.entangle(Math.min(count, this.blocks.length))
+    this.fork(count >> 3)
     const last = this.label()
     this.pop(i32)
     for (const types of labels) {
@@ -319,8 +326,8 @@ export class Checker {
     this.reader.refuse('the function has too many branches, calls, loads and stores; split it, or build for size')
   }
 
-  private entangle(ways: number): void {
-    this.fork(ways)
+  private entangle(ways: number, forks: number = ways): void {
+    this.fork(forks)
     this.tangle += ways * (frameWeight + this.locals.length + this.operands.length)
     if (this.tangle <= this.module.limits.tangle) return
     this.reader.refuse('the function has too many branches for its locals; split it, or build with optimization')

@@ -11,7 +11,10 @@ export const wasmLimits = {
   /** A module without its custom sections. */
   bytes: moduleLimits.bytes,
   sections: 100,
-  types: 500,
+  /** V8 keeps each type that it has seen until the process ends, so these two are low. */
+  types: 200,
+  /** Parameters and results of all types together. */
+  typeValues: 2000,
   parameters: 64,
   results: 16,
   imports: 100,
@@ -30,7 +33,7 @@ export const wasmLimits = {
   /** Blocks within blocks. */
   nesting: 1024,
   /** Of a function: its branches, blocks, calls and stores, each times the locals and operands that a compiler has to follow there. */
-  tangle: 2_000_000,
+  tangle: 1_000_000,
   /** Of a function: its instructions that branch, call, may trap or get code added, some of them counted several times. */
   forks: 10_000,
   fuel: moduleLimits.fuel as number,

@@ -15,7 +15,7 @@ export const op = {
   ...{ i32Const: 0x41, i64Const: 0x42, f32Const: 0x43, f64Const: 0x44 },
   ...{ ltS: 0x48, ltU: 0x49, gtU: 0x4b, geU: 0x4f, f32Eq: 0x5b, f64Eq: 0x61 },
   ...{ add: 0x6a, sub: 0x6b, and: 0x71, or: 0x72, shl: 0x74, shrU: 0x76 },
-  ...{ f32Copysign: 0x98, f64Copysign: 0xa6, bitsOfF32: 0xbc, bitsOfF64: 0xbd },
+  ...{ i64DivS: 0x7f, f32Copysign: 0x98, f64Copysign: 0xa6, bitsOfF32: 0xbc, bitsOfF64: 0xbd },
   // An instruction behind this prefix is known here by the prefix and its number.
   ...{ prefix: 0xfc, memoryCopy: 0xfc0a, memoryFill: 0xfc0b },
 } as const

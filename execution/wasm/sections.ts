@@ -70,6 +70,7 @@ export class Sections {
   private dataCount: number | undefined
   private dataSegments = 0
   private elements = 0
+  private typeValues = 0
 
   constructor(bytes: Uint8Array, limits: WasmLimits) {
     this.bytes = bytes
@@ -134,7 +135,12 @@ export class Sections {
     if ([0x4e, 0x4f, 0x50, 0x5e, 0x5f].includes(form)) reader.refuse(refusals.collection)
     if (form !== 0x60) reader.malformed('a type is not that of a function')
     const takes = reader.vector('parameters', this.limits.parameters, () => valueType(reader))
-    return { takes, gives: reader.vector('results', this.limits.results, () => valueType(reader)) }
+    const gives = reader.vector('results', this.limits.results, () => valueType(reader))
+    const most = this.limits.typeValues
+    this.typeValues += takes.length + gives.length
+    if (this.typeValues > most)
+      reader.refuse(`more than ${most} parameters and results in all types; split the program`)
+    return { takes, gives }
   }
 
   /** Reads the index of a type. */
