@@ -19,6 +19,7 @@ const long = [
   'test/cli/dev.test.ts',
   'test/compat/stored.test.ts',
   'test/draws/large.test.ts',
+  'test/wasm/hostile.test.ts',
   'test/guest/libraries.test.ts',
 ]
 

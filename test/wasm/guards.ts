@@ -15,12 +15,14 @@ const { values, positionals } = scriptArgs('test/wasm/guards.ts', {
   options: { node: { type: 'string', default: process.execPath }, only: { type: 'string', default: '' } },
   allowPositionals: true,
 })
+/** Without Liftoff, V8 would inline functions of any length, which it otherwise does not. */
+const optimizing = [...compilers.TurboFan, '--no-wasm-inlining']
 const largest = large((bytes) => refusalOf(bytes) === undefined)
 const kinds: Readonly<Record<string, readonly [Shapes, ...(readonly string[])[]]>> = {
   slow: [slow, compilers.default],
-  deep: [deep, compilers.Liftoff, [...compilers.TurboFan, '--no-wasm-inlining'], ['--wasm-tiering-budget=1000']],
+  deep: [deep, compilers.Liftoff, optimizing, ['--wasm-tiering-budget=1000']],
   large: [largest, compilers.default],
-  optimized: [largest, compilers.TurboFan],
+  optimized: [largest, optimizing],
 }
 
 const figure = (_: string, value: unknown): unknown => (typeof value === 'number' ? Number(value.toFixed(1)) : value)

@@ -41,7 +41,7 @@ const changes = (length: number): string => `(loop $fill
 const scan = `(call $scan ${key(0)} ${key(0)} (i32.const 0) (i32.const 0)) (drop (call $next ${key(0)} ${key(0)}))`
 const many = { locals: `(local ${each(1000, () => 'i64')})` }
 const loadAll = each(1000, (at) => `(local.set ${6 + at} (i64.load (i32.const ${8 * at})))`)
-const storeAll = each(1000, (at) => `(i64.store (i32.const ${8 * at}) (local.get ${6 + at}))`)
+const storeAll = `i32.const 0 i64.const 0 ${each(1000, (at) => `local.get ${6 + at} i64.xor`)} i64.store`
 const turnAll = `(local.set $l (local.get 6)) ${each(999, (at) => `(local.set ${6 + at} (local.get ${7 + at}))`)}`
 const sixteen = each(16, () => 'i64')
 
@@ -261,6 +261,14 @@ const growing: Readonly<Record<string, (count: number) => Omit<Body, 'type'>>> =
   }),
   'calls with many values': (count) => ({ code: times(count, () => [times(4, () => call(1)), call(2)]) }),
   branches: (count) => ({ code: times(count, () => [op.globalGet, 0, op.brIf, 0, call(1), times(16, () => op.drop)]) }),
+  'branches on one condition': (count) => ({
+    locals: [i32, i32],
+    code: [
+      [op.globalGet, 0, op.localTee, 1, set(0)],
+      times(count, (at) => [get(0), op.if, voidBlock, get(1), int(at), 0x6c, set(1), op.end]),
+      [get(1), op.globalSet, 0],
+    ],
+  }),
   loops: (count) => ({ code: times(count, () => [op.loop, voidBlock, op.globalGet, 0, op.brIf, 0, op.end]) }),
   'loops in each other': (count) => ({
     locals: longs(200),
@@ -331,7 +339,7 @@ export function large(isAllowed: (bytes: Uint8Array) => boolean): Shapes {
     }
     return filled(shape(fits))
   }
-  const { dataSegments, elements, exports, functions, globals, parameters, results } = wasmLimits
+  const { dataSegments, elements, exports, functions, globals } = wasmLimits
   const typeOf = (seed: number, count: number): number[] => times(count, (at) => ((seed >> (at % 12)) & 1 ? i64 : f64))
   return {
     ...Object.fromEntries(Object.entries(growing).map(([name, shape]) => [name, () => largest(shape)])),
@@ -339,8 +347,8 @@ export function large(isAllowed: (bytes: Uint8Array) => boolean): Shapes {
     'all sections at their limits': () =>
       binary({
         types: times(wasmLimits.types, (at) => ({
-          takes: typeOf(at, at && parameters),
-          gives: typeOf(at, at && results),
+          takes: typeOf(at, at && 8),
+          gives: typeOf(at, at && 2),
         })),
         functions: times(functions, (at) => ({ type: at % wasmLimits.types, code: op.unreachable })),
         table: times(elements - 1, (at) => at % functions),

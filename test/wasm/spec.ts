@@ -25,7 +25,7 @@ if (data === undefined) {
 }
 
 /** The suite tests neither fuel nor these sizes. */
-const limits = { ...wasmLimits, fuel: 100_000_000, parameters: 100, locals: 2000 }
+const limits = { ...wasmLimits, fuel: 100_000_000, parameters: 100, locals: 2000, tangle: 2_000_000 }
 const page = 'docs/reference/webassembly.md'
 
 /** What the page calls each refusal of a valid module. */
