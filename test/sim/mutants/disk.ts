@@ -112,7 +112,7 @@ export const disk: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/snapshots/stored-state.ts',
-        find: 'this.compactor.run(this.flusher.durable.index, ',
+        find: 'this.compactor.run(done, ',
         replace: 'this.compactor.run(this.options.parts.log.lastIndex(), ',
       },
     ],
