@@ -1,4 +1,4 @@
-/** Compares the ends of calls and queries with the log. That waits for the end of the run: an answer may come before its entry is through. */
+/** Compares calls and queries with the log, at the end of the run: an answer may come before its entry is through. */
 import { tooManyTurns } from '../../modules/probe.ts'
 import type { Found } from '../../modules/probe.ts'
 import type { Picture, Property } from '../checker.ts'
