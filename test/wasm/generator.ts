@@ -126,8 +126,9 @@ class Generator {
         return [value(), op.globalSet, this.globals.lastIndexOf(type)]
       case 3:
       case 4:
-      case 5:
         return this.store(depth)
+      case 5:
+        return this.oneIn(2) ? this.store(depth) : this.storeOfNaNs()
       case 6:
         return this.oneIn(2) ? [value(), op.drop, op.nop] : this.bulk()
       case 7:
@@ -199,7 +200,15 @@ class Generator {
   private store(depth: number): Bytes {
     const code = this.pick(stores)
     const type = accessTypes[code - op.firstLoad] as number
-    return [this.address(), this.seen(type, depth), this.access(code)]
+    return [this.address(), this.seen(type, this.value(type, depth)), this.access(code)]
+  }
+
+  /** Compilers differ in which of two NaNs comes out, and in what they compute ahead. */
+  private storeOfNaNs(): Bytes {
+    const [type, store, firstOperator] = this.oneIn(2) ? [f32, 0x38, 0x92] : [f64, 0x39, 0xa0]
+    const operand = (): Bytes => (this.oneIn(2) ? this.constant(type, true) : this.value(type, 0))
+    const value = [operand(), operand(), firstOperator + this.below(6)]
+    return [this.address(), this.seen(type, value), this.access(store)]
   }
 
   private access(code: number): Bytes {
@@ -280,27 +289,27 @@ class Generator {
     const showsBits = ([op.bitsOfF32, op.bitsOfF64, op.f32Copysign, op.f64Copysign] as number[]).includes(code)
     return [
       count === 2 ? this.value(takes, depth) : [],
-      showsBits ? this.seen(takes, depth) : this.value(takes, depth),
+      showsBits ? this.seen(takes, this.value(takes, depth)) : this.value(takes, depth),
       code,
     ]
   }
 
   /** A value whose bits can be seen. A tame module takes 1 for a NaN. */
-  private seen(type: number, depth: number): Bytes {
-    if (!this.isTame || type === i32 || type === i64) return this.value(type, depth)
+  private seen(type: number, value: Bytes): Bytes {
+    if (!this.isTame || type === i32 || type === i64) return value
     const scratch = this.locals.length - 5 + i32 - type
     const isNumber = [get(scratch), get(scratch), type === f32 ? op.f32Eq : op.f64Eq]
-    return [this.value(type, depth), op.localTee, scratch, int(1), type === f32 ? 0xb2 : 0xb7, isNumber, op.select]
+    return [value, op.localTee, scratch, int(1), type === f32 ? 0xb2 : 0xb7, isNumber, op.select]
   }
 
-  private constant(type: number): Bytes {
+  private constant(type: number, isNaN: boolean = this.oneIn(4)): Bytes {
     const bytes = Buffer.from(this.random.bytes(type === i32 || type === f32 ? 4 : 8))
     const code = op.i32Const + i32 - type
     if (type === i32) return int(this.oneIn(3) ? bytes.readInt32LE() : Number(BigInt.asIntN(32, this.pick(integers))))
     if (type === i64) return [code, signed(this.oneIn(3) ? bytes.readBigInt64LE() : this.pick(integers))]
     // A NaN with any sign and payload, quiet or not.
     const [at, exponent] = [bytes.length - 2, type === f32 ? 0x7f81 : 0x7ff1]
-    if (this.oneIn(4)) bytes.writeUInt16LE(bytes.readUInt16LE(at) | exponent, at)
+    if (isNaN) bytes.writeUInt16LE(bytes.readUInt16LE(at) | exponent, at)
     else if (!this.oneIn(4)) bytes[type === f32 ? 'writeFloatLE' : 'writeDoubleLE'](this.pick(floats))
     return [code, [...bytes]]
   }

@@ -1,5 +1,6 @@
 /** Measures the modules in the files that it is given, and prints a line for each. `guards.ts` starts it. */
 import { readFileSync } from 'node:fs'
+import { setFlagsFromString } from 'node:v8'
 import { systemClock } from '../../base/index.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { checked, moduleMaker, started } from '../../execution/wasm/index.ts'
@@ -49,6 +50,8 @@ const measures: Readonly<Record<string, (bytes: Uint8Array) => object | Promise<
   },
   /** Looks for the room at which the engine's own stack ends. */
   deep(bytes) {
+    // So that a busy machine can't put off the optimizer. Node 20 lacks the flag, and inlines nothing.
+    if (!process.version.startsWith('v20.')) setFlagsFromString('--wasm-sync-tier-up')
     const program = programOf(bytes)
     const call = callerOf(program)
     const codes = new Set(Array.from({ length: 20 }, () => call('run')))

@@ -20,7 +20,7 @@ const optimizing = [...compilers.TurboFan, '--no-wasm-inlining']
 const largest = large((bytes) => refusalOf(bytes) === undefined)
 const kinds: Readonly<Record<string, readonly [Shapes, ...(readonly string[])[]]>> = {
   slow: [slow, compilers.default],
-  deep: [deep, compilers.Liftoff, optimizing, ['--wasm-tiering-budget=1000']],
+  deep: [deep, compilers.Liftoff, optimizing, ['--wasm-tiering-budget=100000']],
   large: [largest, compilers.default],
   optimized: [largest, optimizing],
 }

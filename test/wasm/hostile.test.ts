@@ -17,7 +17,7 @@ test.each(Object.entries(slow))('%s: the call ends with OutOfFuel', (_, make) =>
 test.each([
   ['Liftoff', compilers.Liftoff],
   ['TurboFan', [...compilers.TurboFan, '--no-wasm-inlining']],
-  ['TurboFan after Liftoff, which inlines', ['--wasm-tiering-budget=1000']],
+  ['TurboFan after Liftoff, which inlines', ['--wasm-tiering-budget=100000']],
 ])('with %s, no recursion takes more than 10 bytes of the stack for a unit of weight', (_, flags) => {
   const files = Object.values(deep).map((make, at) => {
     const file = join(child.directory, `${at}.wasm`)
