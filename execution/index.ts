@@ -21,7 +21,7 @@ export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'
 export { authLimits } from './format/auth-limits.ts'
 export { knownCaller } from './format/principal.ts'
-export { builtinName, calledName, drawMethods, flagOfProgram, moduleMethods } from './format/command.ts'
+export { builtinName, calledName, callsBuiltin, drawMethods, flagOfProgram, moduleMethods } from './format/command.ts'
 export {
   authFlag,
   documentsFlag,

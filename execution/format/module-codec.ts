@@ -41,7 +41,8 @@ export function deployedName(name: unknown): string {
   if (typeof name !== 'string' || !plainName.test(name)) {
     throw invalidName('must be 1 to 64 letters, digits, dots, dashes or underscores, and begin with a letter or digit')
   }
-  if (callsBuiltin(name) || ['call', 'query', 'then'].includes(name)) throw invalidName(`can't be ${name}`)
+  if (callsBuiltin(name) || ['call', 'query', 'then'].includes(name))
+    throw invalidName(`can't be ${name}, which is built in`)
   return name
 }
 

@@ -21,7 +21,7 @@ export const hostTypes = {
 } as const
 
 const prices = {
-  /** Fuel for any function; for one that makes bytes; for one that may read a disk or change the state; for one that makes or ends a lease. */
+  /** Fuel for any function; for one that makes bytes; that may read a disk or change the state; that makes or ends a lease. */
   ...{ call: 100, making: 200, state: 2000, seldom: 80_000 },
   /** For a byte of a value; of a key or a text; of all arguments, once. */
   ...{ byte: 1, nameByte: 8, argumentByte: 4 },
@@ -33,7 +33,6 @@ const codeBytesMax = 256
 const printBytesMax = 1024
 const wholeNumber = /^-?\d{1,19}$/
 
-const badArguments = new Stop('BadArguments')
 const tooLarge = new Stop('IntegerTooLarge')
 const noNumber = new Stop('NoNumber')
 const noText = new Stop('NoText')
@@ -90,7 +89,8 @@ export class Host {
   readonly functions: Readonly<Record<keyof typeof hostTypes, WasmFunction>> = {
     arg: (name: number, length: number, out: number, room: number): number => {
       const bytes = this.bytesOf(this.argument(name, length))
-      if (bytes === undefined || bytes.length > room >>> 0) throw badArguments
+      if (bytes === undefined) throw this.bad(name, length, 'no text')
+      if (bytes.length > room >>> 0) throw this.bad(name, length, 'too long')
       this.instance.write(bytes, out, room)
       return bytes.length
     },
@@ -98,7 +98,7 @@ export class Host {
       const value = this.argument(name, length)
       if (typeof value === 'boolean' || Number.isSafeInteger(value)) return BigInt(value as boolean | number)
       if (typeof value === 'bigint' && BigInt.asIntN(64, value) === value) return value
-      throw badArguments
+      throw this.bad(name, length, 'no whole number')
     },
     arg_length: (name: number, length: number): number => {
       const value = this.argument(name, length)
@@ -166,6 +166,7 @@ export class Host {
       this.enter(prices.seldom).folder.changing.leases.revoke(this.ownLease(lease)),
     holds: (name: number, length: number): number => {
       const grant = grantOf(this.argument(name, length))
+      if (grant === undefined) throw this.bad(name, length, 'no grant')
       const { view } = this.enter(prices.state + prices.nameByte * (grant.namespace.length + grant.name.length)).folder
       return Number(view.holds(grant))
     },
@@ -230,6 +231,12 @@ export class Host {
     )
   }
 
+  /** Says which argument is not what the module asks for. */
+  private bad(name: number, length: number, what: string): Stop {
+    const is = this.argument(name, length) === undefined ? 'missing' : what
+    return new Stop('BadArguments', { argument: text(this.bytes(name, Math.min(length, codeBytesMax))), is })
+  }
+
   private bytesOf(value: Value | undefined): Uint8Array | undefined {
     const bytes = typeof value === 'string' ? utf8(value) : value instanceof Uint8Array ? value : undefined
     if (bytes !== undefined) this.instance.pay(prices.making + prices.byte * bytes.length)
@@ -277,14 +284,14 @@ function isMap(value: Value | undefined): value is ValueMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
 }
 
-/** The caller names the grant, so that a module can't search for the locks of others. */
-function grantOf(value: Value | undefined): GrantInput {
-  const { kind, namespace, name, token } = isMap(value) ? value : ({} as ValueMap)
+/** Takes a grant, or the guard that has it. The caller names it, so that a module can't search for the locks of others. */
+function grantOf(value: Value | undefined): GrantInput | undefined {
+  const grant = isMap(value) ? (value['grant'] ?? value) : undefined
+  if (!isMap(grant)) return undefined
+  const { kind, namespace, name, token } = grant
   const isName = (part: Value | undefined): part is string | Uint8Array =>
     (typeof part === 'string' || part instanceof Uint8Array) && part.length <= 0x1000
   const isCount = (part: Value | undefined): part is number => Number.isSafeInteger(part) && (part as number) >= 0
-  if (isCount(kind) && kind <= 0xff && isName(namespace) && isName(name) && isCount(token)) {
-    return { kind, namespace, name, token }
-  }
-  throw badArguments
+  const isWhole = isCount(kind) && kind <= 0xff && isName(namespace) && isName(name) && isCount(token)
+  return isWhole ? { kind, namespace, name, token } : undefined
 }

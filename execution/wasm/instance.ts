@@ -1,6 +1,6 @@
 /** A rewritten module that runs. Each call finds memory and globals as the start function has left them. */
 import { NitroError, emptyBytes, messageOf } from '../../base/index.ts'
-import type { Wasm, WasmFunction } from '../../base/index.ts'
+import type { Value, Wasm, WasmFunction } from '../../base/index.ts'
 import { stops, storeBytesMax } from './additions.ts'
 import { bulkShift, i64 } from './opcodes.ts'
 import type { Sliced } from './rewrite.ts'
@@ -9,9 +9,12 @@ import type { Sections } from './sections.ts'
 /** Ends a call with a code. It is no `Error`, which would take longer to make than most calls do. */
 export class Stop {
   readonly code: string
+  /** A part of the result. */
+  readonly details: Value
 
-  constructor(code: string) {
+  constructor(code: string, details: Value = null) {
     this.code = code
+    this.details = details
   }
 }
 

@@ -96,6 +96,7 @@ function adviceOn(module: string, name: string): string {
   if (module.startsWith('wasi'))
     return 'is of WASI, which is not there; build for wasm32-unknown-unknown, or with -nostdlib'
   if (module === 'env' && name === 'abort') return 'is not there; build with --use abort='
+  if (/^(?:v?f?printf|puts|putchar)$/.test(name)) return 'is not there; use print of guest/'
   return 'is not there; a module gets only the functions that guest/ of this release declares'
 }
 
@@ -111,7 +112,8 @@ function methodsOf(module: Sections): readonly string[] {
         : undefined
     if (flaw !== undefined) throw Object.assign(flaw, { inFunction: index })
   }
-  if (exported.length === 0) throw new Flaw('the module has no method; export a function without parameters')
+  if (exported.length === 0)
+    throw new Flaw('the module has no method; export a function without parameters, in C with METHOD(name)')
   if (exported.length <= moduleLimits.methods) return exported.map(({ name }) => name)
   throw new Flaw(`${exported.length} methods, where ${moduleLimits.methods} are allowed; split the program`)
 }

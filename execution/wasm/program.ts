@@ -47,7 +47,7 @@ export class ModuleProgram implements Runnable {
     } catch (thrown) {
       if (!(thrown instanceof Stop || isNitroError(thrown)) || isNitroError(thrown, 'HostFailed')) throw thrown
       this.failure = thrown.code
-      result = programError(place.name, method, thrown.code, null)
+      result = programError(place.name, method, thrown.code, thrown instanceof Stop ? thrown.details : null)
     } finally {
       host.current = undefined
       instance.wipe()

@@ -157,7 +157,8 @@ export class Sections {
   private import(reader: Reader): Sections['imports'][number] {
     const [byte, module, name] = [reader.at, reader.name(), reader.name()]
     if (reader.u8() !== exportKinds.function) {
-      reader.refuse(`${shown(`${module}.${name}`)} is imported and no function; build without --import-memory`)
+      const advice = name === '__linear_memory' ? 'this is an object file, so link it' : 'build without --import-memory'
+      reader.refuse(`${shown(`${module}.${name}`)} is imported and no function; ${advice}`)
     }
     this.functions = [...this.functions, this.typeAt(reader)]
     return { module, name, byte }

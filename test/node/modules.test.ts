@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { concatBytes, encodeValue, isNitroError, silentMetrics, utf8 } from '../../base/index.ts'
 import type { Wasm } from '../../base/index.ts'
 import { defineProgram, deployed, programPermissionKey } from '../../execution/index.ts'
+import type { Condition } from '../../src/api/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { provideModules } from '../../src/replica/index.ts'
@@ -236,15 +237,15 @@ describe('a member', () => {
 })
 
 test('`holds` tells a module whether the lock of its caller is still held', async () => {
-  const node = await open('a')
+  const programs = [deployed<{ f(args: { guard: Condition }): number }, 'p'>('p', { methods: ['f'] })] as const
+  const node = (await open('a', { programs: programs as never })) as Node<typeof programs>
   await node.admin.deployProgram(
     'p',
-    guestModule(`(func (export "f") (call $return_int (i64.extend_i32_u (call $holds 'grant'))))`),
+    guestModule(`(func (export "f") (call $return_int (i64.extend_i32_u (call $holds 'guard'))))`),
   )
   const lock = await node.sync.lock('jobs/7')
   const guard = lock.guard()
-  const grant = guard.target === 'held' ? { ...guard.grant } : null
-  const ask = (): Promise<unknown> => node.programs.call('p', 'f', { grant })
+  const ask = (): Promise<number> => node.programs.p.f({ guard })
   expect(await ask()).toBe(1)
   await lock.unlock()
   expect(await ask()).toBe(0)
