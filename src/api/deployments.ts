@@ -30,7 +30,7 @@ export interface Deployments {
   deployProgram(name: string, module: Uint8Array, options?: RequestOptions): Promise<DeployedProgram>
   /** As {@link deployProgram}, but ends before the log. */
   checkProgram(name: string, module: Uint8Array, options?: RequestOptions): Promise<ModuleFacts>
-  /** Makes the module of the version before the next version. Throws `UnknownProgram`; `NotFound` if there is no earlier one. */
+  /** Goes back to the previous module, as a new version. Throws `UnknownProgram`; `NotFound` if there is no earlier one. */
   rollbackProgram(name: string, options?: RequestOptions): Promise<DeployedProgram>
   /** Removes a program with its modules. Its keys stay. Throws `UnknownProgram`. */
   removeProgram(name: string, options?: RequestOptions): Promise<void>

@@ -105,7 +105,10 @@ describe('with a node', () => {
     const simd = file('simd.wasm', guestModule('(func (export "a") (drop (v128.const i64x2 0 0)))'))
     const failures = [
       ['call counter add key=a by=-5', 1, /^error: ProgramError: counter.add: Negative\nhint: nothing was changed\n$/],
-      ['call counter add key=7 by=1', 1, /: BadArguments\nhint: .*--json/],
+      ['call counter add key=7 by=1', 1, /: BadArguments: "key" is no text\nhint: .*--json/],
+      ['call counter add key=a bye=1', 1, /: BadArguments: "by" is missing\n/],
+      ['call kv put k=a', 2, /kv is built in/],
+      ['call counter add {"by":1}', 2, /JSON is given with --json/],
       ['call counter add key=a by=1 --query', 1, /: ReadOnly\nhint: .*leave --query out/],
       ['call odd spin', 1, /: OutOfFuel\nhint: .*several calls.*program rollback/],
       ['call bank refuse', 1, /^error: ProgramError: bank.refuse: TooPoor {"has":3}\n/],
@@ -120,6 +123,13 @@ describe('with a node', () => {
     ] as const
     for (const [line, code, err] of failures)
       expect(await run(line), line).toMatchObject({ code, out: '', err: expect.stringMatching(err) })
+  })
+
+  test('a deploy says which methods are gone', async () => {
+    await start()
+    await run(`deploy ${counter}`)
+    const less = file('less.wasm', guestModule('(func (export "add"))'))
+    expect((await run(`deploy ${less} --name counter`)).out).toBe('counter 2: add; replaces 1; drops count, step\n')
   })
 
   test('what a module says steers no terminal, and is never taken for advice', async () => {
@@ -215,6 +225,7 @@ test('a file that is no module is refused before anybody is asked', async () => 
 test('a deploy has the long deadline of admin, unless one is typed', async () => {
   const deadlines: unknown[] = []
   const admin: BoxOptions['admin'] = {
+    listPrograms: () => Promise.resolve([]),
     deployProgram(_name, _module, options) {
       deadlines.push(options?.timeoutMs)
       return Promise.reject(new NitroError('Timeout', 'late', { executed: 'yes' }))

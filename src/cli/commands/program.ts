@@ -1,6 +1,7 @@
 /** `nitrostate program deploy|call|list|rollback|remove` */
 import { Command } from 'commander'
-import { isNitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import { callsBuiltin } from '../../../execution/index.ts'
 import type { Admin, DeployedProgram } from '../../api/index.ts'
 import type { CliContext } from '../context.ts'
 import { jsonValue } from '../doc/values.ts'
@@ -75,6 +76,9 @@ function tell(context: CliContext, output: OutputFormat, line: string, row: Row)
   return printRecord(context, output, row, 'version' in row ? 'version' : 'name')
 }
 
+/** For the look at the methods that a program has so far, which a deploy can do without. */
+const lookMs = 1_000
+
 const listed = (methods: readonly string[]): string => methods.join(', ') || 'no methods'
 
 function deployCommand(context: CliContext): Command {
@@ -92,10 +96,15 @@ function deployCommand(context: CliContext): Command {
           const row = { name, sizeBytes: Measure.size(bytes), methods }
           return tell(context, output, `${name}: ${listed(methods)}; checked, not deployed`, row)
         }
+        const before = (await admin.listPrograms({ timeoutMs: lookMs }).catch(() => [])).find(
+          (one) => one.name === name,
+        )
         const deployed = await admin.deployProgram(name, module, deadline)
         const { methods, version } = deployed
         const replaces = version > 1 ? `; replaces ${version - 1}` : ''
-        await tell(context, output, `${name} ${version}: ${listed(methods)}${replaces}`, rowOf(deployed))
+        const gone = before?.version === version - 1 ? before.methods.filter((one) => !methods.includes(one)) : []
+        const drops = gone.length === 0 ? '' : `; drops ${listed(gone)}`
+        await tell(context, output, `${name} ${version}: ${listed(methods)}${replaces}${drops}`, rowOf(deployed))
       })
     })
 }
@@ -112,6 +121,8 @@ function callCommand(context: CliContext): Command {
     .addHelpText('after', aboutArguments)
     .action(
       async (name: string, method: string, words: readonly string[], { json, query }: Options, command: Command) => {
+        if (callsBuiltin(name))
+          throw new NitroError('InvalidArgument', `${name} is built in, and has commands of its own`)
         const args = await argumentsOf(context, words, json)
         await withClient(context, command, async ({ admin, programs }, { output = 'table', timeoutMs }) => {
           const isQuery = query === true
@@ -163,7 +174,7 @@ function listCommand(context: CliContext): Command {
 
 function rollbackCommand(context: CliContext): Command {
   return waitsForSwitch('rollback')
-    .description('make the module of the version before the next version; keys stay as they are')
+    .description('go back to the previous module, as a new version; keys stay as they are')
     .argument('<name>', 'name of a deployed program')
     .action((name: string, _options: unknown, command: Command) =>
       changing(context, command, name, async (admin, output, deadline) => {

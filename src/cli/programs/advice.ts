@@ -1,6 +1,6 @@
 /** What the command line says when a call or a change of a program has failed. */
 import { isNitroError } from '../../../base/index.ts'
-import type { NitroError } from '../../../base/index.ts'
+import type { NitroError, Value, ValueMap } from '../../../base/index.ts'
 import type { Admin } from '../../api/index.ts'
 import { shellLine } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
@@ -9,15 +9,15 @@ import { exitCodes } from '../exit-codes.ts'
 import { failed, withHint } from '../failure.ts'
 
 const seeList = 'see "nitrostate program list"; "nitrostate program deploy FILE" adds a program'
-const mend = 'mend the module, or go back with "nitrostate program rollback NAME"'
+const mend = 'mend the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
 
 /** By the code with which the host has ended a call. */
 const afterFailure: ReadonlyMap<unknown, string> = new Map([
-  ['BadArguments', `an argument is missing, too long or of another type; a text of digits needs --json '{"key":"7"}'`],
+  ['BadArguments', `give each argument as NAME=VALUE; a text of digits needs --json '{"key":"7"}'`],
   ['OutOfFuel', `a call may do only so much: spread the work over several calls, ${mend}`],
   ['TooDeep', `its functions call each other too deeply: ${mend}`],
-  ['Trap', `the module has crashed, as by a panic or a division by zero: ${mend}`],
-  ['OutOfBounds', `the module has reached beyond its memory: ${mend}`],
+  ['Trap', `the module has crashed, as by a panic; a test with openNode({ print }) can show why: ${mend}`],
+  ['OutOfBounds', `the module has reached beyond its memory or its stack: ${mend}`],
   ['ReadOnly', 'this method changes something: leave --query out'],
 ])
 
@@ -34,7 +34,7 @@ export async function callFailure(context: CliContext, admin: Admin, called: Cal
   const { name, method, isQuery } = called
   const { code, details = null, last } = error.details
   if (error.code === 'ProgramError') {
-    const what = `${name}.${method}: ${String(code)}${details === null ? '' : ` ${brief(details)}`}`
+    const what = `${name}.${method}: ${String(code)}${remarkOn(code, details)}`
     return failed(context, exitCodes.error, `ProgramError: ${what}`, afterFailure.get(code) ?? 'nothing was changed')
   }
   if (error.code === 'UnknownProgram')
@@ -52,7 +52,19 @@ export async function callFailure(context: CliContext, admin: Admin, called: Cal
   }
   if (error.code === 'Overloaded' || last === 'Overloaded')
     return withHint(error, 'programs get only a share of the time: call less often, or wait longer with --timeout')
-  return withGrants(error, [[isQuery ? 'read' : 'write', name, '--program']])
+  // A permission replaces the role's earlier one for the program.
+  return withGrants(
+    error,
+    [[isQuery ? 'read' : 'write', name, '--program']],
+    'calls and queries together need readwrite; ',
+  )
+}
+
+function remarkOn(code: Value | undefined, details: Value): string {
+  if (details === null) return ''
+  const { argument, is } = details as ValueMap
+  const isNamed = code === 'BadArguments' && typeof argument === 'string' && typeof is === 'string'
+  return isNamed ? `: ${brief(argument)} is ${is}` : ` ${brief(details)}`
 }
 
 /** As {@link callFailure}, for a deploy, a rollback or a removal. */
@@ -66,16 +78,19 @@ export async function changeFailure(context: CliContext, name: string, error: un
   if (code === 'Timeout' && executed !== 'no')
     return withHint(error, '"nitrostate program list" tells which version is in force; look before you ask again')
   return withGrants(error, [
-    ['write', name, '--program'],
+    ['readwrite', name, '--program'],
     ['readwrite', `${name}/`, '--prefix'],
   ])
 }
 
-function withGrants(error: NitroError, grants: readonly (readonly string[])[]): NitroError {
+function withGrants(error: NitroError, grants: readonly (readonly string[])[], remark = ''): NitroError {
   if (error.code !== 'PermissionDenied' || typeof error.details['user'] !== 'string') return error
   const lines = [
     ...grants.map((grant) => ['role', 'grant-permission', 'ROLE', ...grant]),
     ['user', 'grant-role', error.details['user'], 'ROLE'],
   ]
-  return withHint(error, `root can allow it: ${lines.map((line) => `nitrostate ${shellLine(line)}`).join(' && ')}`)
+  return withHint(
+    error,
+    `${remark}root can allow it: ${lines.map((line) => `nitrostate ${shellLine(line)}`).join(' && ')}`,
+  )
 }

@@ -24,6 +24,7 @@ function fieldsOf(words: readonly string[]): Value {
   const fields = new Map<string, Value>()
   for (const word of words) {
     const at = word.indexOf('=')
+    if (/^[{[]/.test(word)) throw invalid('JSON is given with --json')
     if (at < 1) throw invalid(`an argument is NAME=VALUE, such as by=1, and ${word} is none`)
     const name = word.slice(0, at)
     if (fields.has(name)) throw invalid(`${name} is given twice`)

@@ -12,7 +12,7 @@ const fileBytesMax = 64 << 20
 const compilers: Readonly<Record<string, string>> = {
   '.c': 'clang --target=wasm32 -Os -nostdlib -Wl,--no-entry -I node_modules/nitrostate/guest FILE.c -o FILE.wasm',
   '.rs': 'rustc --target wasm32-unknown-unknown -O --crate-type cdylib FILE.rs',
-  '.ts': 'asc FILE.ts -O3 --runtime stub --use abort= -o FILE.wasm',
+  '.ts': 'npx asc FILE.ts -O3 --runtime stub --use abort= -o FILE.wasm',
   '.wat': 'wat2wasm FILE.wat',
 }
 
