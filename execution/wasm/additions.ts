@@ -3,7 +3,7 @@
  * call, the range of memory that it has written, and a copy of each global as it is when a call begins.
  */
 import type { Code } from './code.ts'
-import { pageBytes } from './limits.ts'
+import { wasmPageBytes } from './limits.ts'
 import { i32, op } from './opcodes.ts'
 import type { Sections, Signature } from './sections.ts'
 
@@ -84,7 +84,7 @@ export class Additions {
 
   writeBodies(out: Code): void {
     const { fuel, high, low, room, stop } = this.globals
-    const memoryBytes = this.pages * pageBytes
+    const memoryBytes = this.pages * wasmPageBytes
     const bodies: Readonly<Record<FunctionName, () => unknown>> = {
       begin: () => {
         for (const [global, copy] of this.copies) out.getGlobal(copy).setGlobal(global)
@@ -111,7 +111,7 @@ export class Additions {
   /** Widens the written range to the address in a local. A store beyond the memory traps, so such an address is passed over. */
   mark(out: Code, address: number): void {
     const { high, low } = this.globals
-    out.get(address).int(this.pages * pageBytes)
+    out.get(address).int(this.pages * wasmPageBytes)
     out.op(op.ltU).when()
     out.get(address).int(-markBytes).op(op.and).getGlobal(low)
     out.get(address).getGlobal(low).op(op.ltU).op(op.select).setGlobal(low)

@@ -10,7 +10,7 @@ import { stops } from './additions.ts'
 import type { Additions } from './additions.ts'
 import { Checker } from './check.ts'
 import type { Code } from './code.ts'
-import { pageBytes } from './limits.ts'
+import { wasmPageBytes } from './limits.ts'
 import { accessTypes, bulkShift, f32, f64, far, i32, i64, op, voidBlock } from './opcodes.ts'
 import type { Reader } from './reader.ts'
 import type { Sections, Signature } from './sections.ts'
@@ -168,7 +168,7 @@ export class Instrumenter {
   /** For reading at the address that is the last operand, and stays so. */
   private chargeIfFar(offset: number): void {
     const { added, fuel, out } = this
-    if (added.pages * pageBytes <= far.address) return
+    if (added.pages * wasmPageBytes <= far.address) return
     const source = this.first + scratch.source
     out
       .tee(source)

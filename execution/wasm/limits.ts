@@ -4,7 +4,8 @@
  */
 import { moduleLimits } from '../format/module-codec.ts'
 
-export const pageBytes = 65_536
+/** Fixed by the format. */
+export const wasmPageBytes = 65_536
 
 /** Bounds of a module and of its calls. */
 export const wasmLimits = {

@@ -1,6 +1,6 @@
 /** A module as data. Everything but the code of its functions is checked here, so that no engine can refuse to instantiate it. */
 import { concatBytes, hex } from '../../base/index.ts'
-import { pageBytes } from './limits.ts'
+import { wasmPageBytes } from './limits.ts'
 import type { WasmLimits } from './limits.ts'
 import { f32, f64, i32, i64, op, refusals } from './opcodes.ts'
 import { Flaw, Reader } from './reader.ts'
@@ -176,7 +176,7 @@ export class Sections {
     const { pages } = this.limits
     if ((size.most ?? size.least) > 65_536) reader.malformed('the memory has more than 4 GiB')
     if (size.least <= pages) return size
-    const most = `${pages} (${(pages * pageBytes) / 2 ** 20} MiB)`
+    const most = `${pages} (${(pages * wasmPageBytes) / 2 ** 20} MiB)`
     return reader.refuse(
       `the memory begins with ${size.least} pages, where ${most} are allowed; make stack and data less`,
     )
@@ -222,7 +222,7 @@ export class Sections {
     }
     const from = constant(reader, i32) >>> 0
     const to = from + reader.sized().rest().length
-    if (to > this.memory.least * pageBytes) reader.malformed('a segment does not fit into the memory')
+    if (to > this.memory.least * wasmPageBytes) reader.malformed('a segment does not fit into the memory')
     this.data = { from: Math.min(from, this.data.from), to: Math.max(to, this.data.to) }
   }
 }

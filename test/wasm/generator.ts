@@ -2,7 +2,7 @@
 import { seededRandom } from '../../bench/harness/random.ts'
 import { below } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
-import { pageBytes } from '../../execution/wasm/limits.ts'
+import { wasmPageBytes } from '../../execution/wasm/limits.ts'
 import {
   accessTypes,
   accessWidths,
@@ -87,7 +87,7 @@ class Generator {
         ['memory', 2, 0],
       ],
       ...(start > 0 ? { start } : {}),
-      data: times(this.below(3), () => [this.pick([0, 40, 250, 1000, pageBytes - 48]), [...this.random.bytes(48)]]),
+      data: times(this.below(3), () => [this.pick([0, 40, 250, 1000, wasmPageBytes - 48]), [...this.random.bytes(48)]]),
     })
     const calls = times(6, () => {
       const index = this.below(functions.length)
@@ -215,14 +215,14 @@ class Generator {
     const offset = this.oneIn(300)
       ? 2 ** 32 - 1 - this.below(9)
       : this.oneIn(6)
-        ? this.below(pageBytes / 2)
+        ? this.below(wasmPageBytes / 2)
         : this.below(3)
     return [code, this.below((accessWidths[code - op.firstLoad] as number) + 1), unsigned(this.oneIn(2) ? 0 : offset)]
   }
 
   /** Near the borders of the memory and of the steps in which stores are marked, or computed. */
   private address(): Bytes {
-    const end = this.pages * pageBytes
+    const end = this.pages * wasmPageBytes
     if (this.oneIn(60)) return int(this.pick([end, 2 ** 32]) - this.below(12))
     if (this.oneIn(3)) return [this.value(i32, 0), int(this.pick([0xff, 0x7fff, 0x18_7fff % end])), op.and]
     return int(Math.max(0, this.pick([0, 0, 256, 512, 1024, end - 0x8010]) - this.below(9)))

@@ -23,7 +23,8 @@ const spin =
 /** Links all lines of the cache in so many MiB to one ring, in a random order. */
 const ring = (mebibytes: number): string => `(start $link) (func $link (local $at i32) (local $next i32)
   (loop $more
-    (local.set $next (i32.and (i32.add (i32.mul (local.get $at) (i32.const 1664525)) (i32.const 790464)) (i32.const ${mebibytes * 2 ** 20 - 64})))
+    (local.set $next (i32.and (i32.add (i32.mul (local.get $at) (i32.const 1664525)) (i32.const 790464))
+      (i32.const ${mebibytes * 2 ** 20 - 64})))
     (i32.store (local.get $at) (local.get $next))
     (br_if $more (local.tee $at (local.get $next)))))`
 const chase = (mebibytes: number): (() => Uint8Array) =>
@@ -350,7 +351,7 @@ export function large(isAllowed: (bytes: Uint8Array) => boolean): Shapes {
           takes: typeOf(at, at && 8),
           gives: typeOf(at, at && 2),
         })),
-        functions: times(functions, (at) => ({ type: at % wasmLimits.types, code: op.unreachable })),
+        functions: times(functions, (at) => ({ type: at <= 3 ? 0 : at % wasmLimits.types, code: op.unreachable })),
         table: times(elements - 1, (at) => at % functions),
         memory: [wasmLimits.pages],
         globals: times(globals, () => [i32, int(1)]),
