@@ -154,11 +154,17 @@ test('calls that crash at once are slowed down, and go into the log in batches',
   expect(moments.size).toBeLessThan(count / 3)
 })
 
-test('a program that writes much in little time gets 5 MB a second beside other commands', () => {
+test('a program that writes much in little time gets less than 5 MB a second beside other commands', () => {
   const member = new Member()
   member.hasCompany = true
   member.press('a', { ms: 1, fuel: 1_000_000, bytes: 1_000_000 }, 30)
-  expect(member.parts()).toEqual({ 'a calls': between(0.004, 0.0055) })
+  expect(member.parts()).toEqual({ 'a calls': between(0.004, 0.005) })
+})
+
+test('a program that writes many small keys pays for their way to the disk, too', () => {
+  const member = new Member()
+  member.press('a', { ms: 1, fuel: 260_000, bytes: 10_000 }, 30)
+  expect(member.parts()).toEqual({ 'a calls': between(0.12, 0.17) })
 })
 
 test('a burst of costly calls behind cheap ones is paid for afterwards', () => {

@@ -22,8 +22,8 @@ const msPerFuel = { least: 0.1e-6, most: 20e-6 } as const
 /** A crash takes hardly any fuel, but an exception of the engine on each member. */
 const crashMs = 2
 const crashes: ReadonlySet<string | undefined> = new Set(['Trap', 'TooDeep', 'OutOfBounds'])
-/** What a call writes takes its time later, on the way to the disk. */
-const msPerByte = 25e-6
+/** What a call writes takes more time later, on the way to the disk: for its keys so many times that of the call, and for its bytes. */
+const later = { times: 2, msPerByte: 25e-6 } as const
 const burstMs = 10
 /** Calls that this member has not let in add nothing to a higher debt: it may be slower than the leader, or catch up on hours of them. */
 const foreignDebtMs = 50
@@ -150,9 +150,9 @@ export class Share {
   ): void {
     const account = this.accountOf(name)
     const countedMs = Math.max(tookMs, fuel * msPerFuel.least)
-    const beyondMs = Math.min(countedMs - free.ms, (fuel - free.fuel) * msPerFuel.most)
-    const costMs =
-      Math.max(0, beyondMs) + Math.max(0, bytes - free.bytes) * msPerByte + (crashes.has(failure) ? crashMs : 0)
+    const beyondMs = Math.max(0, Math.min(countedMs - free.ms, (fuel - free.fuel) * msPerFuel.most))
+    const laterMs = bytes > free.bytes ? later.times * beyondMs + (bytes - free.bytes) * later.msPerByte : 0
+    const costMs = beyondMs + laterMs + (crashes.has(failure) ? crashMs : 0)
     if (isQuery || account.isOwn || account.debtMs < foreignDebtMs) account.debtMs += costMs
     if (isQuery) this.queriesMs += countedMs
     else {
