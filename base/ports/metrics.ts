@@ -36,6 +36,7 @@ export const metricTable = {
   ],
   nitrostate_program_fuel_total: ['counter', 'Fuel that deployed programs have taken, by `program`.'],
   nitrostate_program_time_seconds_total: ['counter', 'Time that deployed programs have taken, by `program`.'],
+  nitrostate_program_waits_total: ['counter', 'Calls and queries that could not run at once, by `program`.'],
   nitrostate_program_refused_total: [
     'counter',
     'Calls and queries that waited in vain for their share of time, by `program`.',

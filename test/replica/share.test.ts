@@ -29,13 +29,16 @@ class Member extends VirtualTime {
   readonly refused: string[] = []
   hasCompany = false
   isLate = false
-  /** Calls that could not go into the log at once. */
-  held = 0
+  /** Programs of which a call or a query could not run at once. */
+  readonly waited = new Set<string>()
 
   constructor() {
     super()
     const options = { standing: this.standing, ports: { clock: this, scheduler: this } }
-    this.share = new Share(options as unknown as ModulesOptions, (name) => this.refused.push(name))
+    this.share = new Share(options as unknown as ModulesOptions, {
+      refused: (name) => this.refused.push(name),
+      waits: (name) => this.waited.add(name),
+    })
     const tick = (): void => {
       if (this.hasCompany) this.share.inCompany()
       this.share.tick()
@@ -77,7 +80,6 @@ class Member extends VirtualTime {
     if (isQuery) return this.share.query(name, { run: finish, fail })
     const run = (): void => void this.after(commitMs, finish)
     if (this.share.passes(name)) return run()
-    this.held++
     this.share.queue(name, 'calls', { run, fail })
   }
 
@@ -133,7 +135,7 @@ test.each([
   member.press('hostile', spin, 5, true)
   member.press('counter', work, 200)
   expect(member.parts(300)['counter calls']).toBeGreaterThan(0.1)
-  expect(member.held).toBe(0)
+  expect([...member.waited]).toEqual(['hostile'])
 })
 
 test('calls that crash at once are slowed down, and go into the log in batches', () => {

@@ -24,7 +24,7 @@ export class Deployed implements ModuleWatcher {
     this.options = options
     this.workshop = new Workshop(options)
     this.examiner = new Examiner(options, this.workshop)
-    this.share = new Share(options, (name) => this.tally.refused(name))
+    this.share = new Share(options, this.tally)
   }
 
   seen(name: string): void {

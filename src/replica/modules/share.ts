@@ -10,6 +10,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { moduleLimits } from '../../../execution/index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
+import type { Tally } from './tally.ts'
 import { stopping } from './workshop.ts'
 
 const shares = { alone: 1 / 2, inCompany: 1 / 8 } as const
@@ -62,7 +63,7 @@ class Account {
 export class Share {
   private readonly options: Pick<ModulesOptions, 'ports' | 'standing'>
   private readonly accounts = new Map<string, Account>()
-  private readonly refused: (name: string) => void
+  private readonly tally: Pick<Tally, 'refused' | 'waits'>
   private paidMs: number
   private companyUntilMs = 0
   private timer: Timer | undefined
@@ -70,10 +71,9 @@ export class Share {
   /** What queries have taken since the last turn of {@link serve}. */
   private queriesMs = 0
 
-  /** `refused` hears of each call or query that has waited in vain. */
-  constructor(options: Pick<ModulesOptions, 'ports' | 'standing'>, refused: (name: string) => void) {
+  constructor(options: Pick<ModulesOptions, 'ports' | 'standing'>, tally: Pick<Tally, 'refused' | 'waits'>) {
     this.options = options
-    this.refused = refused
+    this.tally = tally
     this.paidMs = this.nowMs
   }
 
@@ -115,12 +115,13 @@ export class Share {
     if (this.options.standing.halted) return waiter.fail(stopping())
     const waiting = this.accountOf(name).waiting[kind]
     if (waiting.length >= waitingMax) return this.refuse(name, waiter)
+    this.tally.waits(name)
     waiting.push({ ...waiter, untilMs: this.nowMs + waitMsMax })
     this.wake()
   }
 
   private refuse(name: string, waiter: Waiter): void {
-    this.refused(name)
+    this.tally.refused(name)
     const details = { program: name }
     waiter.fail(new NitroError('Overloaded', `${name} has used up its share of time`, { details }))
   }

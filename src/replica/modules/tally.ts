@@ -10,6 +10,7 @@ interface Counts {
   readonly outcomes: Map<string, number>
   fuel: number
   ms: number
+  waits: number
   refused: number
 }
 
@@ -18,7 +19,8 @@ export class Tally {
 
   private of(name: string): Counts {
     let counts = this.counts.get(name)
-    if (counts === undefined) this.counts.set(name, (counts = { outcomes: new Map(), fuel: 0, ms: 0, refused: 0 }))
+    if (counts === undefined)
+      this.counts.set(name, (counts = { outcomes: new Map(), fuel: 0, ms: 0, waits: 0, refused: 0 }))
     return counts
   }
 
@@ -30,16 +32,21 @@ export class Tally {
     counts.ms += ms
   }
 
+  waits(name: string): void {
+    this.of(name).waits++
+  }
+
   refused(name: string): void {
     this.of(name).refused++
   }
 
   tell(metrics: Metrics): void {
-    for (const [program, { fuel, ms, outcomes, refused }] of this.counts) {
+    for (const [program, { fuel, ms, outcomes, refused, waits }] of this.counts) {
       for (const [outcome, count] of outcomes)
         metrics.add('nitrostate_program_calls_total', count, { program, outcome })
       metrics.add('nitrostate_program_fuel_total', fuel, { program })
       metrics.add('nitrostate_program_time_seconds_total', ms / 1000, { program })
+      metrics.add('nitrostate_program_waits_total', waits, { program })
       metrics.add('nitrostate_program_refused_total', refused, { program })
     }
     this.counts.clear()

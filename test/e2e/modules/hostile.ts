@@ -115,7 +115,7 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
     })
     await fullSpeed(report, cluster, others)
     const counter = new Counter(others)
-    const kinds: readonly Attack[] = isShort ? ['all', 'burst', 'all'] : [...costly, 'all', 'burst']
+    const kinds: readonly Attack[] = isShort ? ['all', 'burst', 'all', 'all'] : [...costly, 'all', 'burst']
     await report.check('others keep half of their puts, by turns with and without an attack', async () => {
       const stretches = await alternating(others, attackers, kinds, 2000)
       for (const [at, kind] of kinds.entries())

@@ -90,19 +90,20 @@ export class Counter {
   }
 }
 
-/** In fresh processes calls reach about half the rate of puts; held to the share, they reach a sixth. */
+/** Puts come in between, so the share is the small one. */
 export async function fullSpeed(report: Report, cluster: Cluster, { programs, store }: Client): Promise<void> {
-  await report.check('a counter at full speed is not held to the share', async () => {
-    const [puts = 0, calls = 0] = await byTurns(2000, [
+  await report.check('no call of a counter at full speed has to wait', async () => {
+    const add = (): Promise<unknown> => programs.call('counter', 'add', { key: 'visits', by: 1 })
+    // Until a member has seen what a call takes, calls go one at a time.
+    await add()
+    const [calls = 0, puts = 0] = await byTurns(1500, [
+      [500, add],
       [500, () => store.put('visits', '1')],
-      [500, () => programs.call('counter', 'add', { key: 'visits', by: 1 })],
     ])
     for (const name of founders) {
-      const refused = await metric(cluster, name, 'nitrostate_program_refused_total{program="counter"')
-      expect(refused === 0, `${name} has refused ${refused} calls`)
+      const waits = await metric(cluster, name, 'nitrostate_program_waits_total{program="counter"')
+      expect(waits === 0, `${waits} calls have waited at ${name}`)
     }
-    const told = `${Math.round(calls)} calls and ${Math.round(puts)} puts a second`
-    expect(4 * calls > puts, told)
-    return told
+    return `${Math.round(calls)} calls and ${Math.round(puts)} puts a second`
   })
 }
