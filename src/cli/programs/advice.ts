@@ -74,7 +74,7 @@ export async function changeFailure(context: CliContext, name: string, error: un
   if (code === 'UnknownProgram' && details['program'] === name)
     return failed(context, exitCodes.notFound, `${code}: ${message}`, seeList)
   if (details['isInCode'] === true) return withHint(error, '"nitrostate program deploy FILE --name NAME" takes another')
-  if (code === 'LimitExceeded') return withHint(error, '"nitrostate program remove NAME" makes room')
+  if (details['name'] === 'deployedPrograms') return withHint(error, '"nitrostate program remove NAME" makes room')
   if (code === 'Timeout' && executed !== 'no')
     return withHint(error, '"nitrostate program list" tells which version is in force; look before you ask again')
   return withGrants(error, [

@@ -3,12 +3,14 @@ import { NitroError, equalBytes, systemWasm } from '../../../base/index.ts'
 import { checked, hostFailed, started } from '../../../execution/wasm/index.ts'
 import type { CheckedModule, Runnable, Sliced } from '../../../execution/wasm/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
+import { KnownTypes } from './known-types.ts'
 import type { ModulesOptions } from './options.ts'
 
 const sliceMs = 5
 
 export class Workshop {
   private readonly options: ModulesOptions
+  private readonly types = new KnownTypes()
   /** The module that was examined last: it will most likely come through the log next. */
   private spare: { readonly module: Uint8Array; readonly runnable: Runnable } | undefined
 
@@ -16,9 +18,10 @@ export class Workshop {
     this.options = options
   }
 
-  /** Gives a module as it is to be stored, and its methods. Throws as {@link prepared}. */
+  /** Gives a module as it is to be stored, and its methods. Throws as {@link prepared}, and `LimitExceeded`. */
   async examined(bytes: Uint8Array): Promise<{ readonly module: Uint8Array; readonly methods: readonly string[] }> {
     const found = await this.inSlices(checked(bytes))
+    this.types.add(found)
     const runnable = await this.running(found)
     const module = found.module.stripped()
     this.spare = { module, runnable }
