@@ -22,7 +22,8 @@ const seeLeases = 'see "nitrostate lease list"'
 const seeMembers = 'see "nitrostate member list"'
 const seeUsers = 'see "nitrostate user list"'
 const seeRoles = 'see "nitrostate role list"'
-const seePrograms = 'see the programs in force with "nitrostate program list"'
+const seePrograms =
+  'see the programs in force with "nitrostate program list"; "nitrostate server --programs FILE" loads one'
 const tooLarge = `send less at a time; ${seeHelp}`
 const anotherIdentity =
   'get another identity with "nitrostate login INVITE"; a member makes invites with "nitrostate invite --user NAME --data-dir DIR"'
