@@ -87,6 +87,11 @@ export class Folder {
     this.scan = { start, end: end ?? this.home.end, left: limit === 0 ? Infinity : limit, isReverse }
   }
 
+  /** The length of the keys between which {@link next} will look. */
+  get boundBytes(): number {
+    return this.scan === undefined ? 0 : this.scan.start.length + this.scan.end.length
+  }
+
   /** The next record of the scan as it is at this moment, with the key that the module knows it by. */
   next(): Pick<KvEntry, 'key' | 'value'> | undefined {
     const { scan } = this

@@ -146,7 +146,9 @@ export class Host {
     },
     next: (key: number, keyRoom: number, value: number, valueRoom: number): bigint => {
       const { folder } = this.enter(prices.state)
-      this.instance.pay(prices.change * Math.min(folder.changes, moduleLimits.changes))
+      this.instance.pay(
+        prices.change * Math.min(folder.changes, moduleLimits.changes) + prices.nameByte * folder.boundBytes,
+      )
       const record = folder.next()
       if (record === undefined) return -1n
       this.instance.pay(prices.nameByte * record.key.length + prices.byte * record.value.length)

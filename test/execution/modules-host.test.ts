@@ -226,3 +226,14 @@ test.each<Value>([
 ])('`holds` takes %j for no grant', (grant) =>
   expect(outcome(int(`(call $holds 'grant')`), { grant })).toBe('!BadArguments'),
 )
+
+test('each step of a scan pays for the length of its bounds, which it has to compare', () => {
+  const zero = '(i32.const 0)'
+  const steps = (length: number): Value =>
+    outcome(`
+      (call $scan ${zero} (i32.const ${length}) ${zero} (i32.const ${length}) ${zero} ${zero})
+      (loop
+        (drop (call $next ${zero} ${zero} ${zero} ${zero}))
+        (br_if 0 (i32.lt_u (local.tee $n (i32.add (local.get $n) (i32.const 1))) (i32.const 100))))`)
+  expect([steps(100), steps(60_000)]).toEqual([null, '!OutOfFuel'])
+})
