@@ -25,7 +25,7 @@ export interface ModuleWatcher {
 export interface ModuleOptions {
   /** Makes a program of a module at once. Throws `InvalidModule`, `HostFailed`. */
   readonly modules?: ((module: Uint8Array) => Runnable) | undefined
-  /** Gets what deployed programs print. What it throws is dropped. */
+  /** Gets what deployed programs print, when the call is over. What it throws is dropped. */
   readonly print?: ((text: string, program: string) => void) | undefined
 }
 
@@ -47,6 +47,8 @@ export class Modules {
   /** The fuel that each program has spent in the entry of this index. */
   private readonly spent = new Map<string, number>()
   private spentIndex = 0
+  /** Kept back during a call: whoever hears it might ask the same instance, and so change the result on one member. */
+  private readonly printed: (readonly [text: string, program: string])[] = []
   private waiting: readonly Version[] = []
   private changesSeen = 0
 
@@ -126,7 +128,18 @@ export class Modules {
     if (result === undefined) return unknownMethod(name, method)
     if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
     this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery)
+    if (this.printed.length > 0) this.tellPrinted()
     return result
+  }
+
+  private tellPrinted(): void {
+    for (const [text, program] of this.printed.splice(0)) {
+      try {
+        this.options.print?.(text, program)
+      } catch {
+        // What one member does with the text must not change the result.
+      }
+    }
   }
 
   private runnableOf(version: Version): Runnable | null {
@@ -147,15 +160,8 @@ export class Modules {
   private placeOf(name: string): RunPlace {
     let place = this.places.get(name)
     if (place !== undefined) return place
-    const { print } = this.options
-    const quietly = (text: string): void => {
-      try {
-        print?.(text, name)
-      } catch {
-        // What one member does with the text must not change the result.
-      }
-    }
-    this.places.set(name, (place = { name, base: this.base, print: print && quietly }))
+    const print = this.options.print && ((text: string): void => void this.printed.push([text, name]))
+    this.places.set(name, (place = { name, base: this.base, print }))
     return place
   }
 }

@@ -237,3 +237,13 @@ test('each step of a scan pays for the length of its bounds, which it has to com
         (br_if 0 (i32.lt_u (local.tee $n (i32.add (local.get $n) (i32.const 1))) (i32.const 100))))`)
   expect([steps(100), steps(60_000)]).toEqual([null, '!OutOfFuel'])
 })
+
+test('who hears a module print may ask it, and the call is none the worse', () => {
+  const methods = {
+    run: `(i32.store (i32.const 0) (i32.const 7)) (call $print 'hello') ${int('(i32.load (i32.const 0))')}`,
+    peek: int('(i32.load (i32.const 0))'),
+  }
+  const seen: Value[] = []
+  const box: ModulesBox = boxWith(methods, { print: () => void seen.push(box.ask('p', 'peek')) })
+  expect([box.call('p', 'run'), seen]).toEqual([7, [0]])
+})
