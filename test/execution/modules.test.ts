@@ -145,3 +145,10 @@ test('a machine whose engine fails answers no command, and tells a query so', ()
   expect(box.ask('counter', 'step')).toBe('!HostFailed')
   expect(() => box.call('counter', 'step')).toThrow(expect.objectContaining({ code: 'HostFailed' }))
 })
+
+test.each(['deploy', 'rollback', 'remove'])('%s does not decode a megabyte of anything but a module', (method) => {
+  const box = new ModulesBox()
+  const padding = Array.from({ length: 500_000 }, () => null)
+  const args = { name: 'p', module: counterModule(), methods: [], delayMs: 1, padding }
+  expect(box.call('nitro modules', method, args)).toBe('!MalformedFrame')
+})
