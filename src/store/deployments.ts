@@ -76,7 +76,7 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
       const deployed = programOf(answer)
       const { version } = deployed
       for (let ms = answer.count('inMs'); await wait(ms, left); ms = askAgainMs) {
-        const state = await ask('query', 'awaits', { name, version }, left()).catch(passOverTimeout)
+        const state = await ask('query', 'awaits', { name, version }, left()).catch(afterDeploy)
         if (state?.isTrue('isAwaited') === false) return deployed
       }
       const message = `${name} ${version} is in the log, but was not in force before the deadline`
@@ -102,8 +102,13 @@ function programOf(fields: Fields): DeployedProgram {
   return { name, version, origin, ...factsOf(fields) }
 }
 
-function passOverTimeout(error: unknown): undefined {
-  if (!isNitroError(error, 'Timeout')) throw error
+/** Passes over a timeout. Any other failure to ask for the switch must not look as if nothing was deployed. */
+function afterDeploy(cause: unknown): undefined {
+  if (!isNitroError(cause)) throw cause
+  const { code, details } = cause
+  if (code === 'Timeout') return
+  const message = `the module is in the log, but its switch was not seen: ${cause.message}`
+  throw new NitroError(code, message, { details, executed: 'yes', retryable: false, cause })
 }
 
 /**

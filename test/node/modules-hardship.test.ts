@@ -1,0 +1,110 @@
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { encodeValue, isNitroError } from '../../base/index.ts'
+import type { Value, Wasm } from '../../base/index.ts'
+import type { Node } from '../../src/node/index.ts'
+import { provideModules } from '../../src/replica/index.ts'
+import * as code from '../../src/replica/modules/index.ts'
+import { counterModule, engine } from '../support/wasm.ts'
+import { World } from './world.ts'
+
+let world: World
+let nodes: Node[]
+/** What the engine of a member waits for before it has compiled a module. */
+let held: Map<string, Promise<void>>
+
+beforeEach(() => {
+  provideModules(code)
+  world = new World()
+  nodes = []
+  held = new Map()
+  world.wasm = (name) => {
+    const compile: Wasm['compile'] = async (bytes) => {
+      await held.get(name)
+      return new engine.Module(bytes)
+    }
+    return Object.create(engine, { compile: { value: compile } }) as Wasm
+  }
+})
+
+afterEach(async () => {
+  await Promise.all(nodes.map((node) => node.close()))
+  world.stop()
+})
+
+/** The leader first. */
+async function three(): Promise<[Node, Node, Node]> {
+  nodes = await world.form('a', 'b', 'c')
+  await nodes[0]?.store.put('begun', '')
+  return nodes.toSorted((a, b) => Number(b.status().role === 'leader') - Number(a.status().role === 'leader')) as never
+}
+
+function hold(node: Node): () => void {
+  let release = (): void => undefined
+  held.set(node.status().name, new Promise<void>((resolve) => (release = resolve)))
+  return release
+}
+
+const failureOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'no failure',
+    (error: unknown) => (isNitroError(error) ? `${error.code}, executed: ${error.executed}` : String(error)),
+  )
+
+async function hashes(...members: Node[]): Promise<number> {
+  await world.pass(500)
+  return new Set(await Promise.all(members.map(async ({ admin }) => (await admin.hash()).hash))).size
+}
+
+test('a deploy that fails while it waits for its switch says that it is in the log', async () => {
+  const [leader, follower] = await three()
+  const failure = failureOf(follower.admin.deployProgram('counter', counterModule()))
+  await world.pass(500)
+  await follower.close()
+  expect(await failure).toBe('Closed, executed: yes')
+  await world.pass(500)
+  expect(await leader.admin.listPrograms()).toMatchObject([{ name: 'counter' }])
+})
+
+test('a member that waits for a module gives its hash, and closes with an answer for all who wait', async () => {
+  const [leader, late] = await three()
+  hold(late)
+  await leader.admin.deployProgram('counter', counterModule())
+  await leader.programs.call('counter', 'add', { key: 'k', by: 1 })
+  await late.admin.hash()
+  const failures = [
+    late.programs.query('counter', 'step', null),
+    late.admin.checkProgram('other', counterModule()),
+    late.admin.deployProgram('other', counterModule()),
+  ].map(failureOf)
+  await world.pass(300)
+  await late.close()
+  expect((await Promise.all(failures)).map((one) => one.split(',')[0])).toEqual(['Closed', 'Closed', 'Closed'])
+})
+
+test('a member that finds its stored module damaged takes the state of another', async () => {
+  const [leader, follower] = await three()
+  const { name } = follower.status()
+  await leader.admin.deployProgram('counter', counterModule(7))
+  await follower.close()
+  world.rotten.add(name)
+  const again = await world.open(name)
+  nodes.push(again)
+  await again.ready()
+  expect([await again.programs.query('counter', 'step', null), world.rotten.size]).toEqual([7, 0])
+  expect(await hashes(leader, again)).toBe(1)
+})
+
+test('requests with wrong fields are refused, and stop nobody', async () => {
+  const members = await three()
+  await using client = await world.connect(members[1].status().name)
+  const module = counterModule()
+  const values: Value[] = [null, [], {}, { name: 5 }, { name: 'a/b', module }, { name: 'p', module: 'text' }]
+  for (const args of [...values.map(encodeValue), new Uint8Array(), Uint8Array.of(11, 200)]) {
+    const works = [
+      ...['deploy', 'rollback', 'remove'].map((method) => client.engine.command('nitro modules', method, args)),
+      ...['check', 'awaits', 'deploy'].map((method) => client.engine.query('nitro modules', method, args)),
+    ]
+    for (const failure of await Promise.all(works.map(failureOf))) expect(failure).toMatch(/executed: no$/)
+  }
+  expect([await client.admin.listPrograms(), await hashes(...members)]).toEqual([[], 1])
+})
