@@ -108,3 +108,15 @@ test('requests with wrong fields are refused, and stop nobody', async () => {
   }
   expect([await client.admin.listPrograms(), await hashes(...members)]).toEqual([[], 1])
 })
+
+test('a member that could not load its code for modules when it was asked tries again for a deploy of another', async () => {
+  const [leader, follower] = await three()
+  const Deployed = function (): never {
+    throw new Error('too many open files')
+  }
+  provideModules({ ...code, Deployed: Deployed as never })
+  expect(await failureOf(follower.admin.checkProgram('counter', counterModule()))).not.toBe('no failure')
+  provideModules(code)
+  await leader.admin.deployProgram('counter', counterModule(7))
+  expect(await follower.programs.query('counter', 'step', null)).toBe(7)
+})

@@ -72,16 +72,15 @@ export class MemberModules implements ModulesIntake {
   }
 
   private use(work: (deployed: Deployed) => void, failed: (error: unknown) => void): void {
-    if (this.deployed === undefined) (this.loading ??= this.load()).then(work).catch(failed)
-    else work(this.deployed)
+    if (this.deployed !== undefined) return work(this.deployed)
+    this.loading ??= this.load().finally(() => (this.loading = undefined))
+    this.loading.then(work).catch(failed)
   }
 
   /** To be called after each entry, and when another state is in place. */
   review(): void {
     if (this.deployed !== undefined) this.deployed.review()
-    else if (this.loading === undefined && (this.options.standing.machine?.modules.count ?? 0) > 0) {
-      this.use(() => undefined, this.options.failed)
-    }
+    else if ((this.options.standing.machine?.modules.count ?? 0) > 0) this.use(() => undefined, this.options.failed)
   }
 
   tick(): void {
