@@ -5,6 +5,8 @@ import type { Metrics } from '../../../base/index.ts'
 const ownOutcomes: ReadonlySet<string> = new Set([
   ...['BadArguments', 'OutOfFuel', 'TooDeep', 'Trap', 'OutOfBounds', 'ReadOnly'],
 ])
+/** Metrics keep a label until the process ends, also that of a program that was removed. */
+const namesMax = 256
 
 interface Counts {
   readonly outcomes: Map<string, number>
@@ -16,8 +18,11 @@ interface Counts {
 
 export class Tally {
   private readonly counts = new Map<string, Counts>()
+  private readonly names = new Set<string>()
 
-  private of(name: string): Counts {
+  private of(program: string): Counts {
+    if (this.names.size < namesMax) this.names.add(program)
+    const name = this.names.has(program) ? program : '(others)'
     let counts = this.counts.get(name)
     if (counts === undefined)
       this.counts.set(name, (counts = { outcomes: new Map(), fuel: 0, ms: 0, waits: 0, refused: 0 }))
