@@ -10,31 +10,37 @@
  */
 import { ByteReader, Fields, NitroError, decodeValue, decodeValueFrom, isNitroError } from '../../base/index.ts'
 
-const what = 'a request about a deployed program'
 /** Of canonical values. */
-const tags = { bytes: 9, map: 11 } as const
+const tags = { text: 8, bytes: 9, map: 11 } as const
 /** Room for the names of all methods. */
 const restBytesMax = 20_000
 
-/** The arguments of a method. Throws `MalformedFrame`, `NotCanonical`. */
+/** The arguments of a method, which are read before the caller's rights are known. Throws `MalformedFrame`, `NotCanonical`. */
 export function moduleFields(args: Uint8Array): Fields {
-  if (args.length > restBytesMax && !isMostlyModule(args)) {
-    throw new NitroError('MalformedFrame', `${what} has more than ${restBytesMax} bytes beside its module`)
-  }
+  const what = 'a request about a deployed program'
+  if (!isQuickToDecode(args)) throw new NitroError('MalformedFrame', `${what} has too much beside its module`)
   return new Fields(decodeValue(args), what)
 }
 
-/** The name has to be read before the caller's rights are known, and a megabyte of small values would take half a second. */
-function isMostlyModule(args: Uint8Array): boolean {
-  const reader = new ByteReader(args, 0, restBytesMax)
+/** Whether arguments are long only by fields that are texts or bytes. A megabyte of small values takes a third of a second. */
+export function isQuickToDecode(args: Uint8Array): boolean {
+  let end = restBytesMax
+  if (args.length <= end) return true
   try {
+    let reader = new ByteReader(args, 0, end)
     if (reader.u8() !== tags.map) return false
     for (let left = reader.uint(); left > 0; left--) {
-      if (reader.latin1() !== 'module' || args[reader.at] !== tags.bytes) decodeValueFrom(reader)
-      else return args.length - new ByteReader(args, reader.at + 1).blob().length <= restBytesMax
+      reader.blob()
+      if (args[reader.at] === tags.text || args[reader.at] === tags.bytes) {
+        const field = new ByteReader(args, reader.at + 1)
+        end += field.blob().length
+        if (field.at > end) return false
+        reader = new ByteReader(args, field.at, Math.min(end, args.length))
+      } else decodeValueFrom(reader)
     }
+    return true
   } catch (error) {
     if (!isNitroError(error)) throw error
+    return false
   }
-  return false
 }

@@ -4,6 +4,7 @@
  */
 import { decodeValue, fromLatin1, latin1, prefixEnd, strictText, text, utf8 } from '../../base/index.ts'
 import type { Value, ValueMap, WasmFunction } from '../../base/index.ts'
+import { isQuickToDecode } from '../format/module-args.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import type { GrantInput } from '../user-programs/program.ts'
 import type { Folder } from './folder.ts'
@@ -34,6 +35,7 @@ const printBytesMax = 1024
 const wholeNumber = /^-?\d{1,19}$/
 
 const tooLarge = new Stop('IntegerTooLarge')
+const tooManyValues = new Stop('RequestTooLarge')
 const noNumber = new Stop('NoNumber')
 const noText = new Stop('NoText')
 const noCall = new Stop('NoCall')
@@ -65,6 +67,7 @@ export class Call {
 
   /** Undefined if there is none of this name, or it is null. */
   argument(name: string): Value | undefined {
+    if (this.args === undefined && !isQuickToDecode(this.encoded)) throw tooManyValues
     const args = (this.args ??= decodeValue(this.encoded))
     return isMap(args) && Object.hasOwn(args, name) ? (args[name] ?? undefined) : undefined
   }

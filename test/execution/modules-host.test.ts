@@ -247,3 +247,10 @@ test('who hears a module print may ask it, and the call is none the worse', () =
   const box: ModulesBox = boxWith(methods, { print: () => void seen.push(box.ask('p', 'peek')) })
   expect([box.call('p', 'run'), seen]).toEqual([7, [0]])
 })
+
+test('arguments are long only by their texts and bytes: a megabyte of small values takes too long to decode', () => {
+  const box = boxWith({ run: int(`(call $arg_length 'z')`) })
+  const long = { a: 'x'.repeat(500_000), z: new Uint8Array(500_000) }
+  const lists = [10_000, 500_000].map((length) => Array.from({ length }, () => null))
+  expect(lists.map((list) => box.call('p', 'run', { ...long, list }))).toEqual([500_000, '!RequestTooLarge'])
+})
