@@ -197,6 +197,20 @@ describe('a member', () => {
     expect((await late.admin.hash()).hash).toBe((await leader.admin.hash()).hash)
   })
 
+  test('begins with a large module at another time than the others, and well before the switch', async () => {
+    const [leader, ...followers] = await three()
+    const beganMs: number[] = []
+    for (const node of followers)
+      compiling.set(node.status().name, async () => void beganMs.push(world.time.monotonicMs()))
+    await leader.admin.deployProgram(
+      'large',
+      guestModule(`(data (i32.const 0) "${'x'.repeat(65_536)}") (func (export "f"))`),
+    )
+    const [first = 0, second = 0] = beganMs
+    expect(second - first).toBeGreaterThan(100)
+    expect(world.time.monotonicMs() - second).toBeGreaterThan(400)
+  })
+
   test('is ready after a start only when its modules are, and queries wait for them', async () => {
     const before = await open('a')
     await before.admin.deployProgram('counter', counterModule(7))

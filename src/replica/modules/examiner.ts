@@ -57,7 +57,7 @@ export class Examiner {
   }
 
   private async examined(args: Uint8Array, caller: Caller): Promise<Examined> {
-    const { isAlone, ports, standing } = this.options
+    const { members, ports, standing } = this.options
     const { machine } = standing
     if (machine === undefined) throw new NitroError('Unavailable', 'this node is repairing its state')
     const fields = moduleFields(args)
@@ -70,7 +70,7 @@ export class Examiner {
       const startedMs = ports.clock.monotonicMs()
       const found = await this.workshop.examined(fields.bytes('module'))
       const wantedMs = Math.max(delayMsLeast, Math.ceil(delayFactor * (ports.clock.monotonicMs() - startedMs)))
-      return { ...found, name, delayMs: isAlone() ? 1 : Math.min(wantedMs, moduleLimits.delayMs) }
+      return { ...found, name, delayMs: members().length === 1 ? 1 : Math.min(wantedMs, moduleLimits.delayMs) }
     })
     this.last = work.catch(() => undefined).then(() => this.waiting--)
     const examined = await work

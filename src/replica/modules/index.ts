@@ -1,11 +1,16 @@
 /** A member's part in deployed programs, once it has met a module: keeps the modules of its state ready, and watches their calls. */
 import { isNitroError } from '../../../base/index.ts'
 import type { Machine, ModuleWatcher } from '../../../execution/index.ts'
+import { pause } from '../../waiting/index.ts'
 import { Examiner } from './examiner.ts'
 import type { ModulesOptions } from './options.ts'
 import { Share } from './share.ts'
 import { Tally } from './tally.ts'
 import { Workshop } from './workshop.ts'
+
+/** Shorter modules are prepared in a few slices. */
+const atOnceBytes = 64 * 1024
+const turnsMsMax = 2_000
 
 export class Deployed implements ModuleWatcher {
   readonly examiner: Examiner
@@ -13,6 +18,7 @@ export class Deployed implements ModuleWatcher {
   private readonly options: ModulesOptions
   private readonly workshop: Workshop
   private readonly tally = new Tally()
+  private readonly life = new AbortController()
   private isPreparing = false
   private beganMs = 0
   private beganBytes = 0
@@ -60,16 +66,40 @@ export class Deployed implements ModuleWatcher {
     )
   }
 
-  private async prepare({ modules }: Machine): Promise<void> {
+  private async prepare(machine: Machine): Promise<void> {
+    const { modules } = machine
     const [version] = modules.unprepared
     if (version === undefined) return
-    const { name: program, origin } = version
+    const { name: program, origin, bytes, fromMs } = version
+    if (bytes > atOnceBytes) await this.turnBefore(fromMs)
+    if (
+      this.options.standing.halted ||
+      this.options.standing.machine !== machine ||
+      !modules.unprepared.includes(version)
+    )
+      return
     const runnable = await this.workshop.prepared(modules.versions.moduleOf(version)).catch((error: unknown) => {
       if (!isNitroError(error, 'InvalidModule')) throw error
       this.options.ports.logger.warn({ program, version: origin, reason: error.message }, 'a stored module is invalid')
       return null
     })
     modules.provide(version, runnable)
+  }
+
+  /**
+   * Members begin one after the other, within the first half of the time until the switch. So a majority stays free for commands, and
+   * members on one machine do not all want its cores at once.
+   */
+  private async turnBefore(switchMs: number): Promise<void> {
+    const { members, now, ports, standing } = this.options
+    const ids = members()
+    const spanMs = Math.min((switchMs - now()) / 2, turnsMsMax)
+    if (spanMs >= 1)
+      await pause(
+        ports.scheduler,
+        (spanMs * (ids.indexOf(standing.selfId) + 1)) / Math.max(1, ids.length),
+        this.life.signal,
+      )
   }
 
   private prepared(error?: unknown): void {
@@ -92,6 +122,7 @@ export class Deployed implements ModuleWatcher {
   }
 
   stop(): void {
+    this.life.abort()
     this.share.stop()
   }
 }

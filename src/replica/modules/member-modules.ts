@@ -35,7 +35,8 @@ export function modulesOf(
 ): MemberModules {
   return new MemberModules({
     ...{ standing: member, ports, failed },
-    isAlone: () => member.ordering.configuration.members.length === 1,
+    members: () => member.ordering.configuration.members.map(({ id }) => id),
+    now: () => member.ordering.now(),
     commands: () => member.applier.commands,
     propose: (command, owner, tag) => {
       member.proposals.submit(command, owner, tag)

@@ -7,8 +7,10 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 export interface ModulesOptions {
   readonly standing: Standing
   readonly ports: ReplicaPorts
-  /** Whether the cluster has no other member. */
-  readonly isAlone: () => boolean
+  /** The ids of all members. */
+  readonly members: () => readonly number[]
+  /** The time of the log, in ms, as far as this node knows it. */
+  readonly now: () => number
   /** How many commands this process has applied. */
   readonly commands: () => number
   /** Queues a command that was admitted before. */
