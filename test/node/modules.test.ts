@@ -252,7 +252,7 @@ describe('a member', () => {
 
 test('`holds` tells a module whether the lock of its caller is still held', async () => {
   const programs = [deployed<{ f(args: { guard: Condition }): number }, 'p'>('p', { methods: ['f'] })] as const
-  const node = (await open('a', { programs: programs as never })) as Node<typeof programs>
+  const node = (await open('a', { programs })) as Node<typeof programs>
   await node.admin.deployProgram(
     'p',
     guestModule(`(func (export "f") (call $return_int (i64.extend_i32_u (call $holds 'guard'))))`),
