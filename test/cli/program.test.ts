@@ -11,13 +11,9 @@ import { callFailure } from '../../src/cli/programs/advice.ts'
 import { argumentsOf } from '../../src/cli/programs/call-arguments.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
-import { provideModules } from '../../src/replica/index.ts'
-import * as modules from '../../src/replica/modules/index.ts'
 import { World } from '../node/world.ts'
 import { counterModule, guestModule } from '../support/wasm.ts'
 import { box, runBoxed, type BoxOptions, type Outcome } from './box.ts'
-
-provideModules(modules)
 
 const directory = mkdtempSync(join(tmpdir(), 'nitrostate-program-'))
 afterAll(() => rmSync(directory, { recursive: true }))

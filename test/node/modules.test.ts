@@ -5,12 +5,8 @@ import { defineProgram, deployed, programPermissionKey } from '../../execution/i
 import type { Condition } from '../../src/api/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
-import { provideModules } from '../../src/replica/index.ts'
-import * as code from '../../src/replica/modules/index.ts'
 import { counterModule, engine, guestModule, wat } from '../support/wasm.ts'
 import { World } from './world.ts'
-
-provideModules(code)
 
 let world: World
 let nodes: Node[]

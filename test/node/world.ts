@@ -1,4 +1,5 @@
 /** Whole nodes on a memory network under virtual time. */
+import { systemWasm } from '../../base/index.ts'
 import type { KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
@@ -6,11 +7,20 @@ import type { Client } from '../../src/client/index.ts'
 import type { DocumentStorage } from '../../src/documents/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
+import { provideModules } from '../../src/replica/index.ts'
 import type { Folding } from '../../src/replica/index.ts'
+import * as modules from '../../src/replica/modules/index.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { simulatedSecrets } from '../../src/testing/secrets.ts'
 import { consensus } from '../support/protocol.ts'
+
+// Virtual time would run away while code is loaded, or other threads compile.
+provideModules(modules)
+const engine = systemWasm() as Wasm
+const compilingAtOnce = Object.create(engine, {
+  compile: { value: async (bytes: Uint8Array<ArrayBuffer>) => new engine.Module(bytes) },
+}) as Wasm
 
 /** A network, a disk per name, and time that runs by itself until {@link World.stop}. */
 export class World {
@@ -31,8 +41,8 @@ export class World {
   folding: Folding | undefined
   /** What computes draws for a node. Default: a thread, too. */
   sharing: ((name: string) => Sharing) | undefined
-  /** What runs modules for a node. Default: the platform's, whose compiler this time does not wait for. */
-  wasm: ((name: string) => Wasm) | undefined
+  /** What runs modules for a node. */
+  wasm: (name: string) => Wasm = () => compilingAtOnce
   private readonly random = seededRandom(5)
   private running = true
   private end: () => void = () => undefined
@@ -76,7 +86,7 @@ export class World {
     const ports = {
       ...{ clock: this.time, scheduler: this.time, random: this.random, crypto: nodeCrypto },
       ...{ files, kv: this.kv(name), transport: this.network.transport(name), secrets: this.secrets },
-      wasm: this.wasm?.(name),
+      wasm: this.wasm(name),
       ...(this.folding && { folding: this.folding }),
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),
     }
