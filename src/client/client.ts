@@ -35,7 +35,6 @@ import type { BarePlatform, Platform } from './platform.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream } from './stream.ts'
-import { createTrust } from './trust.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
 export interface Client<List extends readonly Program[] = readonly []> {
@@ -201,7 +200,7 @@ export class RemoteClient implements BareClient {
         this.asUser('change', options, (given) => this.calls.change(method, params, given)),
     }
     this.auth = createAuth(calls)
-    this.trust = createTrust(calls)
+    this.trust = settings.trust(calls)
     this.identity = settings.identity && clientIdentity(settings.identity)
     this.admin = settings.admin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
   }

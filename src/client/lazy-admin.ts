@@ -1,6 +1,7 @@
 /** Few web pages administer a cluster: what makes those requests is loaded with the first one. */
-import type { Admin } from '../api/index.ts'
+import type { Admin, Trust } from '../api/index.ts'
 import type { AdminParts } from './admin.ts'
+import type { UserCalls } from './auth.ts'
 
 type Requests = Omit<Admin, 'snapshot'>
 
@@ -10,12 +11,26 @@ const requests: readonly (keyof Requests)[] = [
   ...(['deployProgram', 'checkProgram', 'rollbackProgram', 'removeProgram', 'listPrograms'] as const),
 ]
 
+/** The methods of these names, of what `load` gives. */
+function later<Whole extends Record<Name, (...args: never) => unknown>, Name extends string>(
+  names: readonly Name[],
+  load: () => Promise<Whole>,
+): Pick<Whole, Name> {
+  const method =
+    (name: Name) =>
+    async (...args: unknown[]): Promise<unknown> =>
+      Reflect.apply((await load())[name], undefined, args) as unknown
+  return Object.fromEntries(names.map((name) => [name, method(name)])) as unknown as Whole
+}
+
 /** As `createAdmin`. */
 export function lazyAdmin(parts: AdminParts): Admin {
-  const later =
-    (name: keyof Requests) =>
-    async (...args: unknown[]): Promise<unknown> =>
-      Reflect.apply((await import('./admin.ts')).createAdmin(parts)[name], undefined, args) as unknown
-  const admin = Object.fromEntries(requests.map((name) => [name, later(name)])) as Requests
+  const admin = later(requests, async () => (await import('./admin.ts')).createAdmin(parts))
   return { ...admin, snapshot: (options) => parts.openStream('snapshot', {}, options) }
+}
+
+/** As `createTrust`. */
+export function lazyTrust(calls: UserCalls): Trust {
+  const names = ['status', 'invite', 'invites', 'revoke', 'replaceAuthority', 'require'] as const
+  return later(names, async () => (await import('./admin.ts')).createTrust(calls))
 }

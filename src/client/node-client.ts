@@ -12,6 +12,7 @@ import { LearningClient } from './members.ts'
 import { checkOptions } from './options.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
+import { createTrust } from './trust.ts'
 import { connectOn } from './whole-client.ts'
 
 export const nodePlatform: Platform = {
@@ -20,6 +21,7 @@ export const nodePlatform: Platform = {
   streams: createStreams,
   draws: createDraws,
   admin: createAdmin,
+  trust: createTrust,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
   agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),
 }

@@ -120,6 +120,7 @@ export interface ClientSettings {
   readonly identity: Identity | undefined
   /** Opens the place where this device keeps documents. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
+  readonly trust: BarePlatform['trust']
   readonly admin: BarePlatform['admin']
   readonly ports: ClientPorts
 }
@@ -156,6 +157,7 @@ export function checkOptions(options: ConnectOptions, platform: BarePlatform): C
     credentials: credentialsOf(options, platform),
     identity: options.identity,
     storage: storageOf(options, platform),
+    trust: platform.trust,
     admin: platform.admin,
     ports: {
       clock: options.ports?.clock ?? systemClock,

@@ -3,7 +3,7 @@ import type { Program } from '../../execution/index.ts'
 import { lazyDraws, lazyStreams } from '../store/index.ts'
 import { cronLater } from '../sync/index.ts'
 import type { Client } from './client.ts'
-import { lazyAdmin } from './lazy-admin.ts'
+import { lazyAdmin, lazyTrust } from './lazy-admin.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
 import { webPorts } from './web-ports.ts'
@@ -12,6 +12,7 @@ import { connectOn } from './whole-client.ts'
 const webPlatform: Platform = {
   ...webPorts,
   admin: lazyAdmin,
+  trust: lazyTrust,
   cronOf: cronLater,
   streams: lazyStreams,
   draws: lazyDraws,

@@ -5,7 +5,7 @@ import { webTransport } from '../../net/index.ts'
 import type { BarePlatform } from './platform.ts'
 
 /** Encryption and its certificates are the browser's, so nothing of Node's is needed. */
-export const webPorts: Omit<BarePlatform, 'admin'> = {
+export const webPorts: Omit<BarePlatform, 'admin' | 'trust'> = {
   deviceKeys,
   transport: ({ scheduler, encryption }) => {
     if (encryption === undefined) return webTransport({ scheduler })
