@@ -1,0 +1,57 @@
+/**
+ * What the seats of all rooms show. A process that moves to another relay is heard from two sources for a moment, so each source's word is
+ * kept, and the latest counts.
+ */
+import { emptyBytes } from '../../base/index.ts'
+import { overheadBytes } from './limits.ts'
+import type { Show } from './room-messages.ts'
+
+interface Posted<Source> {
+  readonly source: Source
+  readonly show: Show
+}
+
+/** What a seat that shows this takes in memory. */
+export function weightOf({ room, user, state }: Show): number {
+  return state.length === 0 ? 0 : overheadBytes + room.length + user.length + state.length
+}
+
+/** The message that hides a seat. */
+export function hidden(room: string, seat: string): Show {
+  return { type: 'show', room, seat, user: '', state: emptyBytes }
+}
+
+export class Boards<Source> {
+  bytes = 0
+  /** By room and seat, the latest last. Nothing in here is empty. */
+  private readonly rooms = new Map<string, Map<string, readonly Posted<Source>[]>>()
+
+  /** Returns what the seat shows from now on; undefined if that is as before. Nobody takes the seat of another user. */
+  post(source: Source, show: Show): Show | undefined {
+    const seats = this.rooms.get(show.room) ?? new Map<string, readonly Posted<Source>[]>()
+    const before = seats.get(show.seat) ?? []
+    const after = before.filter((one) => one.source !== source)
+    if (show.state.length > 0 && after.every((one) => one.show.user === show.user)) after.push({ source, show })
+    for (const one of before) this.bytes -= weightOf(one.show)
+    for (const one of after) this.bytes += weightOf(one.show)
+    if (after.length === 0) seats.delete(show.seat)
+    else seats.set(show.seat, after)
+    if (seats.size === 0) this.rooms.delete(show.room)
+    else this.rooms.set(show.room, seats)
+    return after.at(-1) === before.at(-1) ? undefined : (after.at(-1)?.show ?? hidden(show.room, show.seat))
+  }
+
+  in(room: string): Show[] {
+    return [...(this.rooms.get(room)?.values() ?? [])].flatMap((posted) => posted.at(-1)?.show ?? [])
+  }
+
+  /** The words about a seat, the latest last. */
+  about(room: string, seat: string): readonly Posted<Source>[] {
+    return this.rooms.get(room)?.get(seat) ?? []
+  }
+
+  from(isWanted: (source: Source) => boolean): Show[] {
+    const all = [...this.rooms.values()].flatMap((seats) => [...seats.values()].flat())
+    return all.filter(({ source }) => isWanted(source)).map(({ show }) => show)
+  }
+}

@@ -1,0 +1,6 @@
+/** What the guests of relays need. */
+export { meshLimits, toldBytesMax } from './limits.ts'
+export { roomMessage } from './room-messages.ts'
+export type { Line, LineEnd, LineListener, RoomMessage, Tell } from './room-messages.ts'
+export { blob, decode, encode, list, oneOf, record, uint, unlessDamaged } from './shapes.ts'
+export type { Shaped } from './shapes.ts'

@@ -1,0 +1,8 @@
+/** The protocols of a mesh, without I/O. */
+export { Gossip } from './gossip.ts'
+export type { MeshMember } from './gossip.ts'
+export { meshLimits } from './limits.ts'
+export { defineGossip } from './protocols.ts'
+export type { GossipContext, GossipProtocol } from './protocols.ts'
+export type { Line } from './room-messages.ts'
+export { checkHandler, checkName } from './values.ts'

@@ -1,0 +1,76 @@
+/** The members that this one has links to. What is said to one of them during a turn leaves as one frame. */
+import { ByteWriter, NitroError, checksum32 } from '../../base/index.ts'
+import type { Metrics } from '../../base/index.ts'
+import { meshMessage } from './messages.ts'
+import type { Message } from './messages.ts'
+import { encode } from './shapes.ts'
+
+/** A link, as the mesh uses it. */
+export interface Wire {
+  /** False if too much is unsent. */
+  send(frame: Uint8Array): boolean
+  close(error?: NitroError): void
+}
+
+export interface Neighbour {
+  readonly id: string
+  readonly wire: Wire
+  /** Whether this end has dialed. */
+  readonly isDialed: boolean
+}
+
+/** A frame of this length leaves before the turn ends. */
+const fullBytes = 256 * 1024
+
+export class Neighbours {
+  readonly all = new Map<string, Neighbour>()
+  private readonly unsent = new Map<Neighbour, ByteWriter>()
+  private isFlushing = false
+  private readonly metrics: Metrics
+  /** Sees to it that the turn ends with {@link flush}. */
+  readonly wake: () => void
+
+  constructor(metrics: Metrics, wake: () => void) {
+    this.metrics = metrics
+    this.wake = wake
+  }
+
+  /** Nothing happens if there is no link to that member. */
+  send(to: string, message: Message): void {
+    const neighbour = this.all.get(to)
+    if (neighbour !== undefined) this.add(neighbour, encode(meshMessage, message))
+  }
+
+  /** Sends to all neighbours that do not know it. */
+  flood(message: Message, knows: (id: string) => boolean): void {
+    let bytes: Uint8Array | undefined
+    for (const neighbour of this.all.values()) {
+      if (!knows(neighbour.id)) this.add(neighbour, (bytes ??= encode(meshMessage, message)))
+    }
+  }
+
+  private add(neighbour: Neighbour, message: Uint8Array): void {
+    let out = this.unsent.get(neighbour)
+    if (out === undefined) this.unsent.set(neighbour, (out = new ByteWriter(message.length + 4)))
+    out.raw(message)
+    if (out.length >= fullBytes) this.seal(neighbour, out)
+    else if (!this.isFlushing) this.wake()
+  }
+
+  /** Sends everything, with what these parts have held back until the end of the turn. */
+  flush(parts: readonly { flush(): void }[]): void {
+    this.isFlushing = true
+    for (const part of parts) part.flush()
+    this.isFlushing = false
+    for (const [neighbour, out] of this.unsent) this.seal(neighbour, out)
+  }
+
+  private seal(neighbour: Neighbour, out: ByteWriter): void {
+    this.unsent.delete(neighbour)
+    out.u32(checksum32(out.view()))
+    const frame = out.take()
+    // Protocols may count on it that nothing is lost while a link lasts.
+    if (neighbour.wire.send(frame)) this.metrics.add('nitrostate_mesh_sent_bytes_total', frame.length)
+    else neighbour.wire.close(new NitroError('Overloaded', 'the other end reads too slowly'))
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * What each member shows, for as long as it lives: values by key, of which only the latest counts. Changes are flooded; whoever has missed
+ * one gets all of that member's values with the next repair, so nothing has to remember what was removed.
+ */
+import { emptyBytes, equalBytes } from '../../base/index.ts'
+import { meshLimits, overheadBytes } from './limits.ts'
+import type { Members } from './members.ts'
+import { markOf } from './messages.ts'
+import type { MessageOf } from './messages.ts'
+import type { Neighbours } from './neighbours.ts'
+
+interface Shown {
+  version: number
+  bytes: number
+  readonly values: Map<string, Uint8Array>
+}
+
+/** Empty bytes stand for no value. */
+export type ShownChanged = (member: string, key: string, value: Uint8Array, before: Uint8Array) => void
+
+export class Presence {
+  digest = 0
+  private readonly all = new Map<string, Shown>()
+  private readonly members: Members
+  private readonly neighbours: Neighbours
+  private readonly changed: ShownChanged
+  /** What this member has set during this turn. */
+  private readonly unsent = new Map<string, Uint8Array>()
+
+  /** `changed` is told of the other members. */
+  constructor(members: Members, neighbours: Neighbours, changed: ShownChanged) {
+    this.members = members
+    this.neighbours = neighbours
+    this.changed = changed
+  }
+
+  versionOf(id: string): number {
+    return this.all.get(id)?.version ?? 0
+  }
+
+  set(key: string, value: Uint8Array): void {
+    this.unsent.set(key, value)
+    this.neighbours.wake()
+  }
+
+  flush(): void {
+    const { id } = this.members.own
+    for (const [key, value] of this.unsent) {
+      const from = this.versionOf(id)
+      this.take({ type: 'shown', id, from, to: from + 1, entries: [{ key, value }] }, id)
+    }
+    this.unsent.clear()
+  }
+
+  hear(message: MessageOf<'shown'>, sender: string): void {
+    const { id, from, to } = message
+    const version = this.versionOf(id)
+    if (id === this.members.own.id || !this.members.living.has(id) || from > version || to <= version) return
+    // A card must come before what its member shows.
+    this.members.flush()
+    this.take(message, sender)
+  }
+
+  private take(message: MessageOf<'shown'>, sender: string): void {
+    const { id, from, to, entries } = message
+    const shown = this.all.get(id) ?? { version: 0, bytes: 0, values: new Map<string, Uint8Array>() }
+    this.all.set(id, shown)
+    this.digest ^= markOf(id, shown.version) ^ markOf(id, to)
+    shown.version = to
+    this.neighbours.flood(message, (one) => one === id || this.members.isCovered(one, sender))
+    if (from === 0) {
+      const staying = new Set(entries.map(({ key }) => key))
+      for (const key of shown.values.keys()) if (!staying.has(key)) this.put(id, shown, key, emptyBytes)
+    }
+    for (const { key, value } of entries) this.put(id, shown, key, value)
+  }
+
+  private put(id: string, shown: Shown, key: string, value: Uint8Array): void {
+    const before = shown.values.get(key) ?? emptyBytes
+    const bytes = shown.bytes + weightOf(value) - weightOf(before)
+    if (equalBytes(before, value) || bytes > meshLimits.shownBytes) return
+    shown.bytes = bytes
+    if (value.length === 0) shown.values.delete(key)
+    else shown.values.set(key, value)
+    if (id !== this.members.own.id) this.changed(id, key, value, before)
+  }
+
+  forget(id: string): void {
+    const shown = this.all.get(id)
+    if (shown === undefined) return
+    this.all.delete(id)
+    this.digest ^= markOf(id, shown.version)
+    for (const key of shown.values.keys()) this.put(id, shown, key, emptyBytes)
+  }
+
+  /** Sends what a neighbour with these versions lacks; of much only a part, and the next repair goes on. */
+  repair(to: string, theirs: ReadonlyMap<string, number>): void {
+    let sentBytes = 0
+    for (const [id, { version, values, bytes }] of this.all) {
+      if (version <= (theirs.get(id) ?? 0) || sentBytes > meshLimits.shownBytes) continue
+      sentBytes += bytes
+      const entries = [...values].map(([key, value]) => ({ key, value }))
+      this.neighbours.send(to, { type: 'shown', id, from: 0, to: version, entries })
+    }
+  }
+}
+
+function weightOf({ length }: Uint8Array): number {
+  return length === 0 ? 0 : overheadBytes + length
+}

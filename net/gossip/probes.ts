@@ -1,0 +1,96 @@
+/**
+ * Finds neighbours that do not answer. Each second the one that has been silent longest gets a ping; without an answer it gets three more
+ * by other ways, and only then it is suspected. A member whose probes fail, or that is suspected itself, may be the slow one, and waits
+ * longer (the local health of Lifeguard).
+ */
+import type { MessageOf } from './messages.ts'
+import type { Routes } from './routes.ts'
+
+const periodTicks = 2
+const detoursMax = 3
+/** With many links, turns would be too far apart: whoever is silent for so long is probed out of turn. */
+const overdueTicks = 10
+/** A link that brings no answer for so long is given up, even if its other end answers by other ways. */
+const brokenTicks = 30
+const slownessMax = 3
+
+interface Watched {
+  /** Since the last answer over the link itself. */
+  silentTicks: number
+  probe: { readonly number: number; readonly waitTicks: number; ticks: number } | undefined
+}
+
+export interface ProbesParts {
+  readonly self: string
+  readonly routes: Routes
+  send(ping: MessageOf<'ping'>): void
+  failed(id: string): void
+  broken(id: string): void
+}
+
+export class Probes {
+  private readonly parts: ProbesParts
+  private readonly watched = new Map<string, Watched>()
+  private ticks = 0
+  /** How many ticks each of the two steps of a probe waits. */
+  private slowness = 1
+
+  constructor(parts: ProbesParts) {
+    this.parts = parts
+  }
+
+  add(id: string): void {
+    this.watched.set(id, { silentTicks: 0, probe: undefined })
+  }
+
+  remove(id: string): void {
+    this.watched.delete(id)
+  }
+
+  slowDown(): void {
+    this.slowness = Math.min(slownessMax, this.slowness + 1)
+  }
+
+  answered({ path, number }: MessageOf<'ack'>): void {
+    const one = this.watched.get(path[0] ?? '')
+    if (one === undefined) return
+    if (path.length === 2) one.silentTicks = 0
+    if (one.probe?.number !== number) return
+    one.probe = undefined
+    this.slowness = Math.max(1, this.slowness - 1)
+  }
+
+  tick(): void {
+    for (const [id, one] of this.watched) {
+      if (++one.silentTicks > brokenTicks) this.parts.broken(id)
+      else this.goOn(id, one)
+    }
+    if (++this.ticks % periodTicks !== 0) return
+    let next: [string, Watched] | undefined
+    for (const [id, one] of this.watched) {
+      if (one.probe !== undefined) continue
+      if (one.silentTicks >= overdueTicks) this.begin(id, one)
+      else if (one.silentTicks > (next?.[1].silentTicks ?? 0)) next = [id, one]
+    }
+    if (next !== undefined) this.begin(...next)
+  }
+
+  private begin(id: string, one: Watched): void {
+    one.probe = { number: this.ticks, waitTicks: this.slowness, ticks: 0 }
+    this.parts.send({ type: 'ping', path: [this.parts.self, id], number: this.ticks })
+  }
+
+  private goOn(id: string, one: Watched): void {
+    const { probe } = one
+    if (probe === undefined) return
+    const { self, routes } = this.parts
+    if (++probe.ticks === probe.waitTicks) {
+      for (const path of [[self, id], ...routes.detours(id).slice(0, detoursMax)])
+        this.parts.send({ type: 'ping', path, number: probe.number })
+    } else if (probe.ticks === 2 * probe.waitTicks) {
+      one.probe = undefined
+      this.slowDown()
+      this.parts.failed(id)
+    }
+  }
+}

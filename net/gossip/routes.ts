@@ -1,0 +1,75 @@
+/** The ways through a mesh, by the links on its members' cards. Whoever has no way to it for long is suspected, since nobody probes it. */
+import type { Members } from './members.ts'
+
+/** Cards of both ends of a new link may be that long under way. */
+const graceTicks = 4
+
+/** For each member that can be reached, the one before it on a shortest way. */
+type Tree = ReadonlyMap<string, string>
+
+export class Routes {
+  private readonly members: Members
+  private known: { readonly tree: Tree; readonly changes: number } | undefined
+  /** For how many ticks there has been no way to these. */
+  private cutOff = new Map<string, number>()
+
+  constructor(members: Members) {
+    this.members = members
+  }
+
+  /** Ways end at suspects. A link counts if both ends list it. */
+  private treeFrom(root: string, without?: string): Tree {
+    const { living, suspicions } = this.members
+    const tree = new Map([[root, root]])
+    for (const id of tree.keys()) {
+      if (id !== root && suspicions.has(id)) continue
+      for (const next of living.get(id)?.links ?? []) {
+        if (next !== without && !tree.has(next) && living.get(next)?.links.includes(id) === true) tree.set(next, id)
+      }
+    }
+    return tree
+  }
+
+  private get tree(): Tree {
+    const { changes, own } = this.members
+    if (this.known?.changes !== changes) this.known = { tree: this.treeFrom(own.id), changes }
+    return this.known.tree
+  }
+
+  reaches(id: string): boolean {
+    return this.tree.has(id)
+  }
+
+  /** From this member to another, with both; empty if there is no way. */
+  to(id: string): string[] {
+    return climb(this.tree, id).reverse()
+  }
+
+  /** Ways to a neighbour that each begin with another neighbour, the shortest first. */
+  detours(id: string): string[][] {
+    const { own } = this.members
+    const tree = this.treeFrom(id, own.id)
+    const first = own.links.filter((one) => one !== id && tree.has(one))
+    return first.map((one) => [own.id].concat(climb(tree, one))).sort((a, b) => a.length - b.length)
+  }
+
+  tick(): void {
+    const { tree, members, cutOff: before } = this
+    if (tree.size === members.living.size && before.size === 0) return
+    this.cutOff = new Map()
+    for (const id of members.living.keys()) {
+      if (tree.has(id) || members.suspicions.has(id)) continue
+      const ticks = (before.get(id) ?? 0) + 1
+      if (ticks > graceTicks) members.doubt(id)
+      else this.cutOff.set(id, ticks)
+    }
+  }
+}
+
+/** From a member to the root. */
+function climb(tree: Tree, id: string): string[] {
+  if (!tree.has(id)) return []
+  const way = [id]
+  for (let at = id; tree.get(at) !== at; way.push(at)) at = tree.get(at) as string
+  return way
+}

@@ -1,0 +1,118 @@
+/** Layouts of messages as tables. One description gives the writer, the bounded reader and the type. */
+import { ByteReader, ByteWriter, NitroError, isNitroError } from '../../base/index.ts'
+
+export interface Shape<T> {
+  write(out: ByteWriter, value: T): void
+  /** Throws `MalformedFrame`. */
+  read(from: ByteReader): T
+}
+
+export type Shaped<S> = S extends Shape<infer T> ? T : never
+type Fields = Readonly<Record<string, Shape<unknown>>>
+type Filled<F extends Fields> = { readonly [Name in keyof F]: Shaped<F[Name]> }
+type Tagged<Kinds extends Record<string, Fields>> = {
+  [Type in keyof Kinds]: { readonly type: Type } & Filled<Kinds[Type]>
+}[keyof Kinds]
+
+function atMost(count: number, most: number): number {
+  if (count > most) throw new NitroError('MalformedFrame', `${count} where ${most} is the most`)
+  return count
+}
+
+/** Far enough below 2^53 that counting on from any such number stays exact. */
+export const uint: Shape<number> = {
+  write: (out, value) => out.uint(value),
+  read: (from) => atMost(from.uint(), 2 ** 50),
+}
+
+export const flag: Shape<boolean> = {
+  write: (out, value) => out.u8(value ? 1 : 0),
+  read: (from) => atMost(from.u8(), 1) === 1,
+}
+
+export function words(lengthMax: number): Shape<string> {
+  return {
+    write: (out, value) => out.string(value),
+    read(from) {
+      const value = from.string()
+      atMost(value.length, lengthMax)
+      return value
+    },
+  }
+}
+
+/** What is read is a copy, so it may be kept. */
+export function blob(lengthMax: number): Shape<Uint8Array> {
+  return {
+    write: (out, value) => out.blob(value),
+    read: (from) => new Uint8Array(from.raw(atMost(from.uint(), lengthMax))),
+  }
+}
+
+export function list<T>(item: Shape<T>, lengthMax: number): Shape<readonly T[]> {
+  return {
+    write(out, values) {
+      out.uint(values.length)
+      for (const value of values) item.write(out, value)
+    },
+    read: (from) => Array.from({ length: atMost(from.uint(), lengthMax) }, () => item.read(from)),
+  }
+}
+
+/** Fields in the order in which they are given. */
+export function record<F extends Fields>(fields: F): Shape<Filled<F>> {
+  const entries = Object.entries(fields)
+  return {
+    write(out, value) {
+      for (const [name, shape] of entries) shape.write(out, value[name])
+    },
+    read(from) {
+      const value: Record<string, unknown> = {}
+      for (const [name, shape] of entries) value[name] = shape.read(from)
+      return value as Filled<F>
+    },
+  }
+}
+
+/** A byte with the position of the type in this table, then its fields: new types go to the end. */
+export function oneOf<Kinds extends Record<string, Fields>>(kinds: Kinds): Shape<Tagged<Kinds>> {
+  const types: readonly (keyof Kinds)[] = Object.keys(kinds)
+  const shapes = Object.values(kinds).map(record)
+  return {
+    write(out, value) {
+      const at = types.indexOf(value.type)
+      out.u8(at)
+      shapes[at]?.write(out, value)
+    },
+    read(from) {
+      const at = atMost(from.u8(), types.length - 1)
+      return { type: types[at], ...shapes[at]?.read(from) } as Tagged<Kinds>
+    },
+  }
+}
+
+export function encode<T>(shape: Shape<T>, value: T): Uint8Array {
+  const out = new ByteWriter(64)
+  shape.write(out, value)
+  return out.take()
+}
+
+/** Undefined for damaged bytes. */
+export function decode<T>(shape: Shape<T>, bytes: Uint8Array): T | undefined {
+  return unlessDamaged(() => {
+    const from = new ByteReader(bytes)
+    const value = shape.read(from)
+    from.finish()
+    return value
+  })
+}
+
+/** What `read` makes of another process's bytes; undefined if it refuses them. */
+export function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (isNitroError(error)) return undefined
+    throw error
+  }
+}

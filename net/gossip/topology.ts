@@ -1,0 +1,108 @@
+/**
+ * Whom to dial. Each member keeps links to three others, drawn at random, which holds a mesh together with short ways; and as many among
+ * those who run each of its protocols. It dials the addresses that it was given, and those of lost members, while they lead to nobody whom
+ * it reaches: that joins the parts of a mesh again.
+ */
+import { below } from '../../base/index.ts'
+import type { Random } from '../../base/index.ts'
+import type { Card, Members } from './members.ts'
+import type { Neighbours } from './neighbours.ts'
+import type { Routes } from './routes.ts'
+
+const dialedLinks = 3
+/** A member with more links, as the one that all join through, is left by those who have others. */
+const crowdedLinks = 12
+const pauseTicksMax = 10
+const forgottenTicks = 120
+
+export interface TopologyParts {
+  readonly random: Random
+  readonly members: Members
+  readonly neighbours: Neighbours
+  readonly routes: Routes
+  readonly join: readonly string[]
+  /** A guest dials only the addresses of `join`, and all of them. */
+  readonly isGuest: boolean
+  dial(address: string): void
+  hangUp(id: string): void
+}
+
+export class Topology {
+  private readonly parts: TopologyParts
+  /** Who was last met at the addresses of `join`. */
+  private readonly met = new Map<string, string>()
+  private readonly dialing = new Set<string>()
+  private readonly pauses = new Map<string, { readonly ticks: number; readonly until: number }>()
+  private ticks = 0
+  /** The members' `changes` at which nothing was to be done. */
+  private contentAt = -1
+
+  constructor(parts: TopologyParts) {
+    this.parts = parts
+  }
+
+  /** An attempt has ended; `id` is who answered. */
+  dialed(address: string, id: string | undefined): void {
+    this.dialing.delete(address)
+    if (id !== undefined && this.parts.join.includes(address)) this.met.set(address, id)
+    const ticks = id === undefined ? Math.min(pauseTicksMax, 2 * (this.pauses.get(address)?.ticks ?? 1)) : 1
+    this.pauses.set(address, { ticks, until: this.ticks + ticks })
+  }
+
+  tick(): void {
+    const { join, isGuest, members, neighbours, routes } = this.parts
+    this.ticks++
+    for (const [address, { until }] of this.pauses) if (this.ticks > until + forgottenTicks) this.pauses.delete(address)
+    for (const address of join) {
+      const id = this.met.get(address) ?? ''
+      if (!(isGuest ? neighbours.all.has(id) : routes.reaches(id))) this.dialSome([address], 1)
+    }
+    if (isGuest) return
+    if (this.contentAt !== members.changes && this.balance()) this.contentAt = members.changes
+    if (this.ticks % 4 === 0 && members.suspicions.size + members.graves.size > 0) this.dialSome(this.lost(), 1)
+  }
+
+  /** Returns whether the links are as they should be. */
+  private balance(): boolean {
+    const { members, neighbours, routes, random } = this.parts
+    const others = [...members.living.values()].filter((card) => card !== members.own)
+    const isDialed = ({ id }: Card): boolean => neighbours.all.get(id)?.isDialed === true
+    const isCrowded = ({ links }: Card): boolean => links.length > crowdedLinks
+    const spare = new Set(others.filter((card) => isDialed(card) && isCrowded(card)))
+    let isContent = true
+    const groups = members.own.protocols.map((name) => others.filter(({ protocols }) => protocols.includes(name)))
+    for (const group of [...groups, others]) {
+      const dialed = group.filter(isDialed)
+      const lacking = dialedLinks - dialed.filter((card) => !isCrowded(card)).length
+      if (lacking <= 0) continue
+      for (const card of dialed) spare.delete(card)
+      const free = group.filter(({ id, address }) => address !== '' && !neighbours.all.has(id))
+      const roomy = free.filter((card) => !isCrowded(card))
+      const [choice, count] = roomy.length > 0 ? [roomy, lacking] : [free, dialedLinks - dialed.length]
+      const addresses = choice.map(({ address }) => address)
+      this.dialSome(addresses, count - addresses.filter((address) => this.dialing.has(address)).length)
+      isContent &&= choice.length === 0 || count <= 0
+    }
+    // Not all at once, or the crowded one would be alone.
+    for (const { id } of spare) if (below(random, 4) === 0 && routes.detours(id).length > 0) this.parts.hangUp(id)
+    return isContent && spare.size === 0
+  }
+
+  private lost(): string[] {
+    const { members, routes } = this.parts
+    const lost = new Set([...members.graves.values(), ...members.living.values()].map(({ address }) => address))
+    for (const { id, address } of members.living.values()) if (routes.reaches(id)) lost.delete(address)
+    lost.delete('')
+    return [...lost]
+  }
+
+  private dialSome(addresses: readonly string[], count: number): void {
+    const isReady = (one: string): boolean => !this.dialing.has(one) && this.ticks >= (this.pauses.get(one)?.until ?? 0)
+    const ready = [...new Set(addresses)].filter(isReady)
+    for (let left = Math.min(count, ready.length); left > 0; left--) {
+      const [address] = ready.splice(below(this.parts.random, ready.length), 1) as [string]
+      this.dialing.add(address)
+      this.parts.dial(address)
+    }
+  }
+}
