@@ -54,7 +54,7 @@ export interface Parsed {
  * An event that an update needs and the document lacks, or undefined. Throws `HistoryCompacted` when the document has forgotten how many
  * events the author had made.
  */
-export function missingFor({ graph }: DocState, { spans }: Update): Dot | undefined {
+export function missingFor({ graph }: DocState, { spans }: Pick<Update, 'spans'>): Dot | undefined {
   const [only] = spans
   if (only !== undefined && spans.length === 1) return missingForSpan(graph, only, graph.nextSeq(only.rid))
   const ahead = new Map<number, number>()

@@ -1,6 +1,7 @@
 /** Documents: values that many change at once, offline too. The log takes the changes in afterwards. */
 import type { Doc, Patch } from '../../crdt/index.ts'
 import type { ReadOptions, RequestOptions } from './engine.ts'
+import type { OpenPresence, Presence } from './presence.ts'
 import type { BytesLike } from './store.ts'
 
 /** The values of a document, for reading and changing; see `nitrostate/crdt`. */
@@ -92,8 +93,10 @@ export interface DocumentReading extends DocumentValues, DocumentMoment {}
 
 /** An open document. Reading is local and immediate; it sees everything that is here, own changes included. */
 export interface LiveDocument extends DocumentValues, DocumentMoment {
-  /** How many changes the log does not have yet. */
+  /** How many changes the log does not have yet, with those that others have shared. */
   readonly open: number
+  /** Who else has the document open, and where their cursors are. */
+  readonly presence: Presence
   /**
    * Changes the document at once, in this process. If `run` throws, nothing has changed. Throws `Overloaded` for too many open changes,
    * `DocumentGone`, `Closed`.
@@ -150,6 +153,8 @@ export interface DocumentStore {
    * without a network. Throws `PermissionDenied`, `KeyTooLarge`, `UnsupportedFormat`, `Unavailable`.
    */
   doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument>
+  /** The presence in a document, without opening it; it need not exist. Whoever may not read the key sees nobody, and is not seen. */
+  presence(key: BytesLike): Promise<OpenPresence>
   /** Lists documents by key. */
   docs(options?: DocumentsOptions): AsyncIterable<DocumentEntry>
   /** Deletes a document for everybody. Whoever has open changes gets them refused with `DocumentGone`, with a copy. */

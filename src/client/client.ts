@@ -27,6 +27,7 @@ import type { UserCalls } from './auth.ts'
 import { Calls } from './calls.ts'
 import type { CallChannel } from './calls.ts'
 import { Connector } from './connector.ts'
+import { ClientLine } from './line.ts'
 import { ClientLogin } from './login/login.ts'
 import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
@@ -150,8 +151,12 @@ export class RemoteClient implements BareClient {
     const { credentials } = settings
     const login = credentials && new ClientLogin(settings, credentials)
     this.login = login
+    const line = new ClientLine()
     this.connector = new Connector(settings, {
-      up: () => this.up(),
+      up: (connection) => {
+        line.use(connection)
+        this.up()
+      },
       roundFailed: () => {
         this.network.tell()
         this.onRoundFailed()
@@ -189,7 +194,7 @@ export class RemoteClient implements BareClient {
     this.engine = engine
     this.documents = new LazyDocuments(this.engine, {
       ...common,
-      ...{ logger: settings.logger, storage: settings.storage, network: this.network },
+      ...{ logger: settings.logger, storage: settings.storage, network: this.network, lines: [line, settings.mesh] },
     })
     this.store = createStore({ ...this.engine, commandAs }, common, this.documents)
     this.leases = createLeases(this.engine, settings.ports.scheduler)

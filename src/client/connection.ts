@@ -66,6 +66,8 @@ export class Connection {
   /** The connection accepts no more requests, and closes when the last request is answered. */
   private retiring = false
   private retireTimer: Timer | undefined
+  /** Gets what comes about rooms, and nothing when the connection ends. */
+  gossip: ((frame?: Uint8Array) => void) | undefined
   private heartbeat: Heartbeat | undefined
 
   constructor(address: string, session: Session, scheduler: Scheduler, events: ConnectionEvents) {
@@ -197,7 +199,8 @@ export class Connection {
     else this.send({ kind, payload: batch.take() })
   }
 
-  private send(frame: Frame): void {
+  /** Sends a frame, in its turn if others wait for room. */
+  send(frame: Frame): void {
     if (this.blocked.length > 0 || !this.session.send(frame.kind, frame.payload)) this.blocked.push(frame)
   }
 
@@ -224,6 +227,8 @@ export class Connection {
       this.watches.message(payload)
     } else if (kind === frameKinds.leaderHint) {
       this.events.leaderHint(this, decodeLeaderHint(payload))
+    } else if (kind === frameKinds.gossip) {
+      this.gossip?.(payload)
     } else {
       throw new NitroError('MalformedFrame', `a client does not understand message kind ${kind}`)
     }
@@ -272,5 +277,6 @@ export class Connection {
     this.events.closed(this, reason)
     this.flights.drain((owner, tag) => owner.failed(tag, lost))
     this.watches.endAll(lost)
+    this.gossip?.()
   }
 }

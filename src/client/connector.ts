@@ -106,7 +106,7 @@ export class Connector {
       const reason = this.reasons.get(address)
       return `${address}: ${reason === undefined ? 'no answer yet' : `${reason.code}, ${reason.message}`}`
     })
-    return new NitroError('Unavailable', `no endpoint can be reached; ${lines.join('; ')}`, {
+    return new NitroError('Unavailable', `no endpoint can be reached; ${lines.join('; ') || 'this device has none'}`, {
       executed: 'no',
       details: { endpoints: lines },
     })

@@ -13,6 +13,7 @@ import type { Clock, DeviceKeys, Logger, Random, Scheduler } from '../../base/in
 import type { Program } from '../../execution/index.ts'
 import { isLoopback, normalEndpoint, parseAddress } from '../../net/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
+import type { Line } from '../../net/gossip/codec.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import { holderMs } from '../store/index.ts'
 import type { HolderMs } from '../store/index.ts'
@@ -77,6 +78,11 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
    * Node and the name of a database in browsers. `connect` then returns at once, whether or not an endpoint answers.
    */
   readonly storage?: string | undefined
+  /**
+   * A mesh of `openMesh`. Open documents and their presence are shared with all its members, who may read and change them whatever the
+   * cluster allows. With `storage`, `endpoints` may be empty.
+   */
+  readonly mesh?: { readonly line: Line } | undefined
   /** The client's name in the logs of the nodes. Default `client`. */
   readonly name?: string | undefined
   /** Deadline of requests that give no `timeoutMs`, in milliseconds. Default 10,000. */
@@ -120,6 +126,7 @@ export interface ClientSettings {
   readonly identity: Identity | undefined
   /** Opens the place where this device keeps documents. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
+  readonly mesh: Line | undefined
   readonly trust: BarePlatform['trust']
   readonly admin: BarePlatform['admin']
   readonly ports: ClientPorts
@@ -136,7 +143,10 @@ export function checkOptions(options: ConnectOptions, platform: BarePlatform): C
   checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
   if (options.programs !== undefined) checkList(options.programs, 'programs', '[defineProgram(...)]')
   const endpoints = [...new Set(options.endpoints.map(normalEndpoint))]
-  if (endpoints.length === 0) throw invalid('endpoints is empty; give at least one address like 127.0.0.1:7401')
+  const mesh = options.mesh?.line
+  if (options.mesh !== undefined) checkObject(mesh, 'mesh', 'await openMesh(...)')
+  if (endpoints.length === 0 && (mesh === undefined || options.storage === undefined))
+    throw invalid('endpoints is empty; give at least one address like 127.0.0.1:7401, or mesh and storage')
   if (endpoints.length > endpointsMax)
     throw invalid(`${endpoints.length} endpoints; at most ${endpointsMax} are allowed`)
   const name = options.name ?? 'client'
@@ -157,6 +167,7 @@ export function checkOptions(options: ConnectOptions, platform: BarePlatform): C
     credentials: credentialsOf(options, platform),
     identity: options.identity,
     storage: storageOf(options, platform),
+    mesh,
     trust: platform.trust,
     admin: platform.admin,
     ports: {

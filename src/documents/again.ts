@@ -1,9 +1,9 @@
 /**
- * Making changes again takes code that most sessions never need. It is loaded when a document has been opened: when the log refuses a
- * change days later, the server of the web page may be out of reach, or have another release.
+ * Rooms, and making changes again, take code that no opening waits for. It is loaded when a document has been opened: when the log refuses
+ * a change days later, the server of the web page may be out of reach, or have another release.
  */
 import { NitroError } from '../../base/index.ts'
-import type { Again } from './remake.ts'
+import type { Again } from './later.ts'
 
 /** Code that is loaded later. */
 export class Later<Code> {
@@ -29,7 +29,7 @@ export class Later<Code> {
   }
 }
 
-const later = new Later<Again>(async () => (await import('./remake.ts')).again)
+const later = new Later<Again>(async () => (await import('./later.ts')).again)
 
 /** See {@link Later.provide}. */
 export function provideAgain(code: Again): void {

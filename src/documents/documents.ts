@@ -2,6 +2,7 @@
 import { ByteReader, NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
+import type { Line } from '../../net/gossip/codec.ts'
 import type {
   BytesLike,
   DocumentEntry,
@@ -11,14 +12,18 @@ import type {
   Engine,
   KeptDocuments,
   LiveDocument,
+  OpenPresence,
   RequestOptions,
 } from '../api/index.ts'
+import { loadAgain } from './again.ts'
 import { checkDocumentOptions, checkListOptions } from './checks.ts'
 import { Follower } from './follower.ts'
 import { initialOf } from './initial.ts'
 import { Opening } from './live.ts'
 import { DocumentLog, beginningOf } from './log.ts'
 import { within } from './patience.ts'
+import { DocumentPresence } from './presence.ts'
+import type { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Upkeep, UpkeepHost } from './device/upkeep.ts'
 
@@ -27,6 +32,8 @@ const pageDocuments = 1_000
 export interface DocumentsParts {
   readonly engine: Engine
   readonly ports: DocumentPorts
+  /** The ways to relays, where others are met that have the same documents open. */
+  readonly lines?: readonly (Line | undefined)[] | undefined
   /** Makes what a device does for its documents. */
   readonly upkeep?: ((host: UpkeepHost) => Upkeep) | undefined
 }
@@ -38,8 +45,11 @@ export class Documents implements DocumentStore {
   /** The names of documents that programs are about to have open, once for each. */
   private readonly wanted: string[] = []
   private readonly upkeep: Upkeep | undefined
+  private readonly loadRooms: () => Promise<Rooms>
+  private rooms: Rooms | undefined
 
-  constructor({ engine, ports, upkeep }: DocumentsParts) {
+  constructor({ engine, ports, upkeep, lines = [] }: DocumentsParts) {
+    this.loadRooms = () => loadAgain().then((again) => (this.rooms ??= new again.Rooms(lines, ports)))
     const log = (this.log = new DocumentLog(engine))
     this.ports = ports
     const openQuietly = (name: string): Promise<Opening> => this.open(text(fromLatin1(name)), {}, true)
@@ -69,7 +79,7 @@ export class Documents implements DocumentStore {
     const { log, ports } = this
     let opening: Opening
     const closed = (): void => void this.openings.delete(opening)
-    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed }
+    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: this.loadRooms }
     try {
       const kept = shelf && (await this.upkeep?.begin(name, shelf, filling, options))
       opening = new Opening(parts, kept ?? beginningOf(await log.read(name, 0, options)))
@@ -80,6 +90,14 @@ export class Documents implements DocumentStore {
     this.openings.add(opening)
     opening.start(shelf === undefined && opening.createRevision === 0 ? filling : undefined)
     return opening
+  }
+
+  async presence(key: BytesLike): Promise<OpenPresence> {
+    const name = latin1(utf8(keyOf(key)))
+    const presence = new DocumentPresence(this.ports.random)
+    const rooms = await this.loadRooms()
+    rooms.seat(name, presence)
+    return presence
   }
 
   async *docs(options: DocumentsOptions = {}): AsyncGenerator<DocumentEntry, void, undefined> {
@@ -153,6 +171,7 @@ export class Documents implements DocumentStore {
   async close(): Promise<void> {
     await this.upkeep?.stop()
     await Promise.all([...this.openings].map((opening) => opening.close()))
+    this.rooms?.close()
     await this.upkeep?.close()
   }
 }

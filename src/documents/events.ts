@@ -21,18 +21,25 @@ export class Events {
     return () => void listeners.delete(listener)
   }
 
-  /**
-   * Tells all listeners. What one throws is no concern of the document or of other listeners: it becomes an unhandled rejection, which the
-   * platform reports.
-   */
   emit<Name extends keyof DocumentEvents>(name: Name, ...given: Parameters<DocumentEvents[Name]>): void {
     if (this.listeners[name].size === 0 && name !== 'change') this.unheard.push(() => this.emit(name, ...given))
-    for (const listener of [...this.listeners[name]]) {
-      try {
-        ;(listener as (...args: Parameters<DocumentEvents[Name]>) => void)(...given)
-      } catch (error) {
-        void Promise.reject(error)
-      }
+    tellAll(this.listeners[name] as Iterable<(...args: typeof given) => void>, ...given)
+  }
+}
+
+/**
+ * Tells all listeners. What one throws is no concern of the document or of other listeners: it becomes an unhandled rejection, which the
+ * platform reports.
+ */
+export function tellAll<Given extends unknown[]>(
+  listeners: Iterable<(...given: Given) => void>,
+  ...given: Given
+): void {
+  for (const listener of [...listeners]) {
+    try {
+      listener(...given)
+    } catch (error) {
+      void Promise.reject(error)
     }
   }
 }

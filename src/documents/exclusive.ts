@@ -5,6 +5,7 @@ import { pause } from '../waiting/index.ts'
 import type { Anchoring } from './anchoring.ts'
 import { checkFunction, checkRequest, runChange } from './checks.ts'
 import type { OpeningParts } from './live.ts'
+import { correctsClock, readAnew } from './renewal.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const attemptsMax = 100
@@ -73,16 +74,16 @@ export class Exclusive {
     for (let fresh = doc.events - before; ; fresh = 0) {
       try {
         const merged = await log.merge({ ...args, fresh }, options)
-        anchoring.cameInto(merged.created, () => anchoring.hear([update], 'local'))
+        anchoring.cameInto(merged.created, () => anchoring.hear([update], merged.revision, 'local'))
         if (merged.created !== anchoring.created) this.owner.checkOpen()
         // Nobody came in between. After a second sending that is not certain: the answer then tells of others' changes, too.
         if (fresh > 0) this.owner.reached(merged.revision)
         return merged.revision
       } catch (error) {
         if (!isNitroError(error)) throw error
-        if (error.code === 'Conflict' || anchoring.correctsClock(error)) return undefined
+        if (error.code === 'Conflict' || correctsClock(anchoring, error)) return undefined
         if (error.code === 'HistoryCompacted' || error.code === 'PastMissing') {
-          await anchoring.readAnew(options)
+          await readAnew(anchoring, options)
           return undefined
         }
         // The answer is lost, but the log knows a change that it has: ask once more.

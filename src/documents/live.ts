@@ -27,14 +27,15 @@ import type { Initial } from './initial.ts'
 import type { Keeping } from './device/keeping.ts'
 import { openState } from './log.ts'
 import type { Beginning, DocumentLog } from './log.ts'
+import { openBytesMax } from './open-changes.ts'
 import { Persistence, within } from './patience.ts'
+import { DocumentPresence } from './presence.ts'
 import { Reading } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
+import type { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Shelf } from './device/shelf.ts'
 import { FollowedValues } from './values.ts'
-
-const openBytesMax = 64 * 1024 * 1024
 
 export interface OpeningParts {
   readonly name: string
@@ -48,6 +49,7 @@ export interface OpeningParts {
   /** Whether a device has opened it by itself, to bring it up to date. */
   readonly isQuiet: boolean
   readonly closed: () => void
+  readonly rooms: () => Promise<Rooms>
 }
 
 export class Opening extends FollowedValues implements LiveDocument {
@@ -63,6 +65,8 @@ export class Opening extends FollowedValues implements LiveDocument {
   private catchingUp: Promise<void> | undefined
   private end: NitroError | undefined
   private closing: Promise<void> | undefined
+  private rooms: Rooms | undefined
+  private shown: DocumentPresence | undefined
   private alone: Exclusive | undefined
   private readonly keeping: Keeping | undefined
 
@@ -118,6 +122,22 @@ export class Opening extends FollowedValues implements LiveDocument {
     if (initial !== undefined) this.anchoring.fill(initial)
     if (this.reached === 0) this.catchUp()
     else this.follower.follow(this.reached)
+    void this.enterRoom()
+  }
+
+  /** If its code can't be loaded, the next connection tries again. */
+  private async enterRoom(): Promise<void> {
+    const rooms = await this.parts.rooms().catch(() => undefined)
+    if (this.anchoring.ended !== undefined) return
+    this.rooms = rooms
+    this.anchoring.sharing ??= rooms?.share(this.anchoring)
+    if (this.shown !== undefined) rooms?.seat(this.parts.name, this.shown)
+  }
+
+  get presence(): DocumentPresence {
+    this.shown ??= new DocumentPresence(this.parts.ports.random)
+    if (!this.isOver) this.rooms?.seat(this.parts.name, this.shown)
+    return this.shown
   }
 
   protected get present(): Doc {
@@ -186,7 +206,7 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   private merged(updates: readonly Uint8Array[], revision: number): void {
     try {
-      this.anchoring.hear(updates)
+      this.anchoring.hear(updates, revision)
     } catch {
       // The copy lacks what they build on: an older state of the device.
       this.follower.close()
@@ -235,14 +255,20 @@ export class Opening extends FollowedValues implements LiveDocument {
     if (anchoring.created !== 0 && state.created !== anchoring.created) return this.gone()
     anchoring.created = state.created
     if (state.base === undefined) {
-      if (state.updates.length > 0) anchoring.hear(state.updates.map(({ update }) => update))
+      if (state.updates.length > 0)
+        anchoring.hear(
+          state.updates.map(({ update }) => update),
+          state.revision,
+        )
     } else {
       try {
-        anchoring.hear([openState(state, { replica: 0 }).since(copy.doc.version())])
+        const log = openState(state, { replica: 0 })
+        anchoring.sharing?.read(log.version(), state.revision)
+        anchoring.hear([log.since(copy.doc.version())], state.revision)
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted')) throw error
         // The log has forgotten what would lead from here to there.
-        await anchoring.sender.alone(() => anchoring.readAnew())
+        await anchoring.sender.alone(async () => (await loadAgain()).readAnew(anchoring))
       }
     }
     this.keeping?.takeLeft()
@@ -254,7 +280,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     const error = (this.end = goneError())
     const { changes, copy } = this.anchoring
     const lost = changes.all.flatMap(({ receipts }) => receipts)
-    const copies = [...(changes.size > 0 ? [copy.doc] : []), ...(this.keeping?.untaken() ?? [])]
+    const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.keeping?.untaken() ?? [])]
     if (copies.length > 0 && this.parts.isQuiet) {
       // Somebody who opens the document is to get the copy.
       this.anchoring.end(error)
@@ -325,6 +351,7 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   /** The log can be reached again. */
   retryNow(): void {
+    void this.enterRoom()
     this.reading.hurry()
     this.anchoring.sender.hurry()
     this.anchoring.sender.wake()
@@ -348,9 +375,12 @@ export class Opening extends FollowedValues implements LiveDocument {
   private async shutDown(): Promise<void> {
     const { anchoring } = this
     const { ports, closed } = this.parts
-    if (ports.network?.isUp() ?? true) await this.inTime(anchoring.drained(), {}).catch(() => undefined)
+    if (anchoring.changes.hasOwn && (ports.network?.isUp() ?? true))
+      await this.inTime(anchoring.drained(), {}).catch(() => undefined)
     this.follower.close()
     this.stop()
+    this.shown?.close()
+    this.reading.hurry()
     await this.keeping?.close()
     closed()
   }

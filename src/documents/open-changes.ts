@@ -1,7 +1,7 @@
 /**
- * What the log does not have yet. Changes are events of a few writers: of this opening, and of earlier ones that a device has kept. Each
- * writer's events are numbered, so a change is the events up to a number, and what is open is what follows the writer's last anchored
- * event.
+ * What the log does not have yet. Changes are events of a few writers: of this opening, of earlier ones that a device has kept, and of
+ * others that have shared theirs. Each writer's events are numbered, so a change is the events up to a number, and what is open is what
+ * follows the writer's last anchored event. A change stands after those that it builds on.
  */
 import { updateOfLast } from '../../crdt/document.ts'
 import type { Doc } from '../../crdt/document.ts'
@@ -14,11 +14,22 @@ export interface Writer {
   readonly replica: number
   /** The log has the events below this number. */
   anchored: number
-  /** The events below this number have been sent at least once. */
+  /** The events below this number have left at least once, for the log or for others. */
   sent: number
+  /** Other processes may have the events below this number, and may bring them into the log. */
+  shared: number
+  /** Whether it is of another device, which alone may make its changes again. */
+  isForeign: boolean
   /** Where a device keeps its events. */
-  readonly journal: Journal | undefined
+  journal: Journal | undefined
 }
+
+export function newWriter(replica: number, journal?: Journal): Writer {
+  return { replica, anchored: 0, sent: 0, shared: 0, isForeign: false, journal }
+}
+
+/** Beyond, a document takes no more changes. */
+export const openBytesMax: number = 64 * 1024 * 1024
 
 /** One change, or several that count as one. */
 export interface OpenChange {
@@ -32,15 +43,16 @@ export interface OpenChange {
   readonly update: Uint8Array | undefined
   readonly receipts: readonly ChangeReceipt[]
   /** It only fills a document that is missing. */
-  readonly isInitial: boolean
+  isInitial: boolean
 }
 
 /** Up to where the changes of a parcel go, for one writer. */
 export interface End {
   readonly writer: Writer
   readonly upTo: number
-  /** What the writer had sent before. */
+  /** What the writer had sent and shared before. */
   readonly sentBefore: number
+  readonly sharedBefore: number
 }
 
 /** What leaves as one command. */
@@ -59,6 +71,7 @@ const parcelChanges = documentLimits.updateSpans / 4
 
 export class OpenChanges {
   private changes: OpenChange[] = []
+  private open: Writer[] = []
   bytes = 0
   /** After a refusal of several changes at once they leave one by one, until the one that was meant is found. */
   private alone = 0
@@ -73,21 +86,32 @@ export class OpenChanges {
 
   /** Whether something that is open may have come into the log. */
   get isDoubtful(): boolean {
-    return this.changes.some(({ writer: { sent, anchored } }) => sent > anchored)
+    return this.open.some(({ sent, anchored }) => sent > anchored)
+  }
+
+  /** Whether other processes have something that is open. */
+  get isShared(): boolean {
+    return this.open.some(({ shared, anchored }) => shared > anchored)
+  }
+
+  get hasOwn(): boolean {
+    return this.open.some(({ isForeign }) => !isForeign)
   }
 
   /** Whose changes are open. */
   writers(): readonly Writer[] {
-    return [...new Set(this.changes.map(({ writer }) => writer))]
+    return this.open
   }
 
   add(change: OpenChange): void {
+    if (this.open.lastIndexOf(change.writer) < 0) this.open.push(change.writer)
     this.changes.push(change)
     this.bytes += change.bytes
   }
 
   clear(): void {
     this.changes = []
+    this.open = []
     this.bytes = 0
     this.alone = 0
   }
@@ -100,7 +124,7 @@ export class OpenChanges {
   /** Which events there are without those of open changes, but with those of the given ones, which must be the first. */
   versionAfter(doc: Doc, first: readonly OpenChange[]): Map<number, number> {
     const version = new Map(doc.version())
-    for (const { writer } of this.changes) version.set(writer.replica, writer.anchored)
+    for (const writer of this.open) version.set(writer.replica, writer.anchored)
     for (const { writer, upTo } of first) version.set(writer.replica, upTo)
     // What others have built on came into the log, even if no answer has told so yet.
     const { graph } = doc.core.state
@@ -153,26 +177,32 @@ export class OpenChanges {
   }
 
   /** The log has a parcel. */
-  anchored({ changes, ends }: Parcel, revision: number): void {
+  anchored({ ends }: Parcel, revision: number): void {
     for (const { writer, upTo } of ends) writer.anchored = Math.max(writer.anchored, upTo)
-    this.remove(changes)
     if (this.alone > 0) this.alone--
-    for (const { receipts } of changes) for (const receipt of receipts) receipt.settle(revision)
+    this.settle(revision)
+  }
+
+  /** Takes out the changes that their writers have anchored. */
+  settle(revision: number): void {
+    const { changes, alone } = this
+    this.clear()
+    for (const change of changes) {
+      if (change.upTo > change.writer.anchored) this.add(change)
+      else for (const receipt of change.receipts) receipt.settle(revision)
+    }
+    this.alone = Math.min(alone, this.size)
   }
 
   /** Several changes were refused together. */
   separate({ changes }: Parcel): void {
     this.alone = changes.length
   }
-
-  private remove(changes: readonly OpenChange[]): void {
-    this.changes.splice(0, changes.length)
-    for (const { bytes } of changes) this.bytes -= bytes
-  }
 }
 
 function endsOf(changes: readonly OpenChange[]): readonly End[] {
   const ends = new Map<Writer, End>()
-  for (const { writer, upTo } of changes) ends.set(writer, { writer, upTo, sentBefore: writer.sent })
+  for (const { writer, upTo } of changes)
+    ends.set(writer, { writer, upTo, sentBefore: writer.sent, sharedBefore: writer.shared })
   return [...ends.values()]
 }

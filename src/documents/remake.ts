@@ -1,16 +1,12 @@
 /** Makes open changes again on what the log has, when they can't come into the log as they are. */
 import { equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
-import { Redoer, patchesBetween, redo } from '../../crdt/again.ts'
+import { Redoer } from '../../crdt/again.ts'
 import type { Doc } from '../../crdt/document.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
-import { Exclusive } from './exclusive.ts'
 import { openState } from './log.ts'
 import type { DocumentLog } from './log.ts'
 import type { OpenChange, Writer } from './open-changes.ts'
-
-// Documents are loaded before this. Listed here, bundlers keep them in one piece, which compresses better.
-export * from './index.ts'
 
 /** A document knows the event counts of at least so many writers. Only beyond that it forgets some, so that it can't tell what it has. */
 const knownWriters = 1_000
@@ -34,15 +30,15 @@ export interface Remade {
 
 /**
  * Makes `changes`, which are in `old`, again in `log`, a document as the log has it. Of each writer the changes are in order. Events in
- * the log under the names of `changes` are those changes, unless they are in `foreign`: then another process uses the same names.
+ * the log under the names of `changes` are those changes, unless they are in `taken`: then another process uses the same names.
  */
-export function remake(old: Doc, changes: readonly OpenChange[], log: Doc, foreign: ReadonlySet<Writer>): Remade {
+export function remake(old: Doc, changes: readonly OpenChange[], log: Doc, taken: ReadonlySet<Writer>): Remade {
   const known = log.version()
   const result = { anchored: [] as OpenChange[], remade: [] as RemadeChange[], doubtful: [] as OpenChange[] }
   const redoers = new Map<Writer, Redoer>()
   for (const change of changes) {
     const { writer, from, upTo } = change
-    const isTaken = foreign.has(writer)
+    const isTaken = taken.has(writer)
     const count = isTaken ? 0 : (known.get(writer.replica) ?? 0)
     const isForgotten = count === 0 && (writer.anchored > 0 || known.size >= knownWriters)
     if (isForgotten && writer.sent > from && !isTaken) result.doubtful.push(change)
@@ -113,8 +109,3 @@ export function sameEvents(a: Doc, b: Doc, replica: number, from: number): boole
     return false
   }
 }
-
-/** What is loaded later than documents, see `again.ts`. */
-export const again = { Exclusive, giveBack, patchesBetween, redo, remake, sameEvents }
-
-export type Again = typeof again

@@ -74,6 +74,8 @@ export class Sender {
   private timer: Timer | undefined
   private sentMs = -Infinity
   private pauseMs = 0
+  /** Since when sendings have had no answer of the log. */
+  private askedMs: number | undefined
   private underWay: Promise<void> | undefined
   private held = 0
   private isAwaited = false
@@ -85,11 +87,19 @@ export class Sender {
     this.open = open
   }
 
+  /** For how long the log has not answered; for ever if it can't be reached. */
+  get waitedMs(): number {
+    const { network, clock } = this.ports
+    if (network?.isUp() === false) return Infinity
+    return this.askedMs === undefined ? 0 : clock.monotonicMs() - this.askedMs
+  }
+
   /** Something may be open. */
   wake(): void {
     if (this.isBusy || this.isLeaving) return
     if (!this.open.hasAny()) {
       this.isAwaited = false
+      this.askedMs = undefined
       return
     }
     if (this.isAwaited && this.pauseMs === 0) return this.leave()
@@ -150,6 +160,7 @@ export class Sender {
     this.isAwaited = false
     if (sending === undefined) return
     this.sentMs = this.ports.clock.monotonicMs()
+    this.askedMs ??= this.sentMs
     this.underWay = this.settle(sending).then((isDone) => {
       this.underWay = undefined
       if (isDone) this.pauseMs = 0
@@ -165,15 +176,18 @@ export class Sender {
   private async settle(sending: Sending): Promise<boolean> {
     try {
       await sending.run()
+      this.askedMs = undefined
       return true
     } catch (error) {
       if (isNitroError(error, 'Closed')) return this.stop(error)
       // Anything but a NitroError is a mistake of this program, which no repetition mends.
       if (isNitroError(error) && !refusals.has(error.code)) return false
+      this.askedMs = undefined
       try {
         await sending.refused(error as Error)
         return true
       } catch (second) {
+        this.askedMs = this.sentMs
         return (!isNitroError(second) || second.code === 'Closed') && this.stop(second as Error)
       }
     }

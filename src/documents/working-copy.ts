@@ -91,12 +91,13 @@ export class WorkingCopy {
     if (doc.events > before) this.put(this.beforeFence ?? this.before(doc))
   }
 
-  /** Takes in updates. Throws as `Doc.apply`. */
-  take(updates: readonly Uint8Array[], origin: DocumentChange['origin'] = 'remote'): void {
+  /** Takes in updates; `taken` runs before the listener is told. Throws as `Doc.apply`. */
+  take(updates: readonly Uint8Array[], origin: DocumentChange['origin'] = 'remote', taken?: () => void): void {
     this.origin = origin
     this.present.core.frozen = false
     try {
       this.present.applyAll(updates)
+      taken?.()
     } finally {
       this.present.core.frozen = true
       this.origin = undefined

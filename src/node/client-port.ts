@@ -9,6 +9,7 @@ import { NitroError, isNitroError, messageOf, stackOf } from '../../base/index.t
 import type { Logger, Scheduler } from '../../base/index.ts'
 import { decodeResult, errorResult } from '../../execution/codec.ts'
 import type { Answer } from '../../execution/codec.ts'
+import type { LineEnd } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { pause } from '../waiting/index.ts'
@@ -30,6 +31,7 @@ import type { AdminService } from './admin/admin-service.ts'
 import { ConnectionLogin, isAuthCall } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import type { PassedPage } from './auth/passed-pages.ts'
+import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
 import type { NodeTrust } from './trust/index.ts'
 import { isTrustCall } from './trust/service.ts'
@@ -104,6 +106,7 @@ export interface ClientPortOptions {
   readonly auth: LocalAuth
   readonly trust: NodeTrust
   readonly acts: Acts
+  readonly rooms: NodeRooms
   /** The user whom the client's certificate names; undefined without one. */
   readonly certified: CertifiedUser | undefined
   /** Undefined unless a gateway passes the link on. */
@@ -121,6 +124,7 @@ export class ClientPort {
   private readonly queries: Results
   private readonly watches: RemoteOutlet
   private readonly login: ConnectionLogin
+  private seats: LineEnd | undefined
   private flushing = false
   private paused = false
   /** Queries that wait until there is room for answers, oldest first. */
@@ -150,6 +154,7 @@ export class ClientPort {
         this.over = true
         this.waiting = []
         this.watches.drop()
+        this.seats?.close()
         this.login.end()
         this.drained()
         options.closed(this)
@@ -177,7 +182,7 @@ export class ClientPort {
   }
 
   private message(kind: number, payload: Uint8Array): void {
-    const { replica } = this.options
+    const { replica, rooms, passed } = this.options
     const unguarded = this.login.unguarded
     if (unguarded !== undefined) return this.close(unguarded)
     try {
@@ -202,6 +207,10 @@ export class ClientPort {
           return
         case frameKinds.call:
           this.call(decodeCall(payload))
+          return
+        case frameKinds.gossip:
+          this.seats ??= rooms.attend(this.session, () => this.login.current, passed?.isReadOnly === true)
+          this.seats.send(payload)
           return
         default:
           throw new NitroError('MalformedFrame', `a client does not send messages of kind ${kind}`)

@@ -9,6 +9,7 @@ import type { LocalAuth } from './auth/node-auth.ts'
 import { passedPage, unguarded } from './auth/passed-pages.ts'
 import type { PassedPage } from './auth/passed-pages.ts'
 import { ClientPort } from './client-port.ts'
+import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import type { NodeTrust } from './trust/index.ts'
@@ -20,6 +21,7 @@ export interface ClientsOptions {
   readonly auth: LocalAuth
   readonly trust: NodeTrust
   readonly acts: Acts
+  readonly rooms: NodeRooms
   readonly encryption: NodeEncryption
 }
 

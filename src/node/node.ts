@@ -52,6 +52,7 @@ import { localAdmin, wholeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
+import { NodeRooms } from './rooms.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
 import { localTrust } from './trust/local-trust.ts'
@@ -180,6 +181,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   private readonly door: Door
   private readonly service: AdminService
   private readonly clients: Clients
+  private readonly rooms: NodeRooms
   private readonly commands: CommandSession
   private readonly sessions: Sessions
   private readonly reader: QueryRetrier
@@ -223,7 +225,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       query: (program, method, args, options?: ReadOptions) => this.reader.query(program, method, args, options),
       watch: (request, listener) => this.watches.watch(request, listener),
     }
-    this.store = createStore(this.engine, timing)
+    const rooms = (this.rooms = new NodeRooms(replica))
+    this.store = createStore(this.engine, { ...timing, lines: [rooms.line(() => 'owner')] })
     this.streams = createStreams(this.engine)
     this.draws = createDraws(this.engine, timing)
     this.leases = createLeases(this.engine, scheduler)
@@ -279,9 +282,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
     }
     this.clients = new Clients({
-      replica,
-      ports,
-      encryption,
+      ...{ replica, ports, encryption, rooms },
       admin: this.service,
       auth: this.auth,
       trust: this.trusted,
@@ -316,7 +317,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     }
     return new ActingNode({
       ...{ principal, auth, commands, queries, watches, session, sync, programs },
-      timing: this.timing,
+      timing: { ...this.timing, lines: [this.rooms.line(() => auth.renewed(principal))] },
       admin: localAdmin(service),
     })
   }
@@ -361,6 +362,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
 
   private async shut(reason: NitroError | undefined): Promise<void> {
     this.audit.stop()
+    this.rooms.close()
     this.sync.close()
     for (const sync of this.syncs) sync.close()
     this.sessions.close()

@@ -10,9 +10,10 @@ import type {
   Engine,
   KeptDocuments,
   LiveDocument,
+  OpenPresence,
   RequestOptions,
 } from '../api/index.ts'
-import type { DocumentStorage, Documents, Network } from '../documents/index.ts'
+import type { DocumentStorage, Documents, DocumentsParts, Network } from '../documents/index.ts'
 import type { Upkeep } from '../documents/device/upkeep.ts'
 import type { UpdatePorts } from './conditional.ts'
 
@@ -21,6 +22,7 @@ export interface DocumentsPorts extends UpdatePorts {
   readonly logger?: Logger | undefined
   /** What is known of the way to the log. */
   readonly network?: Network | undefined
+  readonly lines?: DocumentsParts['lines']
   /** Opens the place where this device keeps documents. */
   readonly storage?: (() => Promise<DocumentStorage>) | undefined
 }
@@ -62,17 +64,25 @@ export class LazyDocuments implements DocumentStore {
   }
 
   private async loaded(): Promise<Documents> {
-    const { logger = silentLogger, storage, random = systemRandom, ...ports } = this.ports
-    const parts = { engine: this.engine, ports: { ...ports, random } }
+    const { logger = silentLogger, storage, random = systemRandom, lines = [], ...ports } = this.ports
+    const parts = { engine: this.engine, ports: { ...ports, random }, lines }
     const code = provided ?? imported ?? import('../documents/index.ts').then((loaded) => (imported = loaded))
     if (storage === undefined) return new (await code).Documents(parts)
     const more = provided ?? import('../documents/device/upkeep.ts')
     const [{ Documents }, { Upkeep }, opened] = await Promise.all([code, more, storage()])
-    return new Documents({ ...parts, upkeep: (host) => new Upkeep(host, opened, logger) })
+    return new Documents({
+      ...parts,
+      lines: [...lines, opened.line],
+      upkeep: (host) => new Upkeep(host, opened, logger),
+    })
   }
 
   async doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {
     return (await this.load()).doc(key, options)
+  }
+
+  async presence(key: BytesLike): Promise<OpenPresence> {
+    return (await this.load()).presence(key)
   }
 
   async *docs(options?: DocumentsOptions): AsyncGenerator<DocumentEntry, void, undefined> {

@@ -43,6 +43,7 @@ import type {
   KeyHistory,
   KeyRange,
   LiveDocument,
+  OpenPresence,
   PutResult,
   RangeOptions,
   RangeResult,
@@ -288,6 +289,10 @@ class EngineStore implements Store {
 
   forgetDoc(key: BytesLike, options?: RequestOptions): Promise<WriteResult> {
     return this.documents.forgetDoc(key, options)
+  }
+
+  presence(key: BytesLike): Promise<OpenPresence> {
+    return this.documents.presence(key)
   }
 
   keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments {

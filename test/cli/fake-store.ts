@@ -48,6 +48,10 @@ export class FakeStore implements Store {
     throw notHere()
   }
 
+  presence(): never {
+    throw notHere()
+  }
+
   keepDocs(): never {
     throw notHere()
   }

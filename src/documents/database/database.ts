@@ -41,6 +41,7 @@ const change = ['readwrite', 'strict'] as const
 
 export class DatabaseStorage implements DocumentStorage {
   readonly own: string
+  readonly line: DocumentStorage['line']
   private readonly name: string
   private readonly database: Database
   private readonly tabs: Tabs
@@ -48,7 +49,8 @@ export class DatabaseStorage implements DocumentStorage {
   private begun = 0
   private over: NitroError | undefined
 
-  constructor(name: string, database: Database, own: string, tabs: Tabs) {
+  constructor(name: string, database: Database, own: string, tabs: Tabs, line: DocumentStorage['line']) {
+    this.line = line
     this.name = name
     this.database = database
     this.own = own

@@ -1,10 +1,11 @@
 /** Documents of a device in a browser's database. Web pages load this with the first device. */
-import { NitroError, hex, systemRandom, systemScheduler } from '../../../base/index.ts'
+import { NitroError, hex, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Random, Scheduler } from '../../../base/index.ts'
 import type { DocumentStorage } from '../device/storage.ts'
 import { DatabaseStorage, stores } from './database.ts'
 import { databaseError, open } from './indexed.ts'
 import type { IndexedDatabases } from './indexed.ts'
+import { tabLine } from './tab-line.ts'
 import { answeringTabs, lockedTabs } from './tabs.ts'
 import type { Channel, Locks } from './tabs.ts'
 
@@ -37,10 +38,15 @@ export async function openDatabase(
   try {
     const { navigator, BroadcastChannel: Channel } = place
     const locks = navigator?.locks
-    if (locks !== undefined) return new DatabaseStorage(name, database, own, await lockedTabs(locks, name, own))
-    if (Channel === undefined) throw new NitroError('DirectoryUnusable', 'this browser is too old to keep documents')
-    const tabs = answeringTabs(new Channel(`nitrostate ${name}`), own, scheduler)
-    return new DatabaseStorage(name, database, own, tabs)
+    const tabs =
+      locks === undefined
+        ? Channel && answeringTabs(new Channel(`nitrostate ${name}`), own, scheduler)
+        : await lockedTabs(locks, name, own)
+    if (tabs === undefined) throw new NitroError('DirectoryUnusable', 'this browser is too old to keep documents')
+    const line =
+      Channel &&
+      tabLine({ own, tabs, clock: systemClock, scheduler, channel: () => new Channel(`nitrostate-rooms ${name}`) })
+    return new DatabaseStorage(name, database, own, tabs, line)
   } catch (error) {
     database.close()
     throw databaseError(error, name)

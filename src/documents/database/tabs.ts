@@ -11,7 +11,7 @@ export interface Locks {
 }
 
 export interface Channel {
-  postMessage(message: string): void
+  postMessage(message: unknown): void
   close(): void
   addEventListener(event: 'message', run: (event: { readonly data: unknown }) => void): void
 }

@@ -4,19 +4,22 @@
  *   item   u8 format, u8 kind, uint created, u32 writer, uint sent, count of writers, u32 each, count of updates, blob each
  *   or     u8 format, u8 2, blob of a document on which the changes build
  *
- * The kind is 1 for what fills a document that is missing. `sent` is how many events may have left the device by then. The other writers
- * are those whose open changes this list has taken over.
+ * The kind is 1 for what fills a document that is missing, and 3 once other processes may have the changes, or the list has theirs. `sent`
+ * is how many events may have left the device by then. The other writers are those whose open changes this list has taken over.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 import type { ChangeList } from './storage.ts'
 
 const itemFormat = 1
 const pastKind = 2
+const sharedKind = 3
 
 /** What is in a list. */
 export interface Journaled {
   /** Whether it only fills a document that is missing. */
   readonly isInitial: boolean
+  /** Whether other processes may have its changes. The log may then lack any of its events, whoever has written them. */
+  readonly isShared?: boolean
   /** The identity of the document; 0 as long as the log had none, or nobody knew. */
   readonly created: number
   readonly writer: number
@@ -46,6 +49,8 @@ export class Journal {
   private recording: Uint8Array[] = []
   private work: Promise<void> = Promise.resolve()
   private isQueued = false
+  /** Undefined until the list is shared, and again when it begins anew. */
+  private sharing: { isNoted: boolean } | undefined
 
   /** `failed` is told when the device can't write. Changes go to the log all the same. */
   constructor(list: ChangeList, failed: (error: unknown) => void) {
@@ -104,15 +109,33 @@ export class Journal {
     return this.flush()
   }
 
+  /** Whether the device knows that the list is shared. */
+  get isNotedShared(): boolean {
+    return this.sharing?.isNoted === true
+  }
+
+  /** Notes that the list is shared; resolves when that is on the device. */
+  share(): Promise<void> {
+    this.sharing ??= { isNoted: false }
+    return this.flush()
+  }
+
   /** Everything in the list is in the log, and in the record of the document. */
   clear(): Promise<void> {
     this.updates = []
     this.instead.clear()
+    this.sharing = undefined
     return this.run(() => this.list.replace([]))
   }
 
   /** Another writer has made everything again that was open, also that of the writers `instead`. */
-  restart(writer: number, updates: readonly Uint8Array[], instead: readonly number[]): Promise<void> {
+  restart(
+    writer: number,
+    updates: readonly Uint8Array[],
+    instead: readonly number[],
+    isShared: boolean,
+  ): Promise<void> {
+    this.sharing = isShared ? { isNoted: false } : undefined
     this.updates = []
     this.sent = this.noted = 0
     this.writer = writer
@@ -132,17 +155,31 @@ export class Journal {
     this.isQueued = true
     return this.run(async () => {
       this.isQueued = false
-      const { updates, sent } = this
-      if (updates.length === 0 && sent === this.noted) return
+      const { updates, sent, sharing } = this
+      if (updates.length === 0 && sent === this.noted && sharing?.isNoted !== false) return
       this.updates = []
       this.noted = sent
-      await this.list.append(this.item(updates))
+      try {
+        await this.list.append(this.item(updates))
+      } finally {
+        // A device that can't write shares all the same, as it sends all the same.
+        if (sharing !== undefined) sharing.isNoted = true
+      }
     })
   }
 
   private item(updates: readonly Uint8Array[]): Uint8Array {
     const { writer, sent, instead } = this
-    return encodeItem({ isInitial: false, created: this.created(), writer, sent, instead: [...instead], updates })
+    const isShared = this.sharing !== undefined
+    return encodeItem({
+      isInitial: false,
+      isShared,
+      created: this.created(),
+      writer,
+      sent,
+      instead: [...instead],
+      updates,
+    })
   }
 
   private run(work: () => Promise<void>): Promise<void> {
@@ -156,10 +193,10 @@ export class Journal {
   }
 }
 
-export function encodeItem({ isInitial, created, writer, sent, instead, updates }: Journaled): Uint8Array {
+export function encodeItem({ isInitial, isShared, created, writer, sent, instead, updates }: Journaled): Uint8Array {
   const out = new ByteWriter(64)
   out.u8(itemFormat)
-  out.u8(isInitial ? 1 : 0)
+  out.u8(isShared === true ? sharedKind : Number(isInitial))
   out.uint(created)
   out.u32(writer)
   out.uint(sent)
@@ -173,6 +210,7 @@ export function encodeItem({ isInitial, created, writer, sent, instead, updates 
 /** Reads what a list holds; undefined for an empty one. Throws `UnsupportedFormat`, `MalformedFrame`. */
 export function readJournal(items: readonly Uint8Array[]): Journaled | undefined {
   let isInitial = false
+  let isShared = false
   let created = 0
   let writer = 0
   let sent = 0
@@ -190,6 +228,7 @@ export function readJournal(items: readonly Uint8Array[]): Journaled | undefined
     }
     // Items that only note a sending don't say it.
     isInitial = kind === 1 || isInitial
+    isShared = kind === sharedKind || isShared
     created = reader.uint() || created
     writer = reader.u32()
     sent = reader.uint()
@@ -197,5 +236,5 @@ export function readJournal(items: readonly Uint8Array[]): Journaled | undefined
     for (let left = reader.uint(); left > 0; left--) updates.push(reader.blob())
     reader.finish()
   }
-  return items.length === 0 ? undefined : { isInitial, created, writer, sent, instead, updates, past }
+  return items.length === 0 ? undefined : { isInitial, isShared, created, writer, sent, instead, updates, past }
 }

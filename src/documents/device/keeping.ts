@@ -1,12 +1,14 @@
 /** How an open document is kept on a device: what others have left is taken in, and what the log has is written down. */
 import { emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { Doc, redo } from '../../../crdt/again.ts'
+import { Doc, hasPastOf, redo, spansIn } from '../../../crdt/again.ts'
 import type { Anchoring } from '../anchoring.ts'
 import type { Journaled } from './journal.ts'
+import { newWriter } from '../open-changes.ts'
 import type { OpenChange } from '../open-changes.ts'
 import { ChangeReceipt } from '../receipt.ts'
 import type { DocumentPorts } from '../sender.ts'
+import { countOf, takeShared } from '../shared.ts'
 import type { Left, Shelf } from './shelf.ts'
 
 /** How long after a change of the log the device keeps it. */
@@ -64,7 +66,7 @@ export class Keeping {
     }
     for (let rest = this.untakenLists(); rest.length > 0; rest = this.untakenLists()) {
       const other = rest.find((one) => this.isOfAnother(one))
-      const next = other ?? rest.find(fits)
+      const next = other ?? rest.find((one) => mayFit(copy.doc, one.content.updates) && fits(one)) ?? rest.find(fits)
       if (next === undefined) {
         // They build on a history that was rewritten since, or on lists that were made again. Those that are older come first.
         if (!rest.some(({ content }) => this.takeOlder(content))) return
@@ -93,6 +95,8 @@ export class Keeping {
     const { copy } = anchoring
     const { writer, sent, updates, isInitial } = content
     anchoring.created ||= content.created
+    if (content.isShared === true || anchoring.changes.writers().some(({ replica }) => replica === writer))
+      return this.takeShared({ journal, content })
     // What is here of this writer came from the log.
     const anchored = countOf(copy.doc, writer)
     copy.take(updates, 'local')
@@ -100,7 +104,21 @@ export class Keeping {
     const upTo = countOf(copy.doc, writer)
     if (upTo === anchored) return
     const update = copy.doc.since(new Map(copy.doc.version()).set(writer, anchored))
-    anchoring.addOf({ replica: writer, anchored, sent, journal }, upTo, update, isInitial)
+    anchoring.addOf({ ...newWriter(writer, journal), anchored, sent }, upTo, update, isInitial)
+  }
+
+  /** Its changes may be here already, as those of another tab: they are this opening's own from now on. */
+  private takeShared({ journal, content }: Left): void {
+    const { anchoring } = this
+    this.taken.add(content.writer)
+    takeShared(anchoring, content.updates, 'local', () => {
+      for (const writer of anchoring.changes.writers()) {
+        if (writer.replica === content.writer) writer.journal = journal
+        if (writer.replica === content.writer || content.instead.includes(writer.replica)) writer.isForeign = false
+      }
+    })
+    anchoring.sender.wake()
+    anchoring.sharing?.changed()
   }
 
   /** Makes a list again; false if what it builds on is not here. */
@@ -215,7 +233,8 @@ export class Keeping {
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const kept = { created, revision: this.anchoring.certain, document: doc.encode() }
     const open = new Set(changes.writers().map(({ replica }) => replica))
-    const done = new Set([...this.taken].filter((writer) => !open.has(writer)))
+    // A list may be the only place of others' changes.
+    const done = new Set(changes.isShared ? [] : [...this.taken].filter((writer) => !open.has(writer)))
     const { journal } = this.shelf
     // What came after this moment is not in the record.
     const { added } = journal
@@ -244,8 +263,13 @@ export class Keeping {
   }
 }
 
-function countOf(doc: Doc, writer: number): number {
-  return doc.version().get(writer) ?? 0
+/** A quick look at the first update: a device without a cluster has a list for each time that it ran, and all but one come too early. */
+function mayFit(doc: Doc, [first]: readonly Uint8Array[]): boolean {
+  try {
+    return first === undefined || hasPastOf(doc, spansIn(first))
+  } catch {
+    return false
+  }
 }
 
 /** Whether they build on history that the document has forgotten. */

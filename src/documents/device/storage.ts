@@ -1,3 +1,5 @@
+import type { Line } from '../../../net/gossip/codec.ts'
+
 /**
  * Where a device keeps documents, as a port: a folder in Node, an IndexedDB database in browsers, memory in tests.
  *
@@ -9,6 +11,8 @@
  * Errors are NitroErrors: `DiskFull`, `DirectoryUnusable`, `DiskFailed`.
  */
 export interface DocumentStorage {
+  /** The way to the others that use this storage at the same time, where there is one. */
+  readonly line?: Line | undefined
   /** The record of a document as it was written last, whole; undefined if there is none. */
   read(name: string): Promise<Uint8Array | undefined>
   /** Replaces the record. After a crash there is the old one or the new one. */

@@ -18,7 +18,7 @@ import type {
   Sync,
 } from '../../api/index.ts'
 import { createLeases, createPrograms, createStore } from '../../store/index.ts'
-import type { UpdatePorts } from '../../store/index.ts'
+import type { DocumentsPorts } from '../../store/index.ts'
 import { createDeployments } from '../../store/deployments.ts'
 import { createDraws } from '../../store/draws.ts'
 import { createStreams } from '../../store/streams.ts'
@@ -47,7 +47,7 @@ export interface NodeForOptions<List extends readonly Program[]> {
   readonly commands: CommandSession
   readonly queries: QueryRetrier
   readonly watches: WatchSession
-  readonly timing: UpdatePorts
+  readonly timing: DocumentsPorts
   readonly session: OpenSession
   readonly admin: ClusterAdmin
   readonly sync: (engine: Engine) => Sync

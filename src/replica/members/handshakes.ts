@@ -108,8 +108,7 @@ export class Handshakes {
       flags: [own.machine],
       extra: encodeExtra(encodeFacts(this.facts()), this.directory, own.bytes),
       ...(keys === undefined ? {} : { keys }),
-      capabilities:
-        settings.consensus === 'bft' ? [capabilities.ownerLogin, capabilities.bft] : [capabilities.ownerLogin],
+      capabilities: [capabilities.ownerLogin, settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms],
     }
   }
 

@@ -37,6 +37,13 @@ export interface LinkEvents {
   refused(name: string, error: NitroError): void
 }
 
+/** A part beside the replica that has a kind of messages to itself. */
+export interface Diversion {
+  /** The links of a peer have come up, or one has ended. */
+  changed(name: string): void
+  message(name: string, payload: Uint8Array): void
+}
+
 interface Peer {
   name: string
   address: string
@@ -56,6 +63,7 @@ export class Links {
   private readonly ports: ReplicaPorts
   private readonly events: LinkEvents
   private readonly peers = new Map<string, Peer>()
+  private diversion: (Diversion & { readonly kind: number }) | undefined
   private closed = false
   private probing: Timer | undefined
   /** Payload bytes to and from peers since the start. */
@@ -67,6 +75,12 @@ export class Links {
     this.ports = ports
     this.events = events
     this.armProbes()
+  }
+
+  /** Gives the messages of one kind to another part, which is told of the peers that are linked already. */
+  divert(kind: number, to: Diversion): void {
+    this.diversion = { ...to, kind }
+    for (const name of this.peers.keys()) to.changed(name)
   }
 
   private armProbes(): void {
@@ -185,7 +199,9 @@ export class Links {
     session.start({
       message: (kind, payload) => {
         this.receivedBytes += payload.length
-        if (peer.sessions[channel] === session) this.events.message(peer.name, channel, kind, payload)
+        if (peer.sessions[channel] !== session) return
+        if (kind === this.diversion?.kind) this.diversion.message(peer.name, payload)
+        else this.events.message(peer.name, channel, kind, payload)
       },
       drain: () => this.events.drained(peer.name, channel),
       close: (error) => {
@@ -199,6 +215,7 @@ export class Links {
     if (peer.up || channels.some((one) => peer.sessions[one] === undefined)) return
     peer.up = true
     this.events.changed(peer.name, true)
+    this.diversion?.changed(peer.name)
   }
 
   /** Closes the session of a channel, if there is one, without an event; returns whether there was one. */
@@ -218,6 +235,7 @@ export class Links {
   private lost(peer: Peer): void {
     peer.up = false
     this.events.changed(peer.name, false)
+    this.diversion?.changed(peer.name)
   }
 
   /** Sends one message at once; false when there is no link or its queue is full. */

@@ -115,7 +115,7 @@ export const documents: readonly Mutant[] = [
           '    if (this.anchoring.changes.size > 0) {\n' +
           '      const nothing = { created: 0, changed: 0, lease: 0, base: undefined, updates: [], more: false }\n' +
           '      const state = { ...nothing, revision: this.reached }\n' +
-          "      return void import('./remake.ts').then(({ again }) => this.anchoring.renew(again, state))\n" +
+          "      return void import('./renewal.ts').then(({ renew }) => renew(this.anchoring, state))\n" +
           '    }\n' +
           '    const error = (this.end = goneError())\n',
       },

@@ -1,0 +1,32 @@
+/** The way of a client's documents to the relay of its node. Nodes of older releases have none. */
+import { capabilities } from '../../base/index.ts'
+import type { Line, LineEnd, LineListener } from '../../net/gossip/codec.ts'
+import { frameKinds } from '../wire/index.ts'
+import type { Connection } from './connection.ts'
+
+export class ClientLine implements Line {
+  readonly kind = 'member'
+  private listener: LineListener | undefined
+  private connection: Connection | undefined
+
+  open(listener: LineListener): LineEnd {
+    this.listener = listener
+    return { send: (payload) => this.connection?.send({ kind: frameKinds.gossip, payload }), close: () => undefined }
+  }
+
+  /** This is the client's connection from now on. */
+  use(connection: Connection): void {
+    const isRelay = connection.session.remote.capabilities?.includes(capabilities.rooms) === true
+    this.set(isRelay ? connection : undefined)
+    connection.gossip = (frame) => {
+      if (this.connection !== connection) return
+      if (frame === undefined) this.set(undefined)
+      else this.listener?.frame(frame)
+    }
+  }
+
+  private set(connection: Connection | undefined): void {
+    this.connection = connection
+    this.listener?.reset()
+  }
+}

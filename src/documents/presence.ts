@@ -1,0 +1,44 @@
+/** The presence that a program holds. It can be used before the code of rooms is loaded, which then takes it over. */
+import { hex } from '../../base/index.ts'
+import type { Random, Value } from '../../base/index.ts'
+import { encodeWithin } from '../../net/gossip/values.ts'
+import type { OpenPresence, PresenceChange } from '../api/index.ts'
+import { checkFunction } from './checks.ts'
+
+/** Its seats in rooms. */
+export interface Seated {
+  changed(): void
+  others(): ReadonlyMap<string, Value>
+  close(): void
+}
+
+export class DocumentPresence implements OpenPresence {
+  readonly id: string
+  readonly listeners = new Set<(change: PresenceChange) => void>()
+  value: Uint8Array | undefined
+  seated: Seated | undefined
+
+  constructor(random: Random) {
+    this.id = hex(random.bytes(8))
+  }
+
+  set(value: Value | undefined): void {
+    this.value = value === undefined ? value : encodeWithin(value, 'presenceBytes')
+    this.seated?.changed()
+  }
+
+  others(): ReadonlyMap<string, Value> {
+    return this.seated?.others() ?? new Map()
+  }
+
+  watch(listener: (change: PresenceChange) => void): () => void {
+    checkFunction(listener, 'a listener')
+    this.listeners.add(listener)
+    return () => void this.listeners.delete(listener)
+  }
+
+  close(): void {
+    this.seated?.close()
+    this.seated = undefined
+  }
+}

@@ -1,0 +1,182 @@
+/** What follows when the log refuses a sending: the copy is replaced by what the log has, and open changes are put on it again. */
+import { NitroError, isNitroError } from '../../base/index.ts'
+import { patchesBetween, redo } from '../../crdt/again.ts'
+import type { Doc } from '../../crdt/document.ts'
+import type { DocumentState } from '../../execution/format/document-codec.ts'
+import type { ReadOptions, Receipt } from '../api/index.ts'
+import type { Anchoring } from './anchoring.ts'
+import { openState } from './log.ts'
+import type { OpenChange, Parcel, Writer } from './open-changes.ts'
+import { giveBack, remake, sameEvents } from './remake.ts'
+import { countOf, isShared, keepShared } from './shared.ts'
+
+/** Shared changes whose times are at most so far ahead wait until these have come. */
+const waitedAheadMs = 24 * 3_600_000
+
+/** What is not put on the new copy as it was. */
+interface Exceptions {
+  /** This change is left out, */
+  readonly without?: OpenChange
+  /** and the program is told that this is why. */
+  readonly error?: Error
+  /** This change can never come in under its name. */
+  readonly outdated?: OpenChange
+  /** Other processes use the names of these writers. */
+  readonly taken?: ReadonlySet<Writer>
+}
+
+/** What is open afterwards is sent again: at once, or after a pause if this rejects. */
+export async function refused(anchoring: Anchoring, parcel: Parcel, error: Error): Promise<void> {
+  const { parts, changes, copy } = anchoring
+  const { code } = error as NitroError
+  const [first] = parcel.changes as readonly [OpenChange]
+  const isAhead = correctsClock(anchoring, error)
+  const state = await readFor(anchoring).catch((second: unknown) => {
+    // Who may neither write nor read any more can't go on with it.
+    if (!isNitroError(second, 'PermissionDenied')) throw second
+    anchoring.end(second)
+    return undefined
+  })
+  // Somebody else may have brought it into the log meanwhile.
+  if (state === undefined || changes.all[0] !== first) return
+  if (code === 'PastMissing' && (await giveBack(parts, state, copy.doc, changes.anchoredVersion(copy.doc)))) return
+  const isOutdated = code === 'HistoryCompacted' || code === 'PastMissing'
+  const hasShared = parcel.changes.some(isShared)
+  if (code === 'Conflict' && parcel.ends.some(({ writer, sharedBefore }) => writer.shared > sharedBefore)) return
+  if (isAhead && hasShared && leadOf(error as NitroError) <= waitedAheadMs) throw error
+  if (code === 'Conflict' && (error as NitroError).details['reason'] === 'replica')
+    renameWriters(anchoring, state, parcel)
+  else if (first.isInitial && !isOutdated) renew(anchoring, state, { without: first })
+  else if ((isOutdated || isAhead) && !hasShared) renew(anchoring, state)
+  else if (parcel.changes.length > 1) changes.separate(parcel)
+  else if (isOutdated) renew(anchoring, state, { outdated: first })
+  else renew(anchoring, state, { without: first, error })
+}
+
+function leadOf({ details }: NitroError): number {
+  return Number(details['latestMs']) - Number(details['wallMs'])
+}
+
+/** Whether a change was refused because a clock is ahead. From then on times are those of the cluster. */
+export function correctsClock(anchoring: Anchoring, error: Error): boolean {
+  if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'ahead') return false
+  anchoring.aheadMs = anchoring.parts.ports.clock.wallMs() - Number(error.details['wallMs'])
+  return true
+}
+
+/** All that the log has; undefined if the opening is over, as when the log has no document or another one of this name. */
+async function readFor(anchoring: Anchoring, options?: ReadOptions): Promise<DocumentState | undefined> {
+  const { log, name, owner } = anchoring.parts
+  const state = await log.read(name, 0, options)
+  const { created, ended } = anchoring
+  if (ended !== undefined) return undefined
+  if (state.created === created || created === 0) return state
+  owner.gone()
+  return undefined
+}
+
+/** Reads what the log has, puts it in the place of the copy, and the open changes on it. */
+export async function readAnew(anchoring: Anchoring, options?: ReadOptions): Promise<void> {
+  const state = await readFor(anchoring, options)
+  if (state !== undefined) renew(anchoring, state)
+}
+
+/** The log has events under our names. They may be ours after all: sent by a copy of this device, or without an answer. */
+function renameWriters(anchoring: Anchoring, state: DocumentState, { ends }: Parcel): void {
+  const log = openState(state, { replica: 0 })
+  const isTaken = ({ replica, anchored, shared }: Writer): boolean =>
+    countOf(log, replica) > shared && !sameEvents(log, anchoring.copy.doc, replica, anchored)
+  const own = ends.map(({ writer }) => writer).filter(({ isForeign }) => !isForeign)
+  renew(anchoring, state, { taken: new Set(own.filter(isTaken)) })
+}
+
+/**
+ * Puts what the log has in the place of the copy. Shared changes that fit stay as they are; of the rest, own ones are made again by a new
+ * writer, and foreign ones are left to theirs.
+ */
+export function renew(
+  anchoring: Anchoring,
+  state: Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>,
+  { without, error, outdated, taken = new Set() }: Exceptions = {},
+): void {
+  const { copy, changes, parts, writer: former } = anchoring
+  const old = copy.doc
+  const doc = openState(state, anchoring.optionsOf())
+  // What fills a missing document has no place in one that is there.
+  const open = changes.all.filter((change) => change !== without && !(change.isInitial && state.created !== 0))
+  const fitting = open.filter((change) => isShared(change) && change !== outdated && !taken.has(change.writer))
+  const kept = keepShared(old, fitting, doc)
+  const own = open.filter((change) => !kept.has(change) && !change.writer.isForeign)
+  // They build on the refused change, which another process may yet get into the log, and them with it.
+  const isBound = (change: OpenChange): boolean =>
+    error !== undefined && isShared(change) && change.upTo > countOf(doc, change.writer.replica)
+  const bound = [...(without?.writer.isForeign === false ? [without] : []), ...own.filter(isBound)]
+  const { anchored, remade, doubtful } = remake(
+    old,
+    own.filter((change) => !isBound(change)),
+    doc,
+    taken,
+  )
+  const lost = [
+    ...(error === undefined
+      ? []
+      : bound.map((change) => ({ change, why: isShared(change) ? withOthers(error) : error }))),
+    ...doubtful.map((change) => ({ change, why: inDoubt() })),
+  ]
+  if (parts.owner.isQuiet && lost[0] !== undefined) return anchoring.end(lost[0].why)
+  // What is below the floor the copy refuses by itself, and tells its sender so.
+  const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
+  const barred = (wouldFit ? outdated : without)?.writer.replica
+  if (barred !== undefined) anchoring.barred.set(barred, countOf(doc, barred))
+  const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.size > 0))
+  const writer = anchoring.beginAnew(state.created, doc.replica)
+  for (const change of kept.values()) changes.add(change)
+  let from = 0
+  for (const { change, update, upTo } of remade) {
+    if (update === undefined) for (const receipt of change.receipts) receipt.settle(state.revision)
+    else changes.add({ ...change, writer, from, upTo, bytes: update.length, update })
+    from = upTo
+  }
+  for (const { receipts } of anchored) for (const receipt of receipts) receipt.settle(state.revision)
+  copy.replace(doc, from, patchesBetween)
+  parts.owner.renewed(state.revision)
+  restartJournal(anchoring, replaced)
+  copy.tell()
+  for (const { change, why } of lost) tellRefused(anchoring, old, change, why)
+  anchoring.sender.wake()
+  anchoring.sharing?.changed()
+  anchoring.settled()
+}
+
+/** The list of this opening gets all that is open; then those of the `replaced` writers can go. */
+function restartJournal({ parts: { journal }, changes, writer }: Anchoring, replaced: readonly Writer[]): void {
+  const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
+  const instead = replaced.map(({ replica }) => replica)
+  void journal?.restart(writer.replica, updates, instead, changes.isShared).then(() => {
+    for (const other of replaced) if (other.journal !== journal) void other.journal?.clear()
+  })
+}
+
+function tellRefused({ parts: { owner } }: Anchoring, old: Doc, change: OpenChange, error: Error): void {
+  const { from, upTo, receipts } = change
+  const { replica } = change.writer
+  for (const receipt of receipts) receipt.fail(error)
+  const retry = (): Receipt => {
+    const { graph } = old.core.state
+    const then = old.at(graph.versionVector([graph.lvOf(replica, upTo - 1)])).fork(replica)
+    return owner.change((doc) => redo(then, new Map([[replica, from]]), doc))
+  }
+  owner.refused({ error, copy: old, retry })
+}
+
+function withOthers(error: Error): Error {
+  if (!isNitroError(error)) return error
+  const message = `${error.message}; others have got this change already, and may still bring it into the log`
+  return new NitroError(error.code, message, { details: error.details, executed: 'maybe' })
+}
+
+function inDoubt(): NitroError {
+  const message =
+    'the change was sent without an answer long ago, and the log no longer knows whether it came: compare, and try again if it is missing'
+  return new NitroError('HistoryCompacted', message, { executed: 'maybe' })
+}

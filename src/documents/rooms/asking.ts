@@ -1,0 +1,75 @@
+/** Asks those in a room that offer events which are missing here: one at a time, and ever more rarely those whose answers bring nothing. */
+import { below } from '../../../base/index.ts'
+import { decode } from '../../../net/gossip/codec.ts'
+import type { DocumentPorts } from '../sender.ts'
+import { seatState } from './messages.ts'
+import type { Offer } from './messages.ts'
+import { Throttle } from './throttle.ts'
+
+const gapMs = 250
+const pauseMinMs = 1_000
+const pauseMaxMs = 10_000
+
+export interface Asker {
+  lacks(offer: Offer): boolean
+  ask(seat: string): void
+}
+
+export class Asking {
+  /** By seat. */
+  private readonly offers = new Map<string, { readonly offer: Offer; dueMs: number; pauseMs: number }>()
+  private readonly ports: DocumentPorts
+  private readonly asker: Asker
+  private readonly rounds: Throttle
+
+  constructor(ports: DocumentPorts, asker: Asker) {
+    this.ports = ports
+    this.asker = asker
+    this.rounds = new Throttle(ports.scheduler, gapMs, () => this.round())
+  }
+
+  /** Whether anybody offers anything. */
+  get hasCompany(): boolean {
+    return this.offers.size > 0
+  }
+
+  shown(seat: string, state: Uint8Array | undefined): void {
+    const offer = state && decode(seatState, state)
+    if (offer?.type !== 'offer') return void this.offers.delete(seat)
+    this.offers.set(seat, { offer, dueMs: -Infinity, pauseMs: pauseMinMs })
+    if (this.asker.lacks(offer)) this.rounds.want()
+  }
+
+  /** An answer has brought something, and there may be more. */
+  helped(seat: string): void {
+    const one = this.offers.get(seat)
+    if (one !== undefined) this.offers.set(seat, { ...one, dueMs: -Infinity, pauseMs: pauseMinMs })
+    this.rounds.cancel()
+    this.rounds.want()
+  }
+
+  /** The copy may have lost events. */
+  review(): void {
+    if (this.hasCompany) this.rounds.want()
+  }
+
+  private round(): void {
+    const { clock, random } = this.ports
+    const nowMs = clock.monotonicMs()
+    const wanted = [...this.offers].filter(([, { offer }]) => this.asker.lacks(offer))
+    if (wanted.length === 0) return this.rounds.cancel()
+    this.rounds.want()
+    const due = wanted.filter(([, { dueMs }]) => dueMs <= nowMs)
+    const chosen = due[below(random, due.length)]
+    if (chosen === undefined) return
+    const [seat, one] = chosen
+    one.dueMs = nowMs + one.pauseMs
+    one.pauseMs = Math.min(pauseMaxMs, 2 * one.pauseMs)
+    this.asker.ask(seat)
+  }
+
+  close(): void {
+    this.offers.clear()
+    this.rounds.cancel()
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * An opening at one relay. When the log is late, it offers its latest events; whoever lacks one asks with its version and gets the rest.
+ * Further changes then go to the whole room as they are made. In a mesh it always offers, since some have no way to the log.
+ */
+import { emptyBytes, isNitroError } from '../../../base/index.ts'
+import { hasPastOf, headsOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/again.ts'
+import type { Doc } from '../../../crdt/document.ts'
+import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
+import { decode, encode, toldBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
+import type { Tell } from '../../../net/gossip/codec.ts'
+import type { Anchoring } from '../anchoring.ts'
+import { openBytesMax } from '../open-changes.ts'
+import { renew } from '../renewal.ts'
+import { countOf, takeShared } from '../shared.ts'
+import { Asking } from './asking.ts'
+import type { Lobby, Seat } from './lobby.ts'
+import { documentMessage, headsMax, seatState } from './messages.ts'
+import type { DocumentMessage } from './messages.ts'
+import { Throttle } from './throttle.ts'
+
+/** The log is late when a sending has had no answer for so long, beside the way there and back. */
+export const lateMs = 100
+const roundTripMaxMs = 500
+/** After so long a member gets changes although nobody has asked, and keeps them for those who come later. */
+const outageMs = 2_000
+const offerGapMs = 500
+
+export interface ExchangeOwner {
+  /** Whether the open changes may leave; if not, {@link Exchange.look} follows when they may. */
+  release(): boolean
+  look(): void
+  /** Changes of others have come. */
+  taken(): void
+}
+
+export class Exchange {
+  readonly isMesh: boolean
+  private readonly anchoring: Anchoring
+  private readonly owner: ExchangeOwner
+  private readonly seat: Seat
+  private readonly asking: Asking
+  private readonly offering: Throttle
+  private isOffering = false
+  private isAsked = false
+  /** The copy, and how many of its events there were when the room was last told. */
+  private told: { readonly doc: Doc; readonly events: number }
+
+  constructor(anchoring: Anchoring, lobby: Lobby, id: string, owner: ExchangeOwner) {
+    const { copy, parts } = (this.anchoring = anchoring)
+    this.owner = owner
+    this.told = { doc: copy.doc, events: 0 }
+    this.offering = new Throttle(parts.ports.scheduler, offerGapMs, () => this.offer())
+    this.asking = new Asking(parts.ports, {
+      lacks: ({ created, heads }) =>
+        this.isOurs(created) && heads.some(({ writer, count }) => countOf(copy.doc, writer) < count),
+      ask: (to) => {
+        const version = [...copy.doc.version()].map(([writer, count]) => ({ writer, count }))
+        this.send(to, { type: 'ask', ...this.about, version })
+      },
+    })
+    const shown = (other: string): void => this.asking.shown(other, this.seat.room.shown.get(other))
+    this.seat = lobby.sit(parts.name, id, { entered: () => owner.look(), shown, told: (tell) => this.hear(tell) })
+    this.isMesh = this.seat.kind === 'mesh'
+    for (const other of this.seat.room.shown.keys()) shown(other)
+  }
+
+  private get about(): { readonly created: number; readonly revision: number } {
+    return { created: this.anchoring.created, revision: this.anchoring.certain }
+  }
+
+  /** A document that is not in the log yet goes into whichever has its name. One that began within what is known here was deleted. */
+  private isOurs(theirs: number): boolean {
+    const { created, certain } = this.anchoring
+    return theirs === 0 || theirs === created || (created === 0 && theirs > certain)
+  }
+
+  private get isFilling(): boolean {
+    return this.anchoring.changes.all[0]?.isInitial === true
+  }
+
+  /**
+   * Whether own changes wait for the log, and are to be shared here. Those that it is likely to refuse are not, so they can be made again.
+   */
+  get isLate(): boolean {
+    const { changes, sender } = this.anchoring
+    const { entry } = this.seat.room
+    if (entry === undefined || sender.waitedMs < lateMs + Math.min(entry.roundTripMs, roundTripMaxMs)) return false
+    return changes.hasOwn && entry.aheadMs < documentLimits.aheadMs / 2 && (this.isMesh || !this.isFilling)
+  }
+
+  look(): void {
+    const { isLate } = this
+    const { copy, sender } = this.anchoring
+    if (this.told.doc !== copy.doc) {
+      this.told = { doc: copy.doc, events: 0 }
+      this.asking.review()
+    }
+    const isOutage = this.seat.kind === 'member' && sender.waitedMs >= outageMs
+    if (!isLate) this.isAsked = false
+    else if ((this.isAsked || isOutage || this.asking.hasCompany) && this.owner.release()) this.push()
+    if (isLate || this.isMesh || this.isOffering) this.offering.want()
+  }
+
+  private offer(): void {
+    const { copy, created } = this.anchoring
+    this.isOffering = this.isMesh || this.isLate
+    const heads = headsOf(copy.doc).map(({ rid, seq }) => ({ writer: rid, count: seq + 1 }))
+    this.seat.show(
+      this.isOffering ? encode(seatState, { type: 'offer', created, heads: heads.slice(-headsMax) }) : emptyBytes,
+    )
+  }
+
+  /** Tells the room all from the first own change on that it was not told. Of much only the beginning: whoever wants the rest asks. */
+  private push(): void {
+    const { doc, events } = this.told
+    const { graph } = doc.core.state
+    const { replica, anchored } = this.anchoring.writer
+    if (anchored >= countOf(doc, replica)) return
+    const spans = [...graph.spans(Math.max(events, graph.lvOf(replica, anchored)), graph.length)]
+    const first = spans.findIndex(({ rid }) => rid === replica)
+    this.told = { doc, events: graph.length }
+    if (first < 0) return
+    this.send('', {
+      type: 'update',
+      ...this.about,
+      bytes: updateOfSpans(doc, spans.slice(first), documentLimits.updateBytes),
+    })
+  }
+
+  private send(to: string, message: DocumentMessage): void {
+    const bytes = encode(documentMessage, message)
+    if (bytes.length <= toldBytesMax) this.seat.tell({ to, isChange: message.type !== 'ask', bytes })
+  }
+
+  private hear({ seat: from, to, isChange, bytes }: Tell): void {
+    const message = decode(documentMessage, bytes)
+    if (message === undefined || !this.isOurs(message.created)) return
+    if (message.type === 'ask') return this.answer(from, message)
+    // The relay has checked the right to write only for what calls itself a change.
+    if (!isChange) return
+    if (message.type === 'whole') return this.takeWhole(from, message)
+    try {
+      if (this.take(message) && to !== '') this.asking.helped(from)
+    } catch (error) {
+      if (!isNitroError(error)) throw error
+      if (error.code === 'HistoryCompacted' && to !== '') this.sendWhole(from, message.revision)
+    }
+  }
+
+  private answer(to: string, { version, revision }: DocumentMessage & { type: 'ask' }): void {
+    if (!this.isOffering) return
+    const { copy, changes } = this.anchoring
+    this.isAsked = true
+    this.look()
+    const lacked = spansLackedBy(copy.doc, new Map(version.map(({ writer, count }) => [writer, count])))
+    if (lacked === undefined) return this.sendWhole(to, revision)
+    const ends = new Map(
+      changes.writers().map(({ replica, anchored, shared }) => [replica, Math.max(anchored, shared)]),
+    )
+    const spans = lacked.flatMap((span) => {
+      const length = Math.min(span.length, (ends.get(span.rid) ?? Infinity) - span.seq)
+      return length > 0 ? { ...span, length } : []
+    })
+    if (spans.length > 0)
+      this.send(to, {
+        type: 'update',
+        ...this.about,
+        bytes: updateOfSpans(copy.doc, spans, documentLimits.updateBytes),
+      })
+  }
+
+  /** Whether an update was new. One that comes too early is dropped: its sender's offer follows. Throws as `Doc.apply`. */
+  private take({ created, bytes }: DocumentMessage & { type: 'update' }): boolean {
+    const { anchoring } = this
+    const { copy, changes, barred, parts } = anchoring
+    const { doc } = copy
+    if (changes.bytes >= openBytesMax || (this.isFilling && !(this.isLate && this.owner.release()))) return false
+    const spans = spansIn(bytes)
+    const writers = spans.filter(({ rid, seq, length }) => seq + length > countOf(doc, rid)).map(({ rid }) => rid)
+    const isBarred = (writer: number): boolean => writer === doc.replica || barred.get(writer) === countOf(doc, writer)
+    if (writers.length === 0 || writers.some(isBarred) || !hasPastOf(doc, spans)) return false
+    takeShared(anchoring, [bytes], 'remote', () => {
+      anchoring.created ||= created
+      void parts.journal?.share()
+      parts.journal?.add(bytes)
+      this.owner.taken()
+    })
+    return true
+  }
+
+  private sendWhole(to: string, theirRevision: number): void {
+    const { copy, changes, certain } = this.anchoring
+    if (this.seat.kind === 'member' || certain <= theirRevision) return
+    this.send(to, { type: 'whole', ...this.about, bytes: copy.doc.at(changes.anchoredVersion(copy.doc)).encode() })
+  }
+
+  /** Whoever can reach the log reads it there. */
+  private takeWhole(from: string, { created, revision, bytes }: DocumentMessage & { type: 'whole' }): void {
+    const { anchoring } = this
+    const { ports, owner } = anchoring.parts
+    const base = { kind: documentKinds.nitro, upTo: revision, document: bytes }
+    const run = (): void => {
+      const isNewer = created !== 0 && this.isOurs(created) && revision > owner.revision()
+      if (!isNewer || anchoring.ended !== undefined || ports.network?.isUp() !== false) return
+      unlessDamaged(() => renew(anchoring, { created, revision, base, updates: [] }))
+      this.asking.helped(from)
+    }
+    void anchoring.sender.alone(() => Promise.resolve().then(run))
+  }
+
+  close(): void {
+    this.look()
+    this.offering.cancel()
+    this.asking.close()
+    this.seat.leave()
+  }
+}

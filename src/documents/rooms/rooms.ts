@@ -1,0 +1,31 @@
+/** The rooms of a store's documents, at each relay that it can reach. */
+import type { Line } from '../../../net/gossip/codec.ts'
+import type { Anchoring } from '../anchoring.ts'
+import type { DocumentPresence } from '../presence.ts'
+import type { DocumentPorts } from '../sender.ts'
+import { Lobby } from './lobby.ts'
+import { SeatedPresence } from './seated.ts'
+import { Sharing } from './sharing.ts'
+
+export class Rooms {
+  private readonly lobbies: readonly Lobby[]
+  private readonly ports: DocumentPorts
+
+  constructor(lines: readonly (Line | undefined)[], ports: DocumentPorts) {
+    this.ports = ports
+    this.lobbies = lines.flatMap((line) => (line === undefined ? [] : new Lobby(line, ports)))
+  }
+
+  seat(name: string, presence: DocumentPresence): void {
+    presence.seated ??= new SeatedPresence(presence, name, this.lobbies, this.ports.scheduler)
+  }
+
+  /** What a device has opened by itself talks to the log alone. */
+  share(anchoring: Anchoring): Sharing {
+    return new Sharing(anchoring, anchoring.parts.owner.isQuiet ? [] : this.lobbies)
+  }
+
+  close(): void {
+    for (const lobby of this.lobbies) lobby.close()
+  }
+}

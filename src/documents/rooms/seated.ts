@@ -1,0 +1,90 @@
+/** A presence in the room of its document, at all relays of this process. */
+import { decodeValue, emptyBytes } from '../../../base/index.ts'
+import type { Scheduler, Value } from '../../../base/index.ts'
+import { decode, encode, unlessDamaged } from '../../../net/gossip/codec.ts'
+import { tellAll } from '../events.ts'
+import type { DocumentPresence, Seated } from '../presence.ts'
+import type { Lobby, Seat } from './lobby.ts'
+import { seatState } from './messages.ts'
+import { Throttle } from './throttle.ts'
+
+const gapMs = 50
+
+interface Shown {
+  readonly number: number
+  readonly value: Value
+}
+
+/** A gateway has a thousand seats in one room, which all hear the same bytes. */
+const decoded = new WeakMap<Uint8Array, Shown | undefined>()
+
+function shownBy(bytes: Uint8Array): Shown | undefined {
+  if (decoded.has(bytes)) return decoded.get(bytes)
+  const state = decode(seatState, bytes)
+  const shown =
+    state?.type === 'presence' ? unlessDamaged(() => ({ ...state, value: decodeValue(state.value) })) : undefined
+  decoded.set(bytes, shown)
+  return shown
+}
+
+function latest(states: readonly (Uint8Array | undefined)[]): Shown | undefined {
+  let best: Shown | undefined
+  for (const state of states) {
+    const shown = state && shownBy(state)
+    if (shown !== undefined && shown.number >= (best?.number ?? 0)) best = shown
+  }
+  return best
+}
+
+export class SeatedPresence implements Seated {
+  private readonly presence: DocumentPresence
+  private readonly seats: readonly Seat[]
+  private readonly showing: Throttle
+  private number = 0
+
+  constructor(presence: DocumentPresence, name: string, lobbies: readonly Lobby[], scheduler: Scheduler) {
+    this.presence = presence
+    this.showing = new Throttle(scheduler, gapMs, () => this.show())
+    this.seats = lobbies.map((lobby, at) =>
+      lobby.sit(name, presence.id, { shown: (id, before) => this.shown(at, id, before) }),
+    )
+    if (presence.value !== undefined) this.changed()
+  }
+
+  changed(): void {
+    this.showing.want()
+  }
+
+  private show(): void {
+    const { value } = this.presence
+    const state =
+      value === undefined ? emptyBytes : encode(seatState, { type: 'presence', number: ++this.number, value })
+    for (const seat of this.seats) seat.show(state)
+  }
+
+  private statesOf(id: string): (Uint8Array | undefined)[] {
+    return this.seats.map(({ room }) => room.shown.get(id))
+  }
+
+  private shown(at: number, id: string, before: Uint8Array | undefined): void {
+    const { listeners } = this.presence
+    if (listeners.size === 0) return
+    const states = this.statesOf(id)
+    const shown = latest(states)
+    if (shown?.number !== latest(states.with(at, before))?.number) tellAll(listeners, { id, value: shown?.value })
+  }
+
+  others(): ReadonlyMap<string, Value> {
+    const others = new Map<string, Value>()
+    for (const id of this.seats.flatMap(({ room }) => [...room.shown.keys()])) {
+      const shown = latest(this.statesOf(id))
+      if (shown !== undefined && id !== this.presence.id) others.set(id, shown.value)
+    }
+    return others
+  }
+
+  close(): void {
+    this.showing.cancel()
+    for (const seat of this.seats) seat.leave()
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * A member as a relay for those who have a document open: presence, and changes that the log is late with. It needs no leader and no
+ * majority, only the permissions that this member knows. Members pass these on over the links that they have.
+ */
+import { capabilities, isNitroError } from '../../base/index.ts'
+import type { Timer } from '../../base/index.ts'
+import { knownCaller } from '../../execution/index.ts'
+import type { Caller } from '../../execution/index.ts'
+import { Backlog, Relay, meshLimits, resetFrame } from '../../net/gossip/rooms.ts'
+import type { Line, LineEnd, Rights } from '../../net/gossip/rooms.ts'
+import type { Session } from '../../net/index.ts'
+import type { Replica } from '../replica/index.ts'
+import { frameKinds } from '../wire/index.ts'
+
+/** Beyond so many unsent bytes a link takes nothing of rooms, which leaves the rest of it to the log and to answers. */
+const unsentBytesMax = 4 << 20
+const reviewMs = 1_000
+
+export class NodeRooms {
+  private readonly replica: Replica
+  private readonly relay: Relay
+  private readonly backlog = new Backlog(meshLimits.keptBytes)
+  /** The linked members that are relays. */
+  private readonly peers = new Set<string>()
+  /** Those that have missed something that is shown here. */
+  private readonly behind = new Set<string>()
+  private timer: Timer | undefined
+
+  constructor(replica: Replica) {
+    this.replica = replica
+    const { ports, links } = replica
+    this.relay = new Relay({
+      ...ports,
+      spread: (frame, { type }, peer) => {
+        for (const name of peer === undefined ? this.peers : [peer]) {
+          if (!this.send(name, frame) && type === 'show') this.greetLater(name)
+        }
+      },
+      keep: (room, frame) => this.keep(room, frame),
+      kept: (room) => (this.hasLeader ? [] : this.backlog.of(room)),
+    })
+    links.divert(frameKinds.gossip, {
+      changed: (name) => this.linkChanged(name),
+      message: (name, frame) => {
+        // It is not worth the link, which carries the log.
+        if (!this.relay.hear(name, frame)) ports.metrics.add('nitrostate_mesh_damaged_total')
+      },
+    })
+  }
+
+  private get hasLeader(): boolean {
+    return (this.replica.group?.leaderId ?? 0) !== 0
+  }
+
+  /** For the documents that this process opens. */
+  line(caller: () => Caller): Line {
+    return this.relay.line('member', this.rightsOf(caller, false))
+  }
+
+  /** Takes a client as a guest. */
+  attend(session: Session, caller: () => Caller, isReadOnly: boolean): LineEnd {
+    return this.relay.attend({
+      ...this.rightsOf(caller, isReadOnly),
+      hasRoom: () => session.bufferedBytes < unsentBytesMax,
+      send: (frame) => void session.send(frameKinds.gossip, frame),
+      close: (error) => session.close(error),
+    })
+  }
+
+  private rightsOf(caller: () => Caller, isReadOnly: boolean): Rights {
+    return {
+      user: () => knownCaller(caller()).name,
+      may: (wish, room) => {
+        const gate = this.replica.group?.machine?.gate
+        if (gate === undefined || (isReadOnly && wish === 'write')) return false
+        try {
+          if (gate.auth.enabled) gate.key(knownCaller(caller()), wish, room)
+          return true
+        } catch (error) {
+          if (isNitroError(error)) return false
+          throw error
+        }
+      },
+    }
+  }
+
+  private linkChanged(name: string): void {
+    this.behind.delete(name)
+    if (this.replica.links.helloOf(name)?.capabilities?.includes(capabilities.rooms) === true) {
+      this.peers.add(name)
+      this.greet(name, this.relay.shownHere())
+    } else {
+      this.peers.delete(name)
+      this.relay.lose(name)
+    }
+  }
+
+  private send(name: string, frame: Uint8Array): boolean {
+    const { links } = this.replica
+    return links.bufferedBytes(name, 'bulk') < unsentBytesMax && links.send(name, 'bulk', frameKinds.gossip, frame)
+  }
+
+  private greet(name: string, frames: readonly Uint8Array[]): void {
+    if (!frames.every((frame) => this.send(name, frame))) this.greetLater(name)
+  }
+
+  private greetLater(name: string): void {
+    this.behind.add(name)
+    this.reviewLater()
+  }
+
+  private keep(room: string, frame: Uint8Array): void {
+    const { metrics } = this.replica.ports
+    metrics.add('nitrostate_mesh_dropped_total', this.backlog.add(room, frame))
+    metrics.set('nitrostate_mesh_kept_bytes', this.backlog.bytes)
+    this.reviewLater()
+  }
+
+  /** Changes go once a leader has been known for a while: the log may have refused, deleted or forgotten them since. */
+  private reviewLater(ledReviews = 0): void {
+    const { scheduler, metrics } = this.replica.ports
+    if (this.replica.ended) return
+    this.timer ??= scheduler.after(reviewMs, () => {
+      this.timer = undefined
+      if (this.hasLeader && ledReviews >= 2) this.backlog.clear()
+      metrics.set('nitrostate_mesh_kept_bytes', this.backlog.bytes)
+      if (this.backlog.bytes > 0) this.reviewLater(this.hasLeader ? ledReviews + 1 : 0)
+      const behind = [...this.behind]
+      this.behind.clear()
+      for (const name of behind) this.greet(name, [resetFrame, ...this.relay.shownHere()])
+    })
+  }
+
+  close(): void {
+    this.timer?.cancel()
+  }
+}
