@@ -56,6 +56,7 @@ test('each TypeScript program in README.md and docs/coding and each example comp
           'nitrostate/service': [join(root, 'src/service/index.ts')],
           'nitrostate/testing': [join(root, 'src/testing/index.ts')],
           'nitrostate/draws': [join(root, 'src/draws/index.ts')],
+          'nitrostate/mesh': [join(root, 'src/mesh/index.ts')],
           'nitrostate/crdt': [join(root, 'crdt/index.ts')],
         },
       },

@@ -20,24 +20,27 @@ const allowed: Readonly<Record<string, string>> = {
   execution: 'base crdt',
   net: 'base ws node:',
   'net/http2': 'base node:net types:node:stream',
+  'net/gossip': 'base',
   'src/waiting': 'base',
   'src/api': 'base types:crdt types:execution',
-  'src/documents': 'base src/waiting crdt src/api types:execution node:worker_threads',
+  'src/documents': 'base src/waiting crdt net/gossip src/api types:execution node:worker_threads',
   'src/draws': 'base @noble/curves @noble/hashes node:fs node:module node:os node:path node:worker_threads',
   'src/wire': 'base src/api net types:consensus types:execution msgpackr',
   'src/store': 'base src/waiting src/api src/documents types:execution',
   'src/sync': 'base src/waiting src/api types:execution croner',
-  'src/client': 'base src/waiting net src/api src/documents src/wire src/store src/sync src/storage types:execution',
+  'src/client':
+    'base src/waiting net types:net/gossip src/api src/documents src/wire src/store src/sync src/storage types:execution',
   'src/storage': 'base consensus execution types:src/documents classic-level @noble/hashes node:',
   'src/replica': 'base src/waiting consensus crdt execution net src/api src/wire src/storage',
   'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
     // The last two stand in the program that runs a thread from sources.
-    'types:node:http types:node:net node:worker_threads node:module node:url',
+    'net/gossip types:node:http types:node:net node:worker_threads node:module node:url',
   'src/gateway/grpc': 'base net/http2 types:node:stream',
   'src/gateway/etcd': 'base src/waiting types:execution net types:net/http2 src/api src/gateway/grpc protobufjs node:',
   'src/entry': 'base types:execution src/api src/identity src/client',
+  'src/mesh': 'base src/waiting net net/gossip src/api types:src/client src/entry',
   'src/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
     'protobufjs node:',
@@ -82,6 +85,7 @@ const besides = new Set([
   ...['execution/format/draw-codec.ts', 'src/store/draws.ts', 'src/replica/draws/index.ts'],
   ...['execution/format/module-codec.ts', 'execution/wasm/index.ts', 'src/store/deployments.ts'],
   'src/replica/modules/index.ts',
+  ...['net/gossip/rooms.ts', 'net/gossip/values.ts', 'src/mesh/web.ts'],
   // What a runner shares with clients, and users do not get.
   'src/client/members.ts',
   ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
@@ -117,7 +121,7 @@ interface Import {
 function folderOf(path: string): string {
   const [first = '', second = '', third = ''] = path.split('/')
   if (first === 'src' && second === 'gateway') return `src/gateway/${third}`
-  if (first === 'net' && second === 'http2') return `net/${second}`
+  if (first === 'net' && ['http2', 'gossip'].includes(second)) return `net/${second}`
   return first === 'src' && !second.endsWith('.ts') ? `src/${second}` : first
 }
 
@@ -225,7 +229,7 @@ describe('imports', () => {
 })
 
 describe('the engine and its guests', () => {
-  const guests = /^src\/(?:service|runner|gateway|dashboard)\//
+  const guests = /^src\/(?:service|runner|gateway|dashboard|mesh)\//
   /** What puts both together. */
   const hosts = /^src\/(?:server|cli|testing|bundling)\//
   const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
@@ -340,11 +344,11 @@ describe('the client', () => {
     const later = [
       /^crdt\/doc\/(?:doc|redo.*|patches-between|ledger.*|difference)\.ts$/,
       /^crdt\/(?:text|list)\/effects\.ts$/,
-      /^src\/documents\/(?:remake|device\/(?:shelf|kept|memory)|observe|fold.*)\.ts$/,
+      /^src\/documents\/(?:remake|renewal|rooms\/.*|device\/(?:shelf|kept|memory)|observe|fold.*)\.ts$/,
     ]
     expect(held.filter((path) => later.some((one) => one.test(path)))).toEqual([])
     expect(sizeOf(more)).toBeLessThan(documentsBytesMax)
-    expect([entryOf('src/documents/remake.ts'), entryOf('src/documents/device/upkeep.ts')]).not.toContain('')
+    expect([entryOf('src/documents/later.ts'), entryOf('src/documents/device/upkeep.ts')]).not.toContain('')
   })
 
   test('its tests follow the same sources as users get', () => {

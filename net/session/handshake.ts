@@ -157,11 +157,14 @@ function unsupported(
   )
 }
 
-/** Apps link with apps only: calls mean nothing to a node, nor commands to an app. */
+const owners = { peer: 'a node', client: 'a node', service: 'an app', device: 'a mesh' } as const
+
+/** Apps link with apps only, and meshes with meshes: calls mean nothing to a node, nor commands to an app. */
 function misfit(acceptor: Hello, dialer: Hello, address: string): NitroError | undefined {
-  if ((acceptor.role === 'service') === (dialer.role === 'service')) return undefined
-  const what = acceptor.role === 'service' ? 'an app, not to a node' : 'a node of a cluster, not to an app'
-  return new NitroError('InvalidArgument', `${address} belongs to ${what}`)
+  const [owner, wanted] = [owners[acceptor.role], owners[dialer.role]]
+  if (owner === wanted) return undefined
+  const what = owner === owners.peer ? `${owner} of a cluster` : owner
+  return new NitroError('InvalidArgument', `${address} belongs to ${what}, not to ${wanted}`)
 }
 
 /**

@@ -92,15 +92,18 @@ async function identityFrom(
   if (given instanceof Identity) return given
   const { NITROSTATE_IDENTITY: path = '', NITROSTATE_INVITE: text = '' } = process.env
   const file = given ?? (invite === undefined && path !== '' ? path : undefined)
-  if (file !== undefined) {
-    const content = await readIdentityFile(file)
-    if (content !== undefined) return identityOf(content, (next) => writeIdentityFile(file, next))
-    throw new NitroError('InvalidArgument', `there is no identity file ${file}; "nitrostate login" makes one`)
-  }
+  if (file !== undefined) return identityAt(file)
   const shown = invite ?? text
   if (shown === '') return undefined
   const parts = decodeInvite(shown)
   return identityOf(await enter({ ...parts, endpoints: moved ?? parts.endpoints }, nodeCertificates))
+}
+
+/** The identity in a file, to which its renewals are written. Throws `InvalidArgument`. */
+export async function identityAt(file: string): Promise<Identity> {
+  const content = await readIdentityFile(file)
+  if (content !== undefined) return identityOf(content, (next) => writeIdentityFile(file, next))
+  throw new NitroError('InvalidArgument', `there is no identity file ${file}; "nitrostate login" makes one`)
 }
 
 function identityOf(content: IdentityFile, save?: (content: IdentityFile) => Promise<void>): Identity {

@@ -1,0 +1,187 @@
+/** Documents of devices in a mesh: without the log, and when they meet it. */
+import { expect, test } from 'vitest'
+import { NitroError, below } from '../../base/index.ts'
+import type { DocumentOptions } from '../../src/api/index.ts'
+import { Shed } from './shed.ts'
+import type { Device } from './shed.ts'
+
+async function pair(options?: DocumentOptions) {
+  const shed = new Shed()
+  const [a, b] = [await shed.device('a', options), await shed.device('b', options)]
+  await shed.time.pass(2_000)
+  const take = async (device: Device, text: string) => {
+    const receipt = device.type(text)
+    await shed.time.pass(20)
+    return receipt
+  }
+  return { shed, time: shed.time, a, b, take }
+}
+
+test('devices without a cluster see each other type, and one of them brings everything into the log', async () => {
+  const { shed, time, a, b, take } = await pair()
+  const receipts = [await take(a, '1'), await take(b, '2'), await take(a, '3')]
+  expect([a.text, b.text]).toEqual(['123', '123'])
+  b.online()
+  await time.pass(1_000)
+  expect(shed.log.value('n')).toEqual({ body: '123' })
+  expect(receipts.map(({ state }) => state)).toEqual(['local', 'anchored', 'local'])
+  a.online()
+  await time.pass(1_000)
+  expect(receipts.map(({ state }) => state)).toEqual(['anchored', 'anchored', 'anchored'])
+  expect([shed.log.value('n'), a.note.open, b.note.open]).toEqual([{ body: '123' }, 0, 0])
+})
+
+test('the changes of a lost device live on in another one, also over its crash', async () => {
+  const { shed, time, a, b, take } = await pair()
+  await take(a, 'last words')
+  await Promise.all([a.kill(), b.kill()])
+  const again = await shed.device('b')
+  expect(again.text).toBe('last words')
+  again.online()
+  await time.pass(3_000)
+  expect(shed.log.value('n')).toEqual({ body: 'last words' })
+})
+
+test('what fills a document is there once', async () => {
+  const { shed, time, a, b, take } = await pair({ initial: (doc) => doc.text('body').insert(0, 'Title ') })
+  await take(a, '1')
+  await take(b, '2')
+  for (const device of [a, b]) device.online()
+  await time.pass(3_000)
+  expect([shed.log.value('n'), a.text, b.text]).toEqual([{ body: 'Title 12' }, 'Title 12', 'Title 12'])
+})
+
+test('a listener may answer a shared change with one of its own', async () => {
+  const { shed, time, a, b, take } = await pair()
+  b.note.on('change', ({ origin }) => origin === 'remote' && b.type('!'))
+  await take(a, '?')
+  shed.log.refusals.push(new NitroError('LimitExceeded', 'so they leave one by one'))
+  b.online()
+  await time.pass(3_000)
+  expect([shed.log.value('n'), a.text, b.refused]).toEqual([{ body: '?!' }, '?!', []])
+})
+
+test('a newcomer gets more than fits into one message', async () => {
+  const { shed, time, a } = await pair()
+  for (let i = 0; i < 12; i++) a.type(`${i % 10}`.repeat(200_000))
+  const c = await shed.device('c')
+  await time.pass(3_000)
+  expect([c.text.length, c.text === a.text]).toEqual([2_400_000, true])
+})
+
+test('a device that never meets the log follows it through another one, also when history is forgotten', async () => {
+  const { shed, time, a, b, take } = await pair()
+  a.online()
+  await take(a, '1')
+  await time.pass(2_000)
+  expect(b.text).toBe('1')
+  shed.network.partition('a', 'b')
+  await take(b, 'b')
+  await take(a, '2')
+  shed.forget()
+  shed.network.healAll()
+  await time.pass(20_000)
+  expect(a.text.split('').sort().join('')).toBe('12b')
+  expect([b.text, shed.log.value('n'), a.refused, b.refused]).toEqual([a.text, { body: a.text }, [], []])
+})
+
+test('shared changes behind a refused one are not made again, since another device may bring them all', async () => {
+  const { shed, time, a, b, take } = await pair()
+  await take(a, '1')
+  await take(a, '2')
+  const denied = new NitroError('PermissionDenied', 'no role')
+  shed.log.refusals.push(denied, denied)
+  a.online()
+  await time.pass(3_000)
+  expect(a.text).toBe('')
+  const told = { error: { code: 'PermissionDenied', executed: 'maybe' } }
+  expect(a.refused).toMatchObject([told, told])
+  b.online()
+  await time.pass(3_000)
+  expect([shed.log.value('n'), a.text]).toEqual([{ body: '12' }, '12'])
+})
+
+test('shared changes of a clock that is an hour ahead wait under their names', async () => {
+  const { shed, time, a, b, take } = await pair()
+  await take(a, '1')
+  const details = { reason: 'ahead', wallMs: 0, latestMs: 3_600_000 }
+  shed.log.refusals.push(new NitroError('InvalidArgument', 'ahead', { details }))
+  a.online()
+  await time.pass(3_000)
+  b.online()
+  await time.pass(3_000)
+  expect([shed.log.value('n'), a.refused]).toEqual([{ body: '1' }, []])
+})
+
+test('a deleted document does not come back through the mesh', async () => {
+  const { shed, time, a, b, take } = await pair()
+  a.online()
+  await take(a, 'old')
+  await time.pass(2_000)
+  shed.log.remove('n')
+  shed.log.tell()
+  await time.pass(100)
+  await a.kill()
+  shed.network.partition('a', 'b')
+  const again = await shed.device('a')
+  again.online()
+  await take(b, 'er')
+  shed.network.healAll()
+  await time.pass(20_000)
+  expect([b.text, again.text, shed.log.value('n')]).toEqual(['older', '', undefined])
+})
+
+test('cursors are seen without a cluster, and go with their process', async () => {
+  const { time, a, b, take } = await pair()
+  await take(a, 'hello')
+  const shown = { name: 'ann', cursor: a.note.text('body').anchorAt(2, 'after') }
+  const heard: unknown[] = []
+  b.note.presence.watch(({ value }) => heard.push(value))
+  for (const value of [1, 2, 3, shown]) a.note.presence.set(value)
+  await time.pass(100)
+  expect([...b.note.presence.others(), ...a.note.presence.others()]).toEqual([[a.note.presence.id, shown]])
+  await a.kill()
+  await time.pass(20_000)
+  expect(heard).toEqual([1, shown, undefined])
+})
+
+const storms = Number(process.env['MESH_STORMS'] ?? 4)
+
+test.each(Array.from({ length: storms }, (_, seed) => seed))(
+  'nothing is lost or doubled by partitions, crashes and forgotten history: seed %i',
+  async (seed) => {
+    const shed = new Shed(seed)
+    const { time, network, random } = shed
+    const hosts = ['a', 'b', 'c', 'd']
+    const devices = new Map<string, Device>()
+    for (const host of hosts) devices.set(host, await shed.device(host))
+    const pick = (): string => hosts[below(random, hosts.length)] as string
+    let typed = ''
+    for (let step = 0; step < 120; step++) {
+      const host = pick()
+      const device = devices.get(host) as Device
+      const what = below(random, 20)
+      if (what < 10) {
+        const letter = String.fromCodePoint(0x4e00 + typed.length)
+        typed += letter
+        device.note.change((doc) => {
+          doc.text('body').insert(below(random, device.text.length + 1), letter)
+          doc.counter('count').add(1)
+        })
+      } else if (what < 14) device.online(below(random, 3) === 0)
+      else if (what < 16) for (const other of hosts) network.partition(host, other)
+      else if (what < 18) network.healAll()
+      else if (what < 19) {
+        await device.kill()
+        devices.set(host, await shed.device(host))
+      } else if (shed.log.documents.has('n')) shed.forget()
+      await time.pass([0, 1, 5, 100, 1_500][below(random, 5)] as number)
+    }
+    network.healAll()
+    for (const device of devices.values()) device.online()
+    await time.pass(30_000)
+    const value = shed.log.value('n') as { body: string; count: number }
+    expect([value.body.split('').sort().join(''), value.count]).toEqual([typed, typed.length])
+    for (const { note, refused } of devices.values()) expect([note.value(), note.open, refused]).toEqual([value, 0, []])
+  },
+)
