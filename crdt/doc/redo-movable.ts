@@ -53,7 +53,7 @@ export function redoMovable(names: Names, place: Place, target: Place, ranges: R
       const gap = placeBeside(at, at + 1, elements.length, find) ?? Math.min(at, into.length)
       // Others took out what the writer only moved, so long ago that it is forgotten. Whoever moved it, too, would bring it back once more.
       const isForgotten = names.isThere(element) && names.into.state.graph.isForgotten(element.rid, element.seq)
-      if (now < 0 && !change.back && isForgotten) continue
+      if (now < 0 && !change.back && (isForgotten || names.isAwaited(element))) continue
       if (now < 0 && !names.bringBack(element)) {
         names.give([element])
         into.insert(gap, [value])

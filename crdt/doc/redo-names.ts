@@ -108,6 +108,11 @@ export class Names {
     return seq < this.countOf(rid) || this.made.get(rid)?.has(seq) === true
   }
 
+  /** Whether another writer has made something that the other document lacks. It is left to that writer, who may make it again. */
+  isAwaited(thing: Dot): boolean {
+    return thing.rid !== this.from.replica && !this.isThere(thing)
+  }
+
   /** Whether the writer knew an event of the other document, or the changes that it makes again. */
   isKnown(dot: Dot): boolean {
     return dot.seq < this.from.state.graph.nextSeq(dot.rid) || this.original(dot) >= 0

@@ -2,6 +2,7 @@
 import type { Value } from '../../base/index.ts'
 import { sameValue } from '../codec/values.ts'
 import type { Ranges } from '../graph/walk.ts'
+import type { Dot } from '../kernel/dot.ts'
 import { noValue } from '../kernel/op.ts'
 import type { Op } from '../kernel/op.ts'
 import { nodeId, rootId, trashId } from '../types/tree-move.ts'
@@ -25,10 +26,12 @@ export function redoTree(names: Names, place: Place, target: Place, ranges: Rang
     const [parent, position] = op.value as readonly [string, string]
     return { ...op, key: node, value: [knownAbove(parent), position] }
   }
+  const isAwaited = (node: string): boolean =>
+    tree.place(names.ofNode(node)) === undefined && names.isAwaited(dotOf(node))
   /** A parent that was never made in the other document is replaced by what it hung under. */
   const knownAbove = (parent: string): string => {
     let at = parent
-    while (at !== rootId && at !== trashId && wanted.place(names.ofNode(at)) === undefined)
+    while (at !== rootId && at !== trashId && (wanted.place(names.ofNode(at)) === undefined || isAwaited(at)))
       at = source.place(at)?.parent ?? rootId
     return at === trashId ? rootId : names.ofNode(at)
   }
@@ -46,16 +49,21 @@ export function redoTree(names: Names, place: Place, target: Place, ranges: Rang
       if (now !== undefined && now.parent !== trashId) into.perform(target, treeOps.delete, names.ofNode(node), noValue)
       continue
     }
+    if (isAwaited(node)) continue
     const value: Value = [names.ofNode(to.parent), to.position]
     if (now === undefined) {
-      const [rid, seq] = node.split(':').map(Number) as [number, number]
-      names.give([{ rid, seq }])
+      names.give([dotOf(node)])
       into.perform(target, treeOps.create, '', value)
     } else if (now.parent !== value[0] || now.position !== to.position)
       into.perform(target, treeOps.move, names.ofNode(node), value)
     if (!sameValue(tree.get(names.ofNode(node)), wanted.get(node)))
       into.perform(target, treeOps.set, names.ofNode(node), wanted.get(node))
   }
+}
+
+function dotOf(node: string): Dot {
+  const [rid, seq] = node.split(':').map(Number) as [number, number]
+  return { rid, seq }
 }
 
 /** How many steps a node is away from the root or the trash. Nodes higher up go first, so that no move makes a cycle on the way. */
