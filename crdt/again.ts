@@ -4,4 +4,14 @@
 export * from './document.ts'
 export { patchesBetween } from './doc/patches-between.ts'
 export { Redoer, redo } from './doc/redo.ts'
-export { hasPastOf, headsOf, spansIn, spansLackedBy, spansOfWriter, updateOfSpans } from './doc/exchange.ts'
+export type { FloorCheck } from './doc/exchange.ts'
+export {
+  floorOf,
+  wireSpansOf,
+  hasPastOf,
+  headsOf,
+  spansIn,
+  spansLackedBy,
+  spansOfWriter,
+  updateOfSpans,
+} from './doc/exchange.ts'

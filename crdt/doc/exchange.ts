@@ -10,6 +10,7 @@ import { collectSpans, dotsOf } from './collect.ts'
 import { encodeSpans } from './encode.ts'
 import type { PlainDoc as Doc, Version } from './plain-doc.ts'
 import { missingFor } from './receive.ts'
+import { withoutFloor } from './without-floor.ts'
 import { includes } from './versions.ts'
 
 /** The events of an update, without a look at what they do. Throws `NotCanonical`. */
@@ -44,6 +45,23 @@ export function spansLackedBy(doc: Doc, version: Version): Span[] | undefined {
 export function spansOfWriter(doc: Doc, rid: number, from: number, upTo: number): Span[] {
   const { graph } = doc.core.state
   return [...graph.spans(graph.lvOf(rid, from), graph.lvOf(rid, upTo - 1) + 1)].filter((span) => span.rid === rid)
+}
+
+/** The same, as an update names them. */
+export function wireSpansOf(doc: Doc, rid: number, from: number, upTo: number): readonly WireSpan[] {
+  return collectSpans(doc.core.state.graph, spansOfWriter(doc, rid, from, upTo))
+}
+
+/** Whether one of these events was made without all that lies below a floor. */
+export type FloorCheck = (spans: readonly WireSpan[]) => boolean
+
+/** The floor of a document, for copies that still have the history below it. */
+export function floorOf(doc: Doc): FloorCheck {
+  const { graph } = doc.core.state
+  const counts = doc.settledAt
+  const heads = dotsOf(graph, graph.frontierOf(counts))
+  const countOf = (rid: number): number => counts.get(rid) ?? 0
+  return (spans) => withoutFloor(spans, heads, { floorOf: countOf, nextSeq: countOf }) !== undefined
 }
 
 /** An update with the first of these events: all, or a part that takes at most so many bytes, but at least one. */

@@ -37,6 +37,7 @@ import { LedgerTyping } from './ledger-typing.ts'
 import type { Prepared } from './receive.ts'
 import { maxBeyondEnd, prepare } from './receive.ts'
 import { DocState, shapesOf } from './state.ts'
+import { withoutFloor } from './without-floor.ts'
 
 /** The most events that a document's history may hold for a ledger to take more. */
 export const ledgerEventsMax: number = 2 ** 24
@@ -156,7 +157,7 @@ export class Ledger {
     if (typed !== undefined) return typed
     const prepared = decoding(() => check(update))
     const { spans } = prepared.update
-    const without = this.floored ? this.withoutFloor(spans) : undefined
+    const without = this.floored ? withoutFloor(spans, this.heads, this.counts) : undefined
     if (without !== undefined)
       throw refused(without, 'was made without all that the document has forgotten: make it again')
     const taker = this.forgets ? this.takerOfForgotten(prepared.update) : undefined
@@ -254,22 +255,6 @@ export class Ledger {
     const { counts } = this
     const floors = { get: (rid: number) => counts.floorOf(rid) }
     return takesBackForgotten(update, floors, (rid) => counts.nextSeq(rid))
-  }
-
-  /** The first new event that was made without all that lies below the floor; see `Floor`. */
-  private withoutFloor(spans: readonly WireSpan[]): Dot | undefined {
-    const { counts, heads } = this
-    for (const { rid, seq, length, parents } of spans) {
-      // What lies below the floor is known.
-      const first = Math.max(seq, counts.nextSeq(rid))
-      if (first >= seq + length) continue
-      const own = first === seq ? parents : [{ rid, seq: first - 1 }]
-      const seen =
-        own.some((parent) => parent.seq >= counts.floorOf(parent.rid)) ||
-        heads.every((head) => own.some((parent) => parent.rid === head.rid && parent.seq === head.seq))
-      if (!seen) return { rid, seq: first }
-    }
-    return undefined
   }
 }
 

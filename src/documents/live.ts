@@ -12,6 +12,7 @@ import type {
   DocumentReading,
   DocumentUndo,
   LiveDocument,
+  Presence,
   ReadOptions,
   Receipt,
   RequestOptions,
@@ -29,10 +30,10 @@ import { openState } from './log.ts'
 import type { Beginning, DocumentLog } from './log.ts'
 import { openBytesMax } from './open-changes.ts'
 import { Persistence, within } from './patience.ts'
-import { DocumentPresence } from './presence.ts'
 import { Reading } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
 import type { Rooms } from './rooms/rooms.ts'
+import { Seating } from './seating.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Shelf } from './device/shelf.ts'
 import { FollowedValues } from './values.ts'
@@ -65,8 +66,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private catchingUp: Promise<void> | undefined
   private end: NitroError | undefined
   private closing: Promise<void> | undefined
-  private rooms: Rooms | undefined
-  private shown: DocumentPresence | undefined
+  private readonly seating: Seating
   private alone: Exclusive | undefined
   private readonly keeping: Keeping | undefined
 
@@ -100,6 +100,7 @@ export class Opening extends FollowedValues implements LiveDocument {
       created,
       open,
     )
+    this.seating = new Seating(this.anchoring, parts.rooms)
     const lost = (copy: Doc): void => this.tellGone(copy, goneError())
     this.keeping = shelf?.keep(this.anchoring, ports, parts.isQuiet, lost)
     this.follower = new Follower(log.engine, name, {
@@ -122,22 +123,11 @@ export class Opening extends FollowedValues implements LiveDocument {
     if (initial !== undefined) this.anchoring.fill(initial)
     if (this.reached === 0) this.catchUp()
     else this.follower.follow(this.reached)
-    void this.enterRoom()
+    void this.seating.enter()
   }
 
-  /** If its code can't be loaded, the next connection tries again. */
-  private async enterRoom(): Promise<void> {
-    const rooms = await this.parts.rooms().catch(() => undefined)
-    if (this.anchoring.ended !== undefined) return
-    this.rooms = rooms
-    this.anchoring.sharing ??= rooms?.share(this.anchoring)
-    if (this.shown !== undefined) rooms?.seat(this.parts.name, this.shown)
-  }
-
-  get presence(): DocumentPresence {
-    this.shown ??= new DocumentPresence(this.parts.ports.random)
-    if (!this.isOver) this.rooms?.seat(this.parts.name, this.shown)
-    return this.shown
+  get presence(): Presence {
+    return this.seating.presence
   }
 
   protected get present(): Doc {
@@ -205,13 +195,12 @@ export class Opening extends FollowedValues implements LiveDocument {
   // --- changes of others ---
 
   private merged(updates: readonly Uint8Array[], revision: number): void {
+    if (this.anchoring.sharing?.holdsBack(updates) === true) return this.catchUp()
     try {
       this.anchoring.hear(updates, revision)
     } catch {
       // The copy lacks what they build on: an older state of the device.
-      this.follower.close()
-      this.catchUp()
-      return
+      return this.catchUp()
     }
     this.hasReached(revision)
     this.keeping?.saveLater()
@@ -224,6 +213,7 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   /** Reads what is missing, then follows from there. */
   private catchUp(): void {
+    this.follower.close()
     this.catchingUp ??= this.reading
       .run(() => this.readOn({}))
       .then(
@@ -242,6 +232,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private async readOn(options: ReadOptions): Promise<void> {
     const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
+    if ((await this.anchoring.sharing?.clear(state.revision)) === false) return
     // Our first change has overtaken the answer, which may know of no document yet.
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)
@@ -351,7 +342,7 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   /** The log can be reached again. */
   retryNow(): void {
-    void this.enterRoom()
+    void this.seating.enter()
     this.reading.hurry()
     this.anchoring.sender.hurry()
     this.anchoring.sender.wake()
@@ -379,7 +370,7 @@ export class Opening extends FollowedValues implements LiveDocument {
       await this.inTime(anchoring.drained(), {}).catch(() => undefined)
     this.follower.close()
     this.stop()
-    this.shown?.close()
+    this.seating.close()
     this.reading.hurry()
     await this.keeping?.close()
     closed()

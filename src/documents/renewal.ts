@@ -8,7 +8,7 @@ import type { Anchoring } from './anchoring.ts'
 import { openState } from './log.ts'
 import type { OpenChange, Parcel, Writer } from './open-changes.ts'
 import { giveBack, remake, sameEvents } from './remake.ts'
-import { countOf, isShared, keepShared } from './shared.ts'
+import { countOf, isShared, keepShared, reopen } from './shared.ts'
 
 /** Shared changes whose times are at most so far ahead wait until these have come. */
 const waitedAheadMs = 24 * 3_600_000
@@ -139,6 +139,7 @@ export function renew(
   }
   for (const { receipts } of anchored) for (const receipt of receipts) receipt.settle(state.revision)
   copy.replace(doc, from, patchesBetween)
+  anchoring.sharing?.floor.newWriter(state.revision)
   parts.owner.renewed(state.revision)
   restartJournal(anchoring, replaced)
   copy.tell()
@@ -157,11 +158,14 @@ function restartJournal({ parts: { journal }, changes, writer }: Anchoring, repl
   })
 }
 
-function tellRefused({ parts: { owner } }: Anchoring, old: Doc, change: OpenChange, error: Error): void {
+function tellRefused(anchoring: Anchoring, old: Doc, change: OpenChange, error: Error): void {
+  const { owner } = anchoring.parts
   const { from, upTo, receipts } = change
   const { replica } = change.writer
   for (const receipt of receipts) receipt.fail(error)
   const retry = (): Receipt => {
+    const receipt = isShared(change) ? reopen(anchoring, old, change) : undefined
+    if (receipt !== undefined) return receipt
     const { graph } = old.core.state
     const then = old.at(graph.versionVector([graph.lvOf(replica, upTo - 1)])).fork(replica)
     return owner.change((doc) => redo(then, new Map([[replica, from]]), doc))

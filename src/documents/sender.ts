@@ -180,6 +180,8 @@ export class Sender {
       return true
     } catch (error) {
       if (isNitroError(error, 'Closed')) return this.stop(error)
+      // The log works, and is about to forget what these changes build on.
+      if (isNitroError(error, 'Overloaded') && error.details['reason'] === 'folding') this.askedMs = undefined
       // Anything but a NitroError is a mistake of this program, which no repetition mends.
       if (isNitroError(error) && !refusals.has(error.code)) return false
       this.askedMs = undefined

@@ -8,6 +8,7 @@ import type { Doc } from '../../crdt/document.ts'
 import type { Anchoring } from './anchoring.ts'
 import { newWriter } from './open-changes.ts'
 import type { OpenChange, Writer } from './open-changes.ts'
+import { ChangeReceipt } from './receipt.ts'
 
 export function isShared({ writer, from }: OpenChange): boolean {
   return from < writer.shared
@@ -47,6 +48,23 @@ export function takeShared(
     }
     taken()
   })
+}
+
+/** Tries a refused change of `old` once more under its name; undefined if the copy has it, or can't take it. */
+export function reopen(anchoring: Anchoring, old: Doc, change: OpenChange): ChangeReceipt | undefined {
+  const { copy, changes, parts, sender, ended } = anchoring
+  const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
+  if (kept === undefined) return undefined
+  const receipt = new ChangeReceipt(() => sender.hasten())
+  const writer = changes.writers().find(({ replica }) => replica === kept.writer.replica) ?? kept.writer
+  copy.take([kept.update], 'local', () => {
+    markShared(writer, kept.upTo)
+    changes.add({ ...kept, writer, receipts: [receipt] })
+    parts.journal?.replaces(writer.replica)
+    parts.journal?.addShared(kept.update)
+  })
+  sender.wake()
+  return receipt
 }
 
 /** A change that stays as it is in another copy. */

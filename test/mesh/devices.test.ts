@@ -85,21 +85,62 @@ test('a device that never meets the log follows it through another one, also whe
   expect([b.text, shed.log.value('n'), a.refused, b.refused]).toEqual([a.text, { body: a.text }, [], []])
 })
 
-test('shared changes behind a refused one are not made again, since another device may bring them all', async () => {
+test('what a device makes again is never there twice for another one, although that has moved it', async () => {
   const { shed, time, a, b, take } = await pair()
-  await take(a, '1')
-  await take(a, '2')
-  const denied = new NitroError('PermissionDenied', 'no role')
-  shed.log.refusals.push(denied, denied)
-  a.online()
-  await time.pass(3_000)
-  expect(a.text).toBe('')
-  const told = { error: { code: 'PermissionDenied', executed: 'maybe' } }
-  expect(a.refused).toMatchObject([told, told])
-  b.online()
-  await time.pass(3_000)
-  expect([shed.log.value('n'), a.text]).toEqual([{ body: '12' }, '12'])
+  const c = await shed.device('c')
+  for (const host of ['a', 'b']) shed.network.partition('c', host)
+  c.online()
+  await take(c, 'forgotten')
+  shed.forget()
+  a.note.change((doc) => {
+    doc.movableList('tasks').insert(0, ['x', 'y'])
+    for (const name of ['x', 'y']) doc.tree('tree').create(undefined, 0, name)
+  })
+  await time.pass(20)
+  b.note.change((doc) => {
+    doc.movableList('tasks').move(0, 1)
+    const [x, y] = doc.tree('tree').children() as [string, string]
+    doc.tree('tree').move(x, y)
+  })
+  for (const device of [a, b]) device.online()
+  await time.pass(5_000)
+  expect([b.note.movableList('tasks').values(), b.note.tree('tree').children().length]).toEqual([['x', 'y'], 2])
 })
+
+test('a copy that does not know of a floor never shows a void change beside what has become of it', async () => {
+  const { shed, time, a, b, take } = await pair()
+  a.online()
+  await take(a, '1')
+  await time.pass(2_000)
+  await take(a, '2')
+  await take(b, 'b')
+  const seen = new Set([a.text.length])
+  a.note.on('change', () => seen.add(a.text.length))
+  shed.forget()
+  b.online()
+  await time.pass(5_000)
+  expect([Math.max(...seen), a.text.length, b.text]).toEqual([3, 3, a.text])
+})
+
+test.each([false, true])(
+  'refused shared changes are there once when another device brings them; retried: %s',
+  async (isRetried) => {
+    const { shed, time, a, b, take } = await pair()
+    await take(a, '1')
+    await take(a, '2')
+    const denied = new NitroError('PermissionDenied', 'no role')
+    shed.log.refusals.push(denied, denied)
+    a.online()
+    await time.pass(3_000)
+    expect(a.text).toBe('')
+    const told = { error: { code: 'PermissionDenied', executed: 'maybe' } }
+    expect(a.refused).toMatchObject([told, told])
+    if (isRetried) await time.until(Promise.all(a.refused.map(({ retry }) => retry().anchored())))
+    b.online()
+    await time.pass(3_000)
+    expect([shed.log.value('n'), a.text]).toEqual([{ body: '12' }, '12'])
+  },
+)
 
 test('shared changes of a clock that is an hour ahead wait under their names', async () => {
   const { shed, time, a, b, take } = await pair()

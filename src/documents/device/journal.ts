@@ -77,6 +77,12 @@ export class Journal {
     void this.flush()
   }
 
+  /** Keeps changes that other processes have, too. */
+  addShared(update: Uint8Array): void {
+    void this.share()
+    this.add(update)
+  }
+
   /** Keeps a document on which the changes build, whatever becomes of the record. */
   keepPast(document: Uint8Array): void {
     const out = new ByteWriter(document.length + 16)

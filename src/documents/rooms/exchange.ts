@@ -2,7 +2,7 @@
  * An opening at one relay. When the log is late, it offers its latest events; whoever lacks one asks with its version and gets the rest.
  * Further changes then go to the whole room as they are made. In a mesh it always offers, since some have no way to the log.
  */
-import { emptyBytes, isNitroError } from '../../../base/index.ts'
+import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import { hasPastOf, headsOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/again.ts'
 import type { Doc } from '../../../crdt/document.ts'
 import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
@@ -13,6 +13,7 @@ import { openBytesMax } from '../open-changes.ts'
 import { renew } from '../renewal.ts'
 import { countOf, takeShared } from '../shared.ts'
 import { Asking } from './asking.ts'
+import type { LogFloor } from './floor.ts'
 import type { Lobby, Seat } from './lobby.ts'
 import { documentMessage, headsMax, seatState } from './messages.ts'
 import type { DocumentMessage } from './messages.ts'
@@ -25,7 +26,10 @@ const roundTripMaxMs = 500
 const outageMs = 2_000
 const offerGapMs = 500
 
+type Update = Extract<DocumentMessage, { type: 'update' }>
+
 export interface ExchangeOwner {
+  readonly floor: LogFloor
   /** Whether the open changes may leave; if not, {@link Exchange.look} follows when they may. */
   release(): boolean
   look(): void
@@ -42,6 +46,8 @@ export class Exchange {
   private readonly offering: Throttle
   private isOffering = false
   private isAsked = false
+  /** Of updates that wait until the floor is read. */
+  private waitingBytes = 0
   /** The copy, and how many of its events there were when the room was last told. */
   private told: { readonly doc: Doc; readonly events: number }
 
@@ -74,8 +80,10 @@ export class Exchange {
     return theirs === 0 || theirs === created || (created === 0 && theirs > certain)
   }
 
+  /** Whether this opening has a say in how the document begins, which it loses when another one sends its changes. */
   private get isFilling(): boolean {
-    return this.anchoring.changes.all[0]?.isInitial === true
+    const { changes, created, parts } = this.anchoring
+    return changes.all[0]?.isInitial === true || (!this.isMesh && created === 0 && parts.lease !== 0)
   }
 
   /**
@@ -119,12 +127,12 @@ export class Exchange {
     const spans = [...graph.spans(Math.max(events, graph.lvOf(replica, anchored)), graph.length)]
     const first = spans.findIndex(({ rid }) => rid === replica)
     this.told = { doc, events: graph.length }
-    if (first < 0) return
-    this.send('', {
-      type: 'update',
-      ...this.about,
-      bytes: updateOfSpans(doc, spans.slice(first), documentLimits.updateBytes),
-    })
+    if (first >= 0) this.sendUpdate('', spans.slice(first))
+  }
+
+  private sendUpdate(to: string, spans: Parameters<typeof updateOfSpans>[1]): void {
+    const bytes = updateOfSpans(this.anchoring.copy.doc, spans, documentLimits.updateBytes)
+    this.send(to, { type: 'update', ...this.about, floorAt: this.owner.floor.dueAt, bytes })
   }
 
   private send(to: string, message: DocumentMessage): void {
@@ -139,6 +147,27 @@ export class Exchange {
     // The relay has checked the right to write only for what calls itself a change.
     if (!isChange) return
     if (message.type === 'whole') return this.takeWhole(from, message)
+    if (this.knowsFloorFor(message)) return this.hearUpdate(from, to, message)
+    if (this.waitingBytes > toldBytesMax) return
+    this.waitingBytes += bytes.length
+    const goOn = (): void => {
+      this.waitingBytes -= bytes.length
+      if (this.anchoring.ended === undefined && this.isOurs(message.created) && this.knowsFloorFor(message))
+        this.hearUpdate(from, to, message)
+    }
+    void this.owner.floor.read().then(goOn, goOn)
+  }
+
+  private get isOffline(): boolean {
+    return this.anchoring.parts.ports.network?.isUp() === false
+  }
+
+  private knowsFloorFor({ floorAt }: Update): boolean {
+    const { floor } = this.owner
+    return this.isOffline || floor.isClear(Math.max(floor.dueAt, floorAt))
+  }
+
+  private hearUpdate(from: string, to: string, message: Update): void {
     try {
       if (this.take(message) && to !== '') this.asking.helped(from)
     } catch (error) {
@@ -161,47 +190,48 @@ export class Exchange {
       const length = Math.min(span.length, (ends.get(span.rid) ?? Infinity) - span.seq)
       return length > 0 ? { ...span, length } : []
     })
-    if (spans.length > 0)
-      this.send(to, {
-        type: 'update',
-        ...this.about,
-        bytes: updateOfSpans(copy.doc, spans, documentLimits.updateBytes),
-      })
+    if (spans.length > 0) this.sendUpdate(to, spans)
   }
 
   /** Whether an update was new. One that comes too early is dropped: its sender's offer follows. Throws as `Doc.apply`. */
-  private take({ created, bytes }: DocumentMessage & { type: 'update' }): boolean {
+  private take({ created, floorAt, bytes }: Update): boolean {
     const { anchoring } = this
     const { copy, changes, barred, parts } = anchoring
     const { doc } = copy
     if (changes.bytes >= openBytesMax || (this.isFilling && !(this.isLate && this.owner.release()))) return false
     const spans = spansIn(bytes)
+    if (this.owner.floor.voids(spans))
+      throw new NitroError('HistoryCompacted', 'the log has forgotten what it builds on')
     const writers = spans.filter(({ rid, seq, length }) => seq + length > countOf(doc, rid)).map(({ rid }) => rid)
     const isBarred = (writer: number): boolean => writer === doc.replica || barred.get(writer) === countOf(doc, writer)
     if (writers.length === 0 || writers.some(isBarred) || !hasPastOf(doc, spans)) return false
     takeShared(anchoring, [bytes], 'remote', () => {
       anchoring.created ||= created
-      void parts.journal?.share()
-      parts.journal?.add(bytes)
+      parts.journal?.addShared(bytes)
+      this.owner.floor.newWriter(floorAt)
       this.owner.taken()
     })
     return true
   }
 
   private sendWhole(to: string, theirRevision: number): void {
-    const { copy, changes, certain } = this.anchoring
-    if (this.seat.kind === 'member' || certain <= theirRevision) return
-    this.send(to, { type: 'whole', ...this.about, bytes: copy.doc.at(changes.anchoredVersion(copy.doc)).encode() })
+    const { copy, changes } = this.anchoring
+    const send = ({ doc, ...about }: typeof this.about & { readonly doc: Doc }): void => {
+      if (about.revision > theirRevision) this.send(to, { type: 'whole', ...about, bytes: doc.encode() })
+    }
+    if (this.seat.kind === 'member') return
+    if (this.isOffline) send({ ...this.about, doc: copy.doc.at(changes.anchoredVersion(copy.doc)) })
+    else void this.owner.floor.read().then(send, () => undefined)
   }
 
   /** Whoever can reach the log reads it there. */
   private takeWhole(from: string, { created, revision, bytes }: DocumentMessage & { type: 'whole' }): void {
     const { anchoring } = this
-    const { ports, owner } = anchoring.parts
+    const { owner } = anchoring.parts
     const base = { kind: documentKinds.nitro, upTo: revision, document: bytes }
     const run = (): void => {
       const isNewer = created !== 0 && this.isOurs(created) && revision > owner.revision()
-      if (!isNewer || anchoring.ended !== undefined || ports.network?.isUp() !== false) return
+      if (!isNewer || anchoring.ended !== undefined || !this.isOffline) return
       unlessDamaged(() => renew(anchoring, { created, revision, base, updates: [] }))
       this.asking.helped(from)
     }

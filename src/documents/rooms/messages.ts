@@ -18,7 +18,8 @@ const about = { created: uint, revision: uint }
 
 export const documentMessage = oneOf({
   ask: { ...about, version: list(count, 100_000) },
-  update: { ...about, bytes: blob(toldBytesMax) },
+  /** The log's floor is to be read at `floorAt` or later, see `floor.ts`. */
+  update: { ...about, floorAt: uint, bytes: blob(toldBytesMax) },
   /** What the log had at that revision, for a copy to which no update leads. */
   whole: { ...about, bytes: blob(toldBytesMax) },
 })

@@ -6,12 +6,14 @@ import type { Version } from '../../../crdt/document.ts'
 import type { Anchoring } from '../anchoring.ts'
 import { countOf, markShared } from '../shared.ts'
 import { Exchange, lateMs } from './exchange.ts'
+import { LogFloor } from './floor.ts'
 import type { Lobby } from './lobby.ts'
 
 /** Others' changes are left to their writers for at least so long, or all readers would send them. */
 const carryMs = 1_000
 
 export class Sharing {
+  readonly floor: LogFloor
   private readonly anchoring: Anchoring
   private readonly exchanges: readonly Exchange[]
   private looking: Timer | undefined
@@ -21,7 +23,8 @@ export class Sharing {
   constructor(anchoring: Anchoring, lobbies: readonly Lobby[]) {
     this.anchoring = anchoring
     const id = lobbies.length === 0 ? '' : hex(anchoring.parts.ports.random.bytes(8))
-    const owner = { release: () => this.release(), look: () => this.look(), taken: () => this.taken() }
+    const floor = (this.floor = new LogFloor(anchoring))
+    const owner = { floor, release: () => this.release(), look: () => this.look(), taken: () => this.taken() }
     this.exchanges = lobbies.map((lobby) => new Exchange(anchoring, lobby, id, owner))
     this.look()
   }
@@ -75,9 +78,30 @@ export class Sharing {
     })
   }
 
+  private get hasForeign(): boolean {
+    return this.anchoring.changes.writers().some(({ isForeign }) => isForeign)
+  }
+
+  private hasNewWriter(updates: readonly Uint8Array[]): boolean {
+    return updates.some((update) => spansIn(update).some(({ rid }) => countOf(this.anchoring.copy.doc, rid) === 0))
+  }
+
+  /** Whether updates of the log must wait for {@link clear}. */
+  holdsBack(updates: readonly Uint8Array[]): boolean {
+    return this.hasForeign && this.hasNewWriter(updates)
+  }
+
+  /** Whether the copy may take what the log had at a revision. If not, it is about to be renewed. */
+  async clear(revision: number): Promise<boolean> {
+    if (!this.hasForeign) return true
+    await this.floor.read()
+    return this.floor.isClear(revision)
+  }
+
   /** The log has these updates by this revision, whoever has sent them. */
   heard(updates: readonly Uint8Array[], revision: number): void {
     if (this.exchanges.some(({ isMesh }) => isMesh)) this.lookLater()
+    if (this.hasNewWriter(updates)) this.floor.newWriter(revision)
     if (!this.anchoring.changes.isShared) return
     const version = new Map<number, number>()
     for (const { rid, seq, length } of updates.flatMap(spansIn))

@@ -1,6 +1,6 @@
 /** The climates in which apps and devices meet trouble. */
 import type { Knobs } from '../../../src/testing/knobs.ts'
-import { steady } from './weather.ts'
+import { only, steady } from './weather.ts'
 
 /** Apps or devices do the work, and little happens to nodes. */
 const guests: Partial<Knobs> = {
@@ -45,5 +45,11 @@ export const guestClimates = {
     delayMs: [30, 90],
     devicePauseMs: [100, 600],
     deviceWeights: { 'device asleep': 0.5, 'device restart': 1, 'device pause': 0, 'device without its disk': 0 },
+  },
+  /** The same while the log is often late, so that devices share their changes through the members. */
+  outages: {
+    ...devices,
+    pauseMs: [300, 1_500],
+    weights: only({ kill: 1, pause: 1, pair: 1, split: 1, 'slow route': 0.5 }),
   },
 } satisfies Record<string, Partial<Knobs>>
