@@ -30,6 +30,8 @@ interface Origin {
   readonly kept: Map<number, Rumor>
   /** When long ones were asked for. */
   readonly wanted: Map<number, number>
+  /** Who has offered those that have not come yet, and since when. */
+  readonly offers: Map<number, { readonly sinceMs: number; readonly senders: string[] }>
   latestMs: number
 }
 
@@ -69,7 +71,7 @@ export class Rumors {
   private originOf(id: string): Origin | undefined {
     if (!this.origins.has(id) && this.origins.size < originsMax) {
       const latestMs = this.parts.clock.monotonicMs() - keptMs
-      this.origins.set(id, { id, next: 0, floor: 0, kept: new Map(), wanted: new Map(), latestMs })
+      this.origins.set(id, { id, next: 0, floor: 0, kept: new Map(), wanted: new Map(), offers: new Map(), latestMs })
     }
     return this.origins.get(id)
   }
@@ -93,11 +95,15 @@ export class Rumors {
     const known = origin.kept.get(number)
     if (known?.senders.includes(from) === false) known.senders.push(from)
     if (known === undefined && number >= origin.next) {
+      const offer = origin.offers.get(number) ?? { sinceMs: nowMs, senders: [] }
+      if (!offer.senders.includes(from)) offer.senders.push(from)
       if (message.type === 'rumor') {
+        origin.offers.delete(number)
         const { topic, payload, ageMs } = message
         this.makeRoom(payload, nowMs)
-        this.keep({ origin, number, topic, payload, bornMs: nowMs - ageMs, senders: [from] })
+        this.keep({ origin, number, topic, payload, bornMs: nowMs - ageMs, senders: offer.senders })
       } else if (!origin.wanted.has(number)) {
+        origin.offers.set(number, offer)
         origin.wanted.set(number, nowMs)
         this.parts.neighbours.send(from, { type: 'want', origin: origin.id, number })
       }
@@ -193,6 +199,8 @@ export class Rumors {
   repair(to: string, theirs: ReadonlyMap<string, number>): void {
     let bytes = 0
     for (const { id, next, floor, kept } of this.origins.values()) {
+      // Its summary may be older than its messages that have come by other ways.
+      if (id === to) continue
       for (let number = Math.max(floor, theirs.get(id) ?? 0); number < next && bytes < repairBytesMax; number++) {
         const rumor = kept.get(number) as Rumor
         bytes += overheadBytes + rumor.payload.length
@@ -204,12 +212,13 @@ export class Rumors {
   tick(): void {
     const nowMs = this.parts.clock.monotonicMs()
     for (const origin of this.origins.values()) {
-      const { kept, wanted } = origin
+      const { kept, wanted, offers } = origin
       for (const rumor of kept.values()) {
         if (nowMs - rumor.bornMs < keptMs) break
         this.drop(rumor)
       }
       for (const [number, askedMs] of wanted) if (nowMs - askedMs >= flightMs) wanted.delete(number)
+      for (const [number, { sinceMs }] of offers) if (nowMs - sinceMs >= keptMs) offers.delete(number)
       if (origin !== this.own && kept.size === 0 && nowMs - origin.latestMs > rememberedMs)
         this.origins.delete(origin.id)
     }
