@@ -182,7 +182,7 @@ export class Gossip {
       this.unlink(id)
       neighbours.all.set(id, neighbour)
       this.probes.add(id)
-      members.announce()
+      members.relinked()
       neighbours.send(id, members.own)
       neighbours.send(id, this.summary())
       this.meet(id)
@@ -208,7 +208,7 @@ export class Gossip {
     this.neighbours.all.delete(id)
     neighbour.wire.close(error)
     this.probes.remove(id)
-    this.members.announce()
+    this.members.relinked()
     for (const protocol of this.protocols.values()) protocol.part(id)
   }
 

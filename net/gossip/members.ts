@@ -15,6 +15,8 @@ export const tickMs = 500
 const suspicionTicks: readonly number[] = [20, 16, 14, 12]
 /** For how long old news of a dead member can't revive it, and its address is tried. */
 const rememberedTicks = 3_600_000 / tickMs
+/** With more members, changes of links wait for the next tick, since each card crosses every link of the mesh. */
+const fewMembers = 16
 
 export type Card = MessageOf<'alive'>
 
@@ -49,6 +51,7 @@ export class Members {
   /** Rises whenever a card or a suspicion comes or goes. */
   changes = 0
   private ticks = 0
+  private isCardStale = false
   /** Cards that are to be passed on, and who has them. */
   private readonly news = new Map<string, Set<string>>()
   private readonly neighbours: Neighbours
@@ -69,8 +72,15 @@ export class Members {
     this.changes++
   }
 
+  /** A link has come or gone. */
+  relinked(): void {
+    if (this.living.size > fewMembers) this.isCardStale = true
+    else this.announce()
+  }
+
   /** Tells everybody that this member lives, and which links it has. */
   announce(above: number = this.own.version): void {
+    this.isCardStale = false
     this.own = { ...this.own, version: above + 1, links: [...this.neighbours.all.keys()] }
     this.spread(this.own, this.own.id)
   }
@@ -143,6 +153,7 @@ export class Members {
 
   tick(): void {
     this.ticks++
+    if (this.isCardStale) this.announce()
     for (const [id, suspicion] of this.suspicions) {
       if (++suspicion.ticks > (suspicionTicks[suspicion.by.size - 1] as number))
         this.bury(this.living.get(id) as Card, true)

@@ -1,13 +1,21 @@
 /** What the members of a mesh say to each other. A frame is messages, one after the other, and their checksum of 32 bits. */
 import { ByteReader, checksum32 } from '../../base/index.ts'
 import { meshLimits, overheadBytes, toldBytesMax } from './limits.ts'
-import { blob, list, oneOf, record, uint, unlessDamaged, words } from './shapes.ts'
-import type { Shaped } from './shapes.ts'
+import { atMost, blob, list, oneOf, record, uint, unlessDamaged, words } from './shapes.ts'
+import type { Shape, Shaped } from './shapes.ts'
 
 /** The members whose messages are told apart, those that have gone included. */
 export const originsMax: number = 4 * meshLimits.members
 
-const id = words(16)
+/** Cards are mostly ids, and a decoder of UTF-8 takes longer to call than an id takes to read. */
+const id: Shape<string> = {
+  write: (out, value) => out.latin1(value),
+  read(from) {
+    const codes: number[] = []
+    for (let left = atMost(from.uint(), 16); left > 0; left--) codes.push(atMost(from.u8(), 0x7f))
+    return String.fromCharCode(...codes)
+  },
+}
 const protocol = words(meshLimits.name + 16)
 /** A message of a room fits, with the room's name. */
 const payload = blob(toldBytesMax + 16 * 1024)

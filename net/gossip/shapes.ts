@@ -14,7 +14,7 @@ type Tagged<Kinds extends Record<string, Fields>> = {
   [Type in keyof Kinds]: { readonly type: Type } & Filled<Kinds[Type]>
 }[keyof Kinds]
 
-function atMost(count: number, most: number): number {
+export function atMost(count: number, most: number): number {
   if (count > most) throw new NitroError('MalformedFrame', `${count} where ${most} is the most`)
   return count
 }
@@ -55,7 +55,11 @@ export function list<T>(item: Shape<T>, lengthMax: number): Shape<readonly T[]> 
       out.uint(values.length)
       for (const value of values) item.write(out, value)
     },
-    read: (from) => Array.from({ length: atMost(from.uint(), lengthMax) }, () => item.read(from)),
+    read(from) {
+      const values: T[] = []
+      for (let left = atMost(from.uint(), lengthMax); left > 0; left--) values.push(item.read(from))
+      return values
+    },
   }
 }
 
