@@ -54,7 +54,7 @@ const allowed: Readonly<Record<string, string>> = {
     'pino prom-client picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
-    'src/replica src/node src/server src/service src/runner',
+    'src/replica src/node src/server src/service src/runner src/mesh',
   'src/cli':
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/replica src/node src/entry src/server src/service src/runner src/gateway/http src/testing ' +

@@ -1,0 +1,45 @@
+/** Members of a mesh under virtual time, for tests of protocols. */
+import { MemoryNetwork } from '../../net/index.ts'
+import type { Mesh, MeshOptions } from '../mesh/index.ts'
+import { VirtualProcess } from './process.ts'
+import { SeededRandom } from './random.ts'
+import { Trace } from './trace.ts'
+import { VirtualTime } from './virtual-time.ts'
+
+/** What {@link virtualMesh} returns. */
+export interface VirtualMesh {
+  /** Delays and partitions, by the names of hosts. */
+  readonly network: MemoryNetwork
+  /** Starts a member, in place of any on that host. It joins through the first three hosts. Throws what `openMesh` throws. */
+  open(host: string, options?: Pick<MeshOptions, 'protocols' | 'logger' | 'metrics'>): Promise<Mesh>
+  /** Ends a member without a goodbye. */
+  kill(host: string): void
+  /** Lets so many virtual milliseconds pass. */
+  run(ms: number): Promise<void>
+}
+
+/** An empty mesh. The same seed gives the same run. */
+export function virtualMesh({ seed = 0 }: { readonly seed?: number } = {}): VirtualMesh {
+  const random = new SeededRandom(seed)
+  const time = new VirtualTime(random.split('time'), new Trace())
+  const network = new MemoryNetwork({ ...new VirtualProcess('network', time).begin(), random })
+  const hosts = new Map<string, VirtualProcess>()
+  const kill = (host: string): void => {
+    hosts.get(host)?.end()
+    network.killHost(host)
+  }
+  return {
+    network,
+    kill,
+    async open(host, options) {
+      const { openMesh } = await import('../mesh/index.ts')
+      if (hosts.has(host)) kill(host)
+      const member = new VirtualProcess(host, time)
+      const join = [...hosts.set(host, member).keys()].slice(0, 3).map((one) => `${one}:1`)
+      const { clock, scheduler } = member.begin()
+      const ports = { clock, scheduler, random, transport: network.transport(host) }
+      return openMesh({ name: 'virtual', label: host, listen: `${host}:1`, join, ports, ...options })
+    },
+    run: async (ms) => void (await time.run(time.nowMs + ms)),
+  }
+}
