@@ -8,6 +8,7 @@ import { liars } from './liars.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
 import { members } from './members.ts'
+import { mesh } from './mesh.ts'
 import { modules } from './modules.ts'
 import type { Mutant } from './mutant.ts'
 import { reads } from './reads.ts'
@@ -41,6 +42,7 @@ export const mutants: readonly Mutant[] = [
   ...runners,
   ...draws,
   ...modules,
+  ...mesh,
   ...liars,
   ...states,
 ]

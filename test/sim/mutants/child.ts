@@ -5,6 +5,7 @@
 import { openNode } from '../../../src/node/index.ts'
 import { simulate } from '../../../src/testing/simulation.ts'
 import type { SimulationOptions } from '../../../src/testing/simulation.ts'
+import { simulateMesh } from '../mesh/runs.ts'
 import { climates } from './climates.ts'
 import type { Climate } from './climates.ts'
 import { usersUnderFaults } from './users.ts'
@@ -16,6 +17,7 @@ const earlier: NonNullable<SimulationOptions['older']> = {
 }
 
 async function run(climate: Climate, seed: number): Promise<readonly string[]> {
+  if (climate === 'mesh') return (await simulateMesh(seed)).violations
   if (climate === 'users') return usersUnderFaults(seed)
   const options = climate === 'upgrade' ? { older: earlier } : {}
   return (await simulate(seed, { knobs: climates[climate], ...options })).violations

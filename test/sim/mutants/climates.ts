@@ -358,4 +358,4 @@ export const climates = {
 } satisfies Readonly<Record<string, Partial<Knobs>>>
 
 /** The name of a climate. */
-export type Climate = keyof typeof climates
+export type Climate = keyof typeof climates | 'mesh'

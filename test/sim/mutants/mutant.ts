@@ -1,5 +1,6 @@
 /** A deliberately broken variant of the product: what is changed, why that is wrong, and which promise it breaks. */
 import type { Property } from '../../../src/testing/checkers/checker.ts'
+import type { MeshProperty } from '../mesh/checks.ts'
 import type { Climate } from './climates.ts'
 
 /** One replacement in one file. */
@@ -20,7 +21,7 @@ export interface Mutant {
   readonly climate: Climate
   readonly patches: readonly Patch[]
   /** The promises it breaks: the mutant is caught when a checker of one of them says so. */
-  readonly breaks: readonly Property[]
+  readonly breaks: readonly (Property | MeshProperty)[]
   /** Promises that hold all the same, because something else of the product stands behind them. */
   readonly keeps?: readonly Property[]
 }

@@ -8,15 +8,16 @@
  * The first replays one run with a timeline. The second runs fresh seeds, with `--found` after those that once found a bug,
  * prints what they reached, and ends with `N passed, N failed`; with a file it can be broken off and goes on where it was.
  * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`). With `--draws` every seed draws,
- * and with `--modules` every seed deploys and calls modules.
+ * and with `--modules` every seed deploys and calls modules. With `--mesh` every seed runs a mesh, and no cluster.
  */
-import type { Knobs, SimulationOptions } from '../../../src/testing/index.ts'
+import type { Knobs } from '../../../src/testing/index.ts'
 import { climates } from '../mutants/climates.ts'
 import { foundBugs } from '../regressions/seeds.ts'
 import { many } from './many.ts'
 import { olderRelease } from './older.ts'
 import { replay } from './replay.ts'
 import { work } from './worker.ts'
+import type { SeedOptions } from './worker.ts'
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 
 const { values } = scriptArgs('test/sim/run/main.ts', {
@@ -38,6 +39,7 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     older: { type: 'boolean', default: false },
     draws: { type: 'boolean', default: false },
     modules: { type: 'boolean', default: false },
+    mesh: { type: 'boolean', default: false },
     worker: { type: 'boolean', default: false },
   },
 })
@@ -56,7 +58,7 @@ function climateOf(name: string | undefined): Partial<Knobs> {
   return climate
 }
 
-const options: SimulationOptions = {
+const cluster: SeedOptions = {
   ...(values.older ? { older: await olderRelease() } : {}),
   ...(values.only === undefined ? {} : { only: new Set(values.only.split(',').map(Number)) }),
   knobs: {
@@ -67,11 +69,23 @@ const options: SimulationOptions = {
     ...(JSON.parse(values.knobs ?? '{}') as Partial<Knobs>),
   },
 }
+const isPlain = !values.older && Object.keys(cluster.knobs ?? {}).length === 0
+const options: SeedOptions = values.mesh ? { meshes: 'only' } : isPlain ? { ...cluster, meshes: 'some' } : cluster
 const seed = number(values.seed)
 if (values.worker) {
   work(options)
+} else if (seed !== undefined && values.mesh) {
+  process.exitCode = await many({
+    runs: 1,
+    minutes: undefined,
+    jobs: 1,
+    from: seed,
+    out: undefined,
+    known: [],
+    options,
+  })
 } else if (seed !== undefined) {
-  process.exitCode = await replay(seed, options, values)
+  process.exitCode = await replay(seed, cluster, values)
 } else if (values.runs !== undefined || values.minutes !== undefined) {
   process.exitCode = await many({
     runs: number(values.runs),

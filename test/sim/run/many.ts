@@ -1,10 +1,10 @@
 /** Many fresh seeds, in this process or in several, with a line of progress. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
-import type { SimulationOptions } from '../../../src/testing/index.ts'
+import { meshEvidence } from '../mesh/evidence.ts'
 import { Results } from './results.ts'
 import { runSeed } from './worker.ts'
-import type { SeedResult } from './worker.ts'
+import type { SeedOptions, SeedResult } from './worker.ts'
 
 /** What to run. */
 export interface ManyOptions {
@@ -18,7 +18,7 @@ export interface ManyOptions {
   readonly out: string | undefined
   /** Before the fresh ones: seeds that must pass, whatever they meet today. */
   readonly known: readonly number[]
-  readonly options: SimulationOptions
+  readonly options: SeedOptions
 }
 
 const progressEveryMs = process.stdout.isTTY ? 2_000 : 30_000
@@ -43,7 +43,7 @@ export async function many(options: ManyOptions): Promise<number> {
   } finally {
     clearInterval(progress)
   }
-  return conclude(results, lineOf(results, runs, startedMs, before))
+  return conclude(results, lineOf(results, runs, startedMs, before), options.options.meshes !== 'only')
 }
 
 /** Seeds that were not run yet. */
@@ -59,9 +59,10 @@ function* seedsOf(options: ManyOptions, results: Results, endsMs: number): Gener
 async function feed(
   seeds: Generator<number>,
   take: (result: SeedResult) => void,
-  { older, knobs = {} }: SimulationOptions,
+  { older, knobs = {}, meshes }: SeedOptions,
 ): Promise<void> {
   const args = ['--worker', '--knobs', JSON.stringify(knobs), ...(older === undefined ? [] : ['--older'])]
+  if (meshes === 'only') args.push('--mesh')
   let child: ChildProcess | undefined
   for (let next = seeds.next(); next.done !== true; next = seeds.next()) {
     child ??= fork(process.argv[1] as string, args)
@@ -103,18 +104,19 @@ function lineOf(
   return `${done}${of} runs, ${results.failed.length} failed; ${rate} runs/s, ${real}x real time, ${cpu}x per core`
 }
 
-function conclude(results: Results, line: string): number {
+function conclude(results: Results, line: string, hasClusters: boolean): number {
   const { done, failed, operations, answers, cpuMs } = results
-  for (const row of results.table()) print(row)
+  if (hasClusters) for (const row of results.table()) print(row)
+  for (const row of meshEvidence(results.meshes)) print(row)
   print(line)
   const rate = ((100 * answers) / Math.max(1, operations)).toFixed(1)
   print(`seeds ${results.from} to ${Math.max(...done)}, ${(cpuMs / 3_600_000).toFixed(2)} CPU hours`)
-  print(`${answers} of ${operations} operations answered (${rate} %)`)
+  if (hasClusters) print(`${answers} of ${operations} operations answered (${rate} %)`)
   print(`hash of all runs: ${results.hash()}`)
   // Once more, since what they were printed between may be long.
   for (const { seed, violations } of failed) print(`seed ${seed} FAILED ${violations[0]?.split('\n')[0] ?? ''}`)
   if (failed.length > 0) print(`failing seeds: ${failed.map(({ seed }) => seed).join(' ')}`)
-  const shortcomings = results.shortcomings()
+  const shortcomings = hasClusters ? results.shortcomings() : []
   for (const one of shortcomings) print(one)
   print(`${done.size - failed.length} passed, ${failed.length + (shortcomings.length > 0 ? 1 : 0)} failed`)
   return failed.length + shortcomings.length === 0 ? 0 : 1

@@ -9,6 +9,7 @@ import {
   rowsOf,
   successRateMin,
 } from '../../../src/testing/index.ts'
+import type { MeshFacts } from '../mesh/runs.ts'
 import type { SeedResult } from './worker.ts'
 
 interface Header {
@@ -23,6 +24,7 @@ type Line = Omit<SeedResult, 'coverage'> & { readonly counts: readonly number[] 
 export class Results {
   readonly from: number
   readonly done = new Set<number>()
+  readonly meshes: MeshFacts[] = []
   readonly failed: SeedResult[] = []
   readonly coverage = new Coverage()
   virtualMs = 0
@@ -60,6 +62,7 @@ export class Results {
   }
 
   private sum(result: SeedResult): void {
+    if (result.mesh !== undefined) this.meshes.push(result.mesh)
     this.done.add(result.seed)
     this.hashes.set(result.seed, result.hash)
     this.virtualMs += result.virtualMs
