@@ -81,6 +81,19 @@ export const documents: readonly Mutant[] = [
     breaks: ['changes count once'],
   },
   {
+    name: 'redone-by-two',
+    why: 'a device makes again what another one has shared with it, and so does that one',
+    climate: 'outages',
+    patches: [
+      {
+        file: 'src/documents/renewal.ts',
+        find: '!kept.has(change) && !change.writer.isForeign)\n',
+        replace: '!kept.has(change))\n',
+      },
+    ],
+    breaks: ['changes count once'],
+  },
+  {
     name: 'takes-an-unknown-past',
     why: 'the log takes an update that builds on events which it does not have, and nobody can open the document',
     climate: 'documents',
