@@ -182,6 +182,8 @@ export class Gossip {
       this.unlink(id)
       neighbours.all.set(id, neighbour)
       this.probes.add(id)
+      // Its card must count even if it is an old one, for its protocols may speak right behind it.
+      members.graves.delete(id)
       members.relinked()
       neighbours.send(id, members.own)
       neighbours.send(id, this.summary())
