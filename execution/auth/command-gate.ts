@@ -140,6 +140,7 @@ export class CommandGate {
   /** A document counts as the key of its name. Folds come from the leader, as commands of the system program. */
   private documents(caller: KnownCaller, method: number, reader: ByteReader): void {
     if (method === documentMethods.fold) return
+    if (method >= documentMethods.append) return this.gate.key(caller, 'write', reader.latin1())
     if (method !== documentMethods.merge) return this.gate.key(caller, 'write', latin1(decodeDocumentKey(reader)))
     const { key, lease } = decodeMergeArgs(reader)
     this.gate.key(caller, 'write', latin1(key))

@@ -8,6 +8,7 @@
  * (`loader.ts`).
  *
  *   base     create: its identity; version: the revision up to which updates are in it
+ *   update   version: the kind of its document
  *   hold     create: that of its document
  */
 import { emptyBytes, latin1 } from '../../base/index.ts'
@@ -45,6 +46,8 @@ export interface Tail {
 export interface DocumentHead {
   readonly name: string
   readonly base: KeyEntry
+  /** One of `documentKinds`. */
+  readonly kind: number
   readonly created: number
   /** The revision up to which updates are in the base. */
   readonly upTo: number
@@ -63,6 +66,8 @@ export class Documents {
   readonly kept: KeptRevisions = new KeptRevisions(documentLimits.historyRevisions)
   /** By the key of the base. */
   readonly tails = new Map<string, Tail>()
+  /** The create revisions of documents of kind 2. Their bases say so, too, but are on disk. */
+  readonly opaque = new Set<number>()
   readonly ledgers: Ledgers = new Ledgers()
   private made: State | undefined
   private readonly make: () => State
@@ -136,23 +141,25 @@ export class Documents {
     const { record } = base
     const [created, lease, upTo] = [records.create(record), records.lease(record), records.version(record)]
     const changed = last === undefined ? upTo : records.mod(last.record)
-    return { name, base, created, upTo, changed, lease, tail }
+    const kind = this.opaque.has(created) ? documentKinds.yjs : documentKinds.nitro
+    return { name, base, kind, created, upTo, changed, lease, tail }
   }
 
   /** Begins a document; its first update must follow in the same revision. The lease is 0 for none. */
-  begin(name: string, lease: number, revision: number): void {
+  begin(name: string, kind: number, lease: number, revision: number): void {
     const state = this.open()
     const base = new KeyEntry(baseKey(name))
-    const value = encodeDocumentBase({ kind: documentKinds.nitro, upTo: 0, document: emptyBytes })
+    const value = encodeDocumentBase({ kind, upTo: 0, document: emptyBytes })
     base.record = this.add(base, value, { create: revision, version: 0, lease }, revision)
     state.index.add(base)
+    if (kind === documentKinds.yjs) this.opaque.add(revision)
     if (lease !== 0) this.leaseKeys.move(base.key, 0, lease)
   }
 
   /** Keeps an update of the document whose base has this key, and which is there. */
-  merge(key: string, update: Uint8Array, revision: number): void {
+  merge(key: string, kind: number, update: Uint8Array, revision: number): void {
     const entry = new KeyEntry(updateKey(key, revision))
-    entry.record = this.add(entry, update, { create: revision, version: 1, lease: 0 }, revision)
+    entry.record = this.add(entry, update, { create: revision, version: kind, lease: 0 }, revision)
     const tail = this.tailOf(key)
     tail.updates.push(entry)
     tail.bytes += update.length
@@ -176,7 +183,7 @@ export class Documents {
     while (folded < updates.length && records.mod((updates[folded] as KeyEntry).record) <= upTo) folded++
     const last = updates[folded - 1]
     const version = last === undefined ? head.upTo : records.mod(last.record)
-    const value = encodeDocumentBase({ kind: documentKinds.nitro, upTo: version, document })
+    const value = encodeDocumentBase({ kind: head.kind, upTo: version, document })
     const before = base.record
     base.record = this.add(base, value, { create, version, lease }, revision)
     state.retire(before, revision, isTold(records, before))
@@ -209,6 +216,7 @@ export class Documents {
     const lease = this.made.records.lease(base.record)
     if (lease !== 0) this.leaseKeys.move(key, lease, 0)
     this.made.index.remove(base)
+    this.opaque.delete(this.made.records.create(base.record))
     this.end(base, revision)
     for (const update of tail?.updates ?? []) this.retire(update, revision)
     if (tail?.hold !== undefined) this.retire(tail.hold, revision)

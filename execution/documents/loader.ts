@@ -5,6 +5,7 @@
  * no more, nor does one that was replaced when it moved. What says so is in the same block or a later one for as long as the other record
  * is on disk, as in `keys/flush.ts`. Of all that no longer counts, the events from the freed revision on are kept.
  */
+import { documentKinds } from '../format/document-codec.ts'
 import { documentMarkAt } from '../format/document-key.ts'
 import { readBlock } from '../keys/blocks.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
@@ -23,6 +24,8 @@ export class DocumentLoader {
   private keys = new LoadedKeys()
   /** Records that are not the newest of their keys. */
   private readonly others: RecordId[] = []
+  /** The create revisions of bases of kind 2, also of those that count no more. */
+  private readonly opaque = new Set<number>()
   private lastBlock = 0
 
   constructor(documents: Documents) {
@@ -38,7 +41,11 @@ export class DocumentLoader {
     blocks.loaded(block.length)
     readBlock(id, block, (at, header, lanes, lane) => {
       const keyAt = at + recordHeaderBytes
-      const record = this.recordOf(this.keys.entry(block, keyAt, keyAt + header.keyLength), header)
+      const valueAt = keyAt + header.keyLength
+      const entry = this.keys.entry(block, keyAt, valueAt)
+      const record = this.recordOf(entry, header)
+      const isBase = records.kind(record) === recordKinds.put && kindOf(entry) === 0
+      if (isBase && block[valueAt + 1] === documentKinds.yjs) this.opaque.add(header.create)
       records.setBlock(record, id, at)
       const [h0 = 0, h1 = 0, h2 = 0, h3 = 0] = lanes.subarray(lane, lane + 4)
       records.setHash(record, h0, h1, h2, h3)
@@ -114,6 +121,8 @@ export class DocumentLoader {
     }
     this.keys = new LoadedKeys()
     state.index.fill(bases)
+    for (const { record } of bases)
+      if (this.opaque.has(records.create(record))) this.documents.opaque.add(records.create(record))
     events.sort((a, b) => records.mod(a) - records.mod(b) || records.position(a) - records.position(b))
     for (const record of events) history.events.push(record)
     history.loaded()

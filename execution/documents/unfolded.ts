@@ -1,5 +1,5 @@
 /** What folding needs: which documents a fold would change, and their bytes in pieces. */
-import { decodeDocumentBase } from '../format/document-codec.ts'
+import { decodeDocumentBase, documentKinds } from '../format/document-codec.ts'
 import type { DocumentBase, DocumentUpdate } from '../format/document-codec.ts'
 import { readDocumentKey } from '../format/document-key.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
@@ -31,10 +31,10 @@ export function* unfoldedDocuments(documents: Documents): Generator<UnfoldedDocu
   }
 }
 
-/** One of them, by its name; undefined for a document that is at rest, or not there. */
+/** One of them, by its name; undefined for a document that is at rest, not there, or of kind 2, which guests fold. */
 export function unfoldedDocument(documents: Documents, name: string): UnfoldedDocument | undefined {
   const head = documents.find(name)
-  return head?.tail === undefined ? undefined : unfolded(documents, head)
+  return head?.tail === undefined || head.kind !== documentKinds.nitro ? undefined : unfolded(documents, head)
 }
 
 function unfolded(documents: Documents, { name, base, created, upTo, changed, tail }: DocumentHead): UnfoldedDocument {

@@ -54,7 +54,7 @@ export const trustMethods = {
 } as const
 
 /** Methods of the documents program by code. */
-export const documentMethods = { merge: 1, delete: 2, hold: 3, fold: 4 } as const
+export const documentMethods = { merge: 1, delete: 2, hold: 3, fold: 4, append: 5, replace: 6 } as const
 
 /** Methods of the streams program by code. */
 export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5 } as const

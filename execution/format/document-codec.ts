@@ -328,13 +328,13 @@ export function decodeDocuments(payload: Uint8Array): DocumentList {
   return { revision, documents, more }
 }
 
-/** What an event of a watch over documents means; undefined for one that concerns nobody but the log. */
+/** What an event of a watch over documents means; undefined if it concerns only the log, and for an update of kind 2, its version. */
 export function documentEventOf({ kind, key, entry }: DecodedEvent): DocumentEvent | undefined {
   const record = readDocumentKey(latin1(key))
   if (record === undefined) return undefined
   const name = fromLatin1(record.name)
   if (record.kind === 'update') {
-    return entry === undefined ? undefined : { type: 'merged', key: name, update: entry.value }
+    return entry === undefined || entry.version === 2 ? undefined : { type: 'merged', key: name, update: entry.value }
   }
   if (record.kind === 'hold') return kind === 'delete' ? { type: 'released', key: name } : undefined
   return { type: kind === 'delete' ? 'deleted' : 'created', key: name }

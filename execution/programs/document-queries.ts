@@ -6,7 +6,6 @@ import {
   decodeDocumentBase,
   decodeDocumentList,
   decodeDocumentRead,
-  documentKinds,
   documentLimits,
   writeDocumentHead,
   writeDocumentUpdate,
@@ -70,9 +69,9 @@ export function listDocuments({ state: { revision }, documents, limits }: TxnCon
     more = found.length >= most || (bytes > limits.rangeBytes && found.length > 0)
     if (more) return false
     const name = readDocumentKey(base.key)?.name ?? ''
-    const { created, changed, lease, tail } = documents.headOf(state.records, name, base)
+    const { created, changed, lease, kind, tail } = documents.headOf(state.records, name, base)
     const sizeBytes = valueBytes(state.records, base) + (tail?.bytes ?? 0)
-    found.push({ key: fromLatin1(name), created, changed, lease, kind: documentKinds.nitro, sizeBytes })
+    found.push({ key: fromLatin1(name), created, changed, lease, kind, sizeBytes })
     return true
   })
   const writer = begin()

@@ -5,12 +5,20 @@ import { valueBytes } from '../documents/documents.ts'
 import type { DocumentHead, Documents } from '../documents/documents.ts'
 import { ledgerOf } from '../documents/ledgers.ts'
 import { documentMethods } from '../format/command.ts'
-import { decodeDocumentKey, decodeFoldArgs, decodeMergeArgs, documentLimits } from '../format/document-codec.ts'
+import {
+  decodeDocumentKey,
+  decodeFoldArgs,
+  decodeMergeArgs,
+  documentKinds,
+  documentLimits,
+} from '../format/document-codec.ts'
 import type { FoldArgs, MergeArgs } from '../format/document-codec.ts'
 import { baseKey } from '../format/document-key.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import { okStatus } from '../format/result.ts'
+import { decodeUpdateArgs } from '../format/update-codec.ts'
+import type { AppendArgs } from '../format/update-codec.ts'
 import type { State } from '../keys/state.ts'
 import type { TxnContext } from './txn.ts'
 
@@ -28,6 +36,10 @@ export function runDocuments(
       return merge(context, decodeMergeArgs(reader))
     case documentMethods.fold:
       return fold(context, decodeFoldArgs(reader))
+    case documentMethods.append:
+      return append(context, decodeUpdateArgs(reader))
+    case documentMethods.replace:
+      return replace(context, decodeFoldArgs(reader))
     case documentMethods.delete:
       return remove(context, documentName(decodeDocumentKey(reader), context.limits))
     default:
@@ -53,6 +65,8 @@ function merge(context: TxnContext, args: MergeArgs): Uint8Array {
   const name = documentName(args.key, limits)
   const head = documents.find(name)
   if (args.created !== 0 && args.created !== head?.created) throw gone(head)
+  // Its writer has opened the name while it was free. This answer ends the opening, and gives the user a copy.
+  if (head?.kind === documentKinds.yjs) throw gone(head)
   checkLength('updateBytes', args.update.length)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
   const judged = judge(ledger, args.update)
@@ -61,9 +75,9 @@ function merge(context: TxnContext, args: MergeArgs): Uint8Array {
   checkMerge(context, args, judged, head)
   if (head === undefined && args.lease !== 0) leases.checkAttach(args.lease, 1)
   const revision = state.revision + 1
-  if (head === undefined) documents.begin(name, args.lease, revision)
+  if (head === undefined) documents.begin(name, documentKinds.nitro, args.lease, revision)
   const key = head?.base.key ?? baseKey(name)
-  documents.merge(key, args.update, revision)
+  documents.merge(key, documentKinds.nitro, args.update, revision)
   documents.latestMs = Math.max(documents.latestMs, judged.latestMs)
   state.revision = revision
   ledger.admit(judged)
@@ -95,7 +109,7 @@ function checkMerge(
   { latestMs }: Judged,
   head: DocumentHead | undefined,
 ): void {
-  const { aheadMs, tailUpdates } = documentLimits
+  const { aheadMs } = documentLimits
   // Changes are a little later than those that they build on, and the clock of a leader may have been wrong for these.
   if (latestMs > Math.max(sync.wallTime + aheadMs, documents.latestMs + 1)) {
     const details = { reason: 'ahead', latestMs, wallMs: sync.wallTime }
@@ -103,25 +117,25 @@ function checkMerge(
   }
   if (head?.tail?.hold !== undefined) throw overloaded('folding')
   if (head !== undefined) checkSize(documents, head, update.length)
-  if ((head?.tail?.updates.length ?? 0) >= tailUpdates) throw overloaded('tail')
   // Who knows of no document has seen no change, not even one of revision 1.
   const seen = created === 0 ? 0 : only
   if (only !== 0 && (head?.changed ?? 0) > seen) throw conflict('changed')
 }
 
 /** A document that is too large takes only what may make it smaller. All that it takes has to fit into one fold. */
-function checkSize(documents: Documents, { base, tail }: DocumentHead, bytes: number): void {
-  const { baseBytes, smallBytes, wholeBytes } = documentLimits
+function checkSize(documents: Documents, { base, kind, tail }: DocumentHead, bytes: number): void {
+  const { baseBytes, smallBytes, wholeBytes, tailUpdates } = documentLimits
   const folded = valueBytes(documents.open().records, base)
-  if (folded > baseBytes && bytes > smallBytes) throw tooLarge('baseBytes', folded)
+  if (kind === documentKinds.nitro && folded > baseBytes && bytes > smallBytes) throw tooLarge('baseBytes', folded)
   const whole = folded + (tail?.bytes ?? 0) + bytes
-  if (whole <= wholeBytes) return
+  if (whole <= wholeBytes && (tail?.updates.length ?? 0) < tailUpdates) return
   throw tail === undefined ? tooLarge('wholeBytes', whole) : overloaded('tail')
 }
 
 function fold({ state, documents, limits }: TxnContext, args: FoldArgs): Uint8Array {
   const head = documents.find(documentName(args.key, limits))
   if (head === undefined || head.created !== args.created) throw gone(head)
+  checkKind(head, documentKinds.nitro)
   const { upTo, document } = args
   const hasNothing = upTo === 0 && head.tail?.hold === undefined
   if (hasNothing) return answer(state.revision)
@@ -163,6 +177,41 @@ function ledgerWith(state: State, { tail }: DocumentHead, { document, upTo }: Fo
   return ledger
 }
 
+/** Keeps an update of kind 2. Nobody here can cut it into parts, so it may be as long as a base. */
+function append({ state, documents, limits }: TxnContext, { key, created, update }: AppendArgs): Uint8Array {
+  const name = documentName(key, limits)
+  const head = documents.find(name)
+  if (created !== 0 && created !== head?.created) throw gone(head)
+  checkKind(head, documentKinds.yjs)
+  checkLength('baseBytes', update.length)
+  const revision = state.revision + 1
+  if (head === undefined) documents.begin(name, documentKinds.yjs, 0, revision)
+  else checkSize(documents, head, update.length)
+  documents.merge(head?.base.key ?? baseKey(name), documentKinds.yjs, update, revision)
+  state.revision = revision
+  return answer(revision, head?.created ?? revision)
+}
+
+/** A guest's fold of kind 2. One that ends no update has lost a race, and may lack what the present base has. */
+function replace({ state, documents, limits }: TxnContext, { key, created, upTo, document }: FoldArgs): Uint8Array {
+  const head = documents.find(documentName(key, limits))
+  if (head === undefined || head.created !== created) throw gone(head)
+  checkKind(head, documentKinds.yjs)
+  checkLength('baseBytes', document.length)
+  if (upTo > state.revision) throw new NitroError('InvalidArgument', `there is no revision ${upTo} yet`)
+  const first = head.tail?.updates[0]
+  if (first === undefined || documents.open().records.mod(first.record) > upTo) return answer(state.revision, 0)
+  const revision = state.revision + 1
+  documents.fold(head, document, upTo, revision)
+  state.revision = revision
+  return answer(revision, 1)
+}
+
+function checkKind(head: DocumentHead | undefined, kind: number): void {
+  if (head === undefined || head.kind === kind) return
+  throw new NitroError('UnsupportedFormat', 'the document is of another kind', { details: { kind: head.kind } })
+}
+
 function remove({ state, documents }: TxnContext, name: string): Uint8Array {
   const key = baseKey(name)
   const revision = state.revision + 1
@@ -175,6 +224,7 @@ function remove({ state, documents }: TxnContext, name: string): Uint8Array {
 function hold({ state, documents }: TxnContext, name: string): Uint8Array {
   const head = documents.find(name)
   if (head === undefined) throw gone(head)
+  checkKind(head, documentKinds.nitro)
   if (head.tail?.hold !== undefined) return answer(state.revision)
   const revision = state.revision + 1
   documents.hold(head, revision)
@@ -189,7 +239,7 @@ function answer(...numbers: readonly number[]): Uint8Array {
   return writer.take()
 }
 
-function checkLength(name: 'updateBytes' | 'foldedBytes', bytes: number): void {
+function checkLength(name: 'updateBytes' | 'baseBytes' | 'foldedBytes', bytes: number): void {
   if (bytes > documentLimits[name]) throw tooLarge(name, bytes)
 }
 

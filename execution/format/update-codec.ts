@@ -1,0 +1,26 @@
+/**
+ * Arguments of the commands for documents of kind 2, whose bytes only guests understand.
+ *
+ *   append    blob key, uint created, blob update     -> uint revision, uint created
+ *   replace   as `fold`                               -> uint revision, u8 replaced
+ */
+import { ByteWriter } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
+import type { MergeArgs } from './document-codec.ts'
+
+export type AppendArgs = Pick<MergeArgs, 'key' | 'created' | 'update'>
+
+export function encodeUpdateArgs({ key, created, update }: AppendArgs): Uint8Array {
+  const writer = new ByteWriter(key.length + update.length + 24)
+  writer.blob(key)
+  writer.uint(created)
+  writer.blob(update)
+  return writer.view()
+}
+
+/** As views. Throws `MalformedFrame`. */
+export function decodeUpdateArgs(reader: ByteReader): AppendArgs {
+  const args = { key: reader.blob(), created: reader.uint(), update: reader.blob() }
+  reader.finish()
+  return args
+}
