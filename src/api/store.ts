@@ -2,6 +2,7 @@
 import type { DocumentStore } from './documents.ts'
 import type { ReadOptions, RequestOptions } from './engine.ts'
 import type { StoreTxn } from './txn.ts'
+import type { UpdateLog } from './updates.ts'
 import type { FollowItem, FollowOptions, Watch, WatchOptions } from './watch.ts'
 
 /** A key or value that is given to the store; strings are encoded as UTF-8. */
@@ -183,6 +184,8 @@ export interface KeyHistory {
 
 /** The store. One conformance suite runs on the store of a node and on the store of a client. */
 export interface Store extends DocumentStore {
+  /** The updates of a document of Yjs, as bytes. Nothing is read yet, and nothing has to be closed. Throws `KeyTooLarge`. */
+  updates(key: BytesLike): Promise<UpdateLog>
   /**
    * Writes one key. Throws `KeyTooLarge`, `ValueTooLarge`, `LeaseNotFound`, `NotFound` with `ignoreValue` or `ignoreLease`, and what
    * {@link Engine.command} throws.

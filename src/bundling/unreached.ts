@@ -10,8 +10,8 @@ export const unreached: Readonly<Record<string, readonly string[]>> = {
   'crdt/doc/redo-cells.ts': ['redoRights'],
   'crdt/doc/redo-sequence.ts': ['mark'],
   'crdt/doc/sequence-handles.ts': ['mark', 'removeMark'],
-  // They write by transactions and plain puts, and fetch no snapshot.
-  'src/store/store.ts': ['putFor', 'update'],
+  // They write by transactions and plain puts, open nothing of Yjs, and fetch no snapshot.
+  'src/store/store.ts': ['putFor', 'update', 'updates'],
   'src/client/client.ts': ['stream'],
   // They have no identity files, and keep no documents on the device.
   'src/documents/database/index.ts': ['openDatabase'],

@@ -108,7 +108,8 @@ function withFlag({ code, details }: NitroError, words: readonly string[]): stri
   )
 }
 
-function adviceOf({ code }: NitroError, words: readonly string[]): string {
+function adviceOf({ code, message }: NitroError, words: readonly string[]): string {
+  if (code === 'UnsupportedFormat' && message.includes('of Yjs')) return 'see "nitrostate gateway yjs --help"'
   const found = words.map((_word, at) => lists[words.slice(0, at + 1).join(' ')]).findLast((one) => one !== undefined)
   return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : advice[code]
 }

@@ -51,6 +51,7 @@ import type {
   RequestOptions,
   Store,
   StoreTxn,
+  UpdateLog,
   UpdateOptions,
   UpdateResult,
   Watch,
@@ -270,6 +271,10 @@ class EngineStore implements Store {
     const read = (of: KeyRange, signal: AbortSignal | undefined): Promise<StateOfRange> =>
       this.wholeRange(of, { signal, consistency: options.consistency })
     return follow({ read, watch: (watched) => this.watch(watched) }, range, options)
+  }
+
+  async updates(key: BytesLike): Promise<UpdateLog> {
+    return new (await import('./updates.ts')).EngineUpdates(this.engine, this, keyBytes(key))
   }
 
   doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {

@@ -138,6 +138,13 @@ test('doc delete and doc forget say what they did, and exit with 3 if there is n
   }
 })
 
+test('a document of Yjs is listed and deleted, but not opened', async () => {
+  await (await node.store.updates('y')).append(Uint8Array.of(0, 0))
+  expect((await run('doc list -o value')).out).toBe('y\n')
+  for (const line of ['doc get y', 'doc forget y']) expect((await run(line)).err).toContain('a document of Yjs')
+  expect((await run('doc delete y')).code).toBe(0)
+})
+
 test('a command line that says no document, or two, is refused', async () => {
   for (const line of [
     'doc get',

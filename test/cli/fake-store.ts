@@ -52,6 +52,10 @@ export class FakeStore implements Store {
     throw notHere()
   }
 
+  updates(): never {
+    throw notHere()
+  }
+
   keepDocs(): never {
     throw notHere()
   }

@@ -163,6 +163,11 @@ function forgetCommand(context: CliContext): Command {
     .action((key: string, _options: unknown, command: Command) =>
       withDocuments(context, command, async ({ store }, { output = 'table', timeoutMs }) => {
         const { revision } = await store.forgetDoc(key, { timeoutMs }).catch((error: unknown) => {
+          if (isNitroError(error, 'UnsupportedFormat'))
+            throw new NitroError(
+              error.code,
+              'this is a document of Yjs, whose gateway drops deleted text with each fold',
+            )
           throw isNitroError(error, 'DocumentGone') ? missing(key) : error
         })
         await printRecord(context, output, { forgotten: key, revision }, 'forgotten')

@@ -1,0 +1,162 @@
+/** The updates of a document of kind 2, over any engine. Loaded with the first one. */
+import { ByteReader, NitroError, fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
+import {
+  decodeDocumentBase,
+  decodeDocumentState,
+  decodeMergeResult,
+  documentBounds,
+  documentKinds,
+  documentLimits,
+  encodeDocumentRead,
+  encodeFoldArgs,
+  readDocumentKey,
+} from '../../execution/format/document-codec.ts'
+import type { DocumentBase } from '../../execution/format/document-codec.ts'
+import { encodeUpdateArgs } from '../../execution/format/update-codec.ts'
+import type {
+  AppendUpdateOptions,
+  Engine,
+  ReadOptions,
+  RequestOptions,
+  Store,
+  StoredUpdate,
+  StoredUpdates,
+  UpdateLog,
+} from '../api/index.ts'
+// Without this, bundlers give the codec that both share a file of its own, which every page with a document has to fetch.
+// oxlint-disable-next-line import/no-unassigned-import
+import '../documents/index.ts'
+
+const program = 'nitro documents'
+
+type Position = Pick<StoredUpdates, 'createRevision' | 'revision'>
+
+export class EngineUpdates implements UpdateLog {
+  private readonly engine: Engine
+  private readonly store: Pick<Store, 'watch'>
+  private readonly key: Uint8Array
+
+  constructor(engine: Engine, store: Pick<Store, 'watch'>, key: Uint8Array) {
+    this.engine = engine
+    this.store = store
+    this.key = new Uint8Array(key)
+    try {
+      new TextDecoder('utf-8', { fatal: true }).decode(key)
+    } catch {
+      // `docs` could not name such a document, nor `deleteDoc` delete it.
+      throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
+    }
+  }
+
+  read(options?: ReadOptions): Promise<StoredUpdates> {
+    return this.readAfter(0, options)
+  }
+
+  private async readAfter(after: number, options?: ReadOptions): Promise<StoredUpdates> {
+    let base: StoredUpdate | undefined
+    let updates: StoredUpdate[] = []
+    for (;;) {
+      const args = encodeDocumentRead(this.key, updates.at(-1)?.revision ?? after)
+      // Copied, because the memory of an answer belongs to its frame.
+      const page = decodeDocumentState(
+        new Uint8Array(await this.engine.query(program, 'read', args, options).catch(explain)),
+      )
+      // An answer begins anew if the document was folded, replaced or deleted between two pages.
+      if (page.base !== undefined || page.created === 0) [base, updates] = [page.base && baseOf(page.base), []]
+      for (const { revision, update } of page.updates) updates.push({ revision, bytes: update })
+      if (!page.more) return { createRevision: page.created, revision: page.revision, base, updates }
+    }
+  }
+
+  async append(update: Uint8Array, options?: AppendUpdateOptions): Promise<Position> {
+    const created = checkRevision(options?.createRevision ?? 0)
+    const args = encodeUpdateArgs({ key: this.key, created, update: checkBytes(update, 'an update') })
+    const result = decodeMergeResult(await this.engine.command(program, 'append', args, options).catch(explain))
+    return { revision: result.revision, createRevision: result.created }
+  }
+
+  async fold(read: Position, base: Uint8Array, options?: RequestOptions): ReturnType<UpdateLog['fold']> {
+    const [created, upTo] = [checkRevision(read.createRevision), checkRevision(read.revision)]
+    const args = encodeFoldArgs({ key: this.key, created, upTo, document: checkBytes(base, 'a base') })
+    const reader = new ByteReader(await this.engine.command(program, 'replace', args, options).catch(explain))
+    return { revision: reader.uint(), folded: reader.u8() === 1 }
+  }
+
+  async follow(take: (updates: StoredUpdates) => void, options: RequestOptions = {}): Promise<void> {
+    let at: Position = { createRevision: 0, revision: 0 }
+    const tell = (next: StoredUpdates): void => {
+      const { createRevision, revision } = next
+      if (at.createRevision !== 0 && createRevision !== at.createRevision) throw gone()
+      at = { createRevision, revision }
+      take(next)
+    }
+    for (;;) {
+      await this.readAfter(at.revision, options).then(tell)
+      try {
+        return await this.watchFrom(at, tell, options.signal)
+      } catch (error) {
+        if (!isNitroError(error, 'Compacted')) throw error
+      }
+    }
+  }
+
+  private async watchFrom(from: Position, tell: (next: StoredUpdates) => void, signal?: AbortSignal): Promise<void> {
+    const [start, end] = documentBounds(latin1(this.key)).map(fromLatin1)
+    let { createRevision } = from
+    for await (const { revision, events } of this.store.watch({
+      start,
+      end,
+      fromRevision: from.revision + 1,
+      signal,
+    })) {
+      for (const { key, entry } of events) {
+        if (entry === undefined) throw gone()
+        if (readDocumentKey(latin1(key))?.kind === 'base') {
+          baseOf(decodeDocumentBase(entry.value))
+          createRevision = revision
+        } else
+          tell({
+            createRevision,
+            revision,
+            base: undefined,
+            updates: [{ revision, bytes: new Uint8Array(entry.value) }],
+          })
+      }
+    }
+  }
+}
+
+/** Throws `UnsupportedFormat`. */
+function baseOf({ kind, upTo, document }: DocumentBase): StoredUpdate | undefined {
+  if (kind !== documentKinds.yjs) throw otherKind()
+  return upTo === 0 ? undefined : { revision: upTo, bytes: document }
+}
+
+function checkBytes(bytes: Uint8Array, what: string): Uint8Array {
+  if (!(bytes instanceof Uint8Array)) throw new NitroError('InvalidArgument', `${what} must be a Uint8Array`)
+  const limit = documentLimits.baseBytes
+  if (bytes.length <= limit) return bytes
+  const details = { name: 'baseBytes', limit }
+  throw new NitroError('LimitExceeded', `${what} has ${bytes.length} bytes; the limit is ${limit}`, { details })
+}
+
+function checkRevision(revision: number): number {
+  if (Number.isSafeInteger(revision) && revision >= 0) return revision
+  throw new NitroError('InvalidArgument', `${revision} is no revision`)
+}
+
+/** The log answers with codes alone. */
+function explain(error: unknown): never {
+  if (isNitroError(error, 'UnsupportedFormat')) throw otherKind()
+  if (!isNitroError(error, 'UnknownProgram')) throw error
+  const message = 'documents are not in force: "nitrostate status" shows who lacks flag 4'
+  throw new NitroError('Unavailable', message, { executed: 'no' })
+}
+
+function otherKind(): NitroError {
+  return new NitroError('UnsupportedFormat', 'this is no document of Yjs: store.doc opens it')
+}
+
+function gone(): NitroError {
+  return new NitroError('DocumentGone', 'the document was deleted')
+}
