@@ -77,7 +77,8 @@ export class ConnectionLogin {
 
   /** The address of whoever the gateway passes on. Throws `PermissionDenied` if it is not the gateway that names one. */
   private addressGiven(address: CallValue): string | undefined {
-    if (address === undefined) return undefined
+    // A field that is undefined arrives as null.
+    if (address === undefined || address === null) return undefined
     if (this.certified?.holder !== gatewayHolder) throw notGateway()
     if (typeof address === 'string' && address.length <= addressLengthMax) return address
     throw new NitroError('InvalidArgument', 'address must be an IP address')
