@@ -20,11 +20,12 @@ const againMs = 1_000
 export function mustBeGuarded(
   address: string,
   { isEncrypted, hasIdentity }: { readonly isEncrypted: boolean; readonly hasIdentity: boolean },
+  danger = 'call every service',
 ): void {
   if (isLoopback(parseAddress(address).host) || (isEncrypted && hasIdentity)) return
   const why = hasIdentity
     ? 'logins and calls would travel in plain text; give --cert-file and --key-file, or --insecure behind a proxy that encrypts'
-    : 'the gateway has no identity, so everybody could call every service; on a member, ' +
+    : `the gateway has no identity, so everybody could ${danger}; on a member, ` +
       '"nitrostate invite --service nitro/gateway" prints an invite for --invite'
   throw new NitroError('InsecureAddress', `will not listen on ${address}: ${why}`, { details: { address } })
 }
@@ -51,7 +52,7 @@ interface Opening {
 
 /** Throws `AddressInUse`, `Unavailable`, or the reason of the signal. */
 export async function listenOn(
-  { scheduler, logger }: GatewayPorts,
+  { scheduler, logger }: Pick<GatewayPorts, 'scheduler' | 'logger'>,
   transport: Transport,
   { address, ifInUse, signal, of = 'gateway' }: Opening,
 ): Promise<Listener> {

@@ -1,0 +1,66 @@
+/** The process of a gateway: it connects, listens, logs where, and drains when it is asked to end. */
+import type { Client } from '../../client/index.ts'
+import type { Gateway, GatewayOptions } from '../../gateway/http/index.ts'
+import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/process.ts'
+import type { CliContext } from '../context.ts'
+import { reach } from '../runner/reaching.ts'
+import type { ReachFlags, Reached } from '../runner/reaching.ts'
+import { lineLogger } from '../runner/telling.ts'
+import type { LogFlags } from '../runner/telling.ts'
+import { takeSystemd } from '../systemd.ts'
+import { keepCertificate } from './certificate.ts'
+
+export interface ProcessFlags extends Pick<GatewayOptions, 'listen' | 'ifInUse' | 'allowOrigin'>, ReachFlags, LogFlags {
+  readonly serverName?: readonly string[]
+  readonly certFile?: string
+  readonly keyFile?: string
+  readonly insecure?: true
+  readonly grace?: number
+  readonly exitWithParent?: true
+}
+
+type Start = (
+  options: Omit<GatewayOptions, 'limits'>,
+  reached: Reached,
+) => Promise<Pick<Gateway, 'address' | 'close'> & Partial<Gateway>>
+
+/** Beyond the grace time, for connections to close. */
+const closingMs = 3_000
+
+/** Resolves after a request to end. Throws what keeps the gateway from starting. */
+export async function runProcess(context: CliContext, flags: ProcessFlags, start: Start): Promise<void> {
+  const { clock, scheduler, random, colors } = context
+  const process = processHost(colors)
+  const logger = lineLogger(process, flags)
+  const source = process.stops(flags.exitWithParent === true)
+  const stop = nextStop(source)
+  const stopping = new AbortController()
+  const { signal } = stopping
+  void stop.reason.then(() => stopping.abort())
+  const supervisor = new Supervisor(takeSystemd(context), scheduler)
+  supervisor.waits(() => 'waiting for the cluster')
+  void stop.reason.then(() => supervisor.stops())
+  let client: Client | undefined
+  try {
+    const certificate = await keepCertificate(context, logger, flags, stop.reason)
+    const reached = await reach(context, flags, { who: 'gateway', logger, signal })
+    client = reached.client
+    const options = {
+      ...{ ...flags, client, clock, scheduler, random, logger, version, certificate, signal },
+      ...{ names: flags.serverName, isBehindProxy: flags.insecure },
+    }
+    const gateway = await start(options, reached)
+    const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway
+    logger.info({ address, metrics, dashboard, version }, 'listening')
+    supervisor.works(`listening on ${gateway.address}`)
+    logger.info({ reason: await stop.reason }, 'stopping')
+    const { grace = 10_000 } = flags
+    await stopWithin({ stop: () => gateway.close(grace), graceMs: grace + closingMs, scheduler, source })
+  } catch (error) {
+    if (!signal.aborted) throw error
+  } finally {
+    stop.cancel()
+    await client?.close()
+    await supervisor.told
+  }
+}
