@@ -46,6 +46,7 @@ const allowed: Readonly<Record<string, string>> = {
     'protobufjs node:',
   'src/runner': 'base src/waiting net src/api src/store src/sync src/client src/entry src/service prom-client node:',
   'src/gateway/http': 'base src/waiting net src/api src/client src/service src/runner node:',
+  'src/gateway/yjs': 'base src/waiting types:execution net src/api types:src/client src/gateway/http ws yjs node:',
   'src/dashboard':
     'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
   'src/bundling': 'esbuild rolldown node:',
@@ -58,6 +59,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/cli':
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/replica src/node src/entry src/server src/service src/runner src/gateway/http src/testing ' +
+    'src/gateway/yjs yjs ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',
@@ -86,6 +88,7 @@ const besides = new Set([
   ...['execution/format/module-codec.ts', 'execution/wasm/index.ts', 'src/store/deployments.ts'],
   'src/replica/modules/index.ts',
   ...['net/gossip/rooms.ts', 'net/gossip/values.ts', 'src/mesh/web.ts'],
+  ...['execution/format/update-codec.ts', 'net/sockets/ws-requests.ts', 'src/gateway/http/listening.ts'],
   // What a runner shares with clients, and users do not get.
   'src/client/members.ts',
   ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],

@@ -36,6 +36,10 @@ describe('docs/reference/cli.md', () => {
   )
   const written = (path: string): string[] =>
     [...(described.get(path) ?? '').matchAll(/^\| `(?:-\w, )?(--[\w-]+)/gm)].map(([, flag = '']) => flag)
+  const taken = (path: string): string[] => {
+    const from = /It takes the flags of \[([a-z -]+)\]/.exec(described.get(path) ?? '')?.[1]
+    return from === undefined ? [] : [...written(from), ...taken(from)]
+  }
   const isShared = ({ long, helpGroupHeading }: Option): boolean =>
     helpGroupHeading === commonOptions || long === '--consistency'
   const paths = [...commands.keys()].filter((path) => path !== 'help')
@@ -60,7 +64,7 @@ describe('docs/reference/cli.md', () => {
     for (const [path, command] of actions) {
       if (path === 'help') continue
       const section = described.get(path) ?? ''
-      const inherited = written(/It takes the flags of \[([a-z -]+)\]/.exec(section)?.[1] ?? '')
+      const inherited = taken(path)
       const flags = command.options.filter((one) => !isShared(one)).map(({ long = '' }) => long)
       const own = flags.filter((flag) => written(path).includes(flag) || !inherited.includes(flag))
       expect({ path, flags: written(path).toSorted() }).toEqual({ path, flags: own.toSorted() })

@@ -8,6 +8,7 @@ const makers = new Map<string, () => Promise<(context: CliContext) => Command>>(
   ['server', async () => (await import('./commands/server.ts')).serverCommand],
   ['service runner', async () => (await import('./commands/service/runner.ts')).runnerCommand],
   ['gateway http', async () => (await import('./commands/gateway.ts')).httpCommand],
+  ['gateway yjs', async () => (await import('./commands/gateway.ts')).yjsCommand],
 ])
 
 /** Resolves with the exit code; undefined for other commands, requests for help and wrong words, which the whole program answers. */

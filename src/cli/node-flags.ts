@@ -44,6 +44,9 @@ export const gatewayFlags: readonly string[] = [
   ...(/^2[4-6]\./.test(process.versions.node) ? ['--memory-saver-mode'] : []),
 ]
 
+/** For a gateway of editors, whose connections live long and would make the young generation grow. */
+export const yjsFlags: readonly string[] = ['--max-semi-space-size=4']
+
 /**
  * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that
  * memory. So blocks from a MiB on get memory of their own, and free memory at the heap's end is returned only in large parts (ADR 0021).

@@ -18,7 +18,10 @@ Examples:
 
 /** The processes by which other protocols reach a cluster. */
 export function gatewayCommand(context: CliContext): Command {
-  return new Command('gateway').description('run a gateway to a cluster').addCommand(httpCommand(context))
+  return new Command('gateway')
+    .description('run a gateway to a cluster')
+    .addCommand(httpCommand(context))
+    .addCommand(yjsCommand(context))
 }
 
 /** Runs the gateway for services until a signal ends it. */
@@ -58,6 +61,26 @@ export function httpCommand(context: CliContext): Command {
   return command.addHelpText('after', examples).action(async () => {
     const { runGateway } = await import('../gateway/run.ts')
     await runGateway(context, command.optsWithGlobals<GatewayFlags>())
+  })
+}
+
+const yjsExamples = `
+It needs the package yjs: npm install yjs@13
+
+Examples:
+  # for a page with new WebsocketProvider('ws://localhost:1234', 'notes/7', doc)
+  nitrostate gateway yjs --allow-origin http://localhost:5173`
+
+/** Runs the gateway for editors until a signal ends it. */
+export function yjsCommand(context: CliContext): Command {
+  const command = new Command('yjs')
+    .description('keep the documents of editors that use y-websocket, until SIGTERM or Ctrl-C')
+    .option('--listen <host:port>', 'address to listen on', address, '127.0.0.1:1234')
+  const httpOnly = /^(?:listen|dashboard-.*|namespace|host|metrics-listen)$/
+  for (const one of httpCommand(context).options) if (!httpOnly.test(one.name())) command.addOption(one)
+  return command.addHelpText('after', yjsExamples).action(async () => {
+    const { runYjsGateway } = await import('../gateway/yjs.ts')
+    await runYjsGateway(context, command.optsWithGlobals<GatewayFlags>())
   })
 }
 

@@ -1,0 +1,79 @@
+/** Editors in a cluster that encrypts, where permissions are in force. */
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { systemClock } from '../../../base/index.ts'
+import type { Access } from '../../../src/api/index.ts'
+import { connectFor } from '../../../src/cli/gateway/yjs.ts'
+import type { YjsGateway } from '../../../src/gateway/yjs/index.ts'
+import { YjsWorld } from './world.ts'
+
+const world = new YjsWorld()
+let gateway: YjsGateway
+let aheadMs = 0
+beforeEach(async () => {
+  aheadMs = 0
+  const clock = { monotonicMs: () => systemClock.monotonicMs() + aheadMs, wallMs: () => systemClock.wallMs() + aheadMs }
+  await world.open(true, { ports: { clock }, authTokenTtlMs: 60_000 })
+  gateway = await world.gateway()
+})
+afterEach(() => world.close())
+
+async function user(name: string, access: Access): Promise<string> {
+  const { auth } = world.node
+  await auth.userAdd(name, { password: 'secret' })
+  await auth.roleAdd(name)
+  await auth.userGrantRole(name, name)
+  await auth.roleGrantPermission(name, { access, key: 'a' })
+  return (await auth.authenticate(name, 'secret')).token
+}
+
+test('a reader sees edits and makes none, until rights change', async () => {
+  const { auth } = world.node
+  const ann = await world.page(gateway, 'a', await user('ann', 'readwrite'))
+  const ben = await world.page(gateway, 'a', await user('ben', 'read'))
+  ann.type('a')
+  await world.until(() => ben.text === 'a')
+  expect(ben.denials).toEqual([])
+  ben.type('b')
+  await world.until(() => ben.denials.length > 0)
+  expect(ben.denials).toEqual(['PermissionDenied: the edit is not saved: ben has no role that may write this'])
+  expect([ann.text, await world.logged('a')]).toEqual(['a', 'a'])
+  await auth.roleGrantPermission('ben', { access: 'readwrite', key: 'a' })
+  ben.type('c')
+  await world.until(() => (world.tick(), ann.text === 'abc'))
+  await auth.roleRevokePermission('ann', 'a')
+  ben.type('d')
+  expect([await ann.closed, ann.text]).toEqual([4403, 'abc'])
+  await world.until(async () => (await world.logged('a')) === 'abcd')
+})
+
+test('who may not read gets a denial, and nothing of a document that others have open', async () => {
+  const ann = await world.page(gateway, 'a', await user('ann', 'readwrite'))
+  ann.type('secret')
+  await world.until(async () => (await world.logged('a')) === 'secret')
+  const refusals = [
+    [await user('eve', 'write'), 4403, 'may read'],
+    ['invented', 4401, 'InvalidAuthToken'],
+    [undefined, 4401, 'log in'],
+  ] as const
+  for (const [token, code, reason] of refusals) {
+    const page = await world.page(gateway, 'a', token)
+    expect([await page.closed, page.text, page.denials]).toEqual([code, '', [expect.stringContaining(reason)]])
+  }
+  await using reader = await connectFor(world.reached, await user('public', 'read'))
+  expect((await world.page(gateway, 'a')).text).toBe('secret')
+  const log = await reader.store.updates('a')
+  await expect(log.fold(await log.read(), Uint8Array.of(0, 0))).rejects.toThrow('may write')
+})
+
+test('a connection ends with its token: after a new password, and after its time', async () => {
+  const ann = await world.page(gateway, 'a', await user('ann', 'read'))
+  const token = await user('ben', 'read')
+  const ben = await world.page(gateway, 'a', token)
+  await world.node.auth.userChangePassword('ann', 'another')
+  expect(await ann.closed).toBe(4401)
+  // Log time follows in small steps only.
+  for (; aheadMs < 62_000; aheadMs += 50) await world.node.store.put('time', 'passes')
+  await expect(world.node.auth.who(token)).rejects.toThrow('token')
+  world.tick()
+  expect(await ben.closed).toBe(4401)
+})

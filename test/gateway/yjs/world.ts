@@ -1,0 +1,109 @@
+/** Gateways on a real node, whose timers the test fires, and editors with the real y-websocket. */
+import { once } from 'node:events'
+import { WebSocket } from 'ws'
+import { WebsocketProvider, messageAuth } from 'y-websocket'
+import * as Y from 'yjs'
+import { ByteReader, silentLogger, systemClock } from '../../../base/index.ts'
+import { connectFor } from '../../../src/cli/gateway/yjs.ts'
+import type { Reached } from '../../../src/cli/runner/reaching.ts'
+import { startYjsGateway } from '../../../src/gateway/yjs/index.ts'
+import type { YjsGateway, YjsGatewayOptions } from '../../../src/gateway/yjs/index.ts'
+import { open } from '../../../src/gateway/yjs/updates.ts'
+import type { Node, NodeOptions } from '../../../src/node/index.ts'
+import { ManualTimers } from '../../net/schedulers.ts'
+import { TrustWorld } from '../../node/trust/world.ts'
+
+export class Page {
+  readonly doc = new Y.Doc()
+  readonly body = this.doc.getText('body')
+  readonly provider: WebsocketProvider
+  readonly denials: string[] = []
+  /** The code with which the gateway closes the first connection. */
+  readonly closed: Promise<number | undefined>
+
+  constructor({ address }: YjsGateway, name: string, token: string | undefined) {
+    this.provider = new WebsocketProvider(`ws://${address}`, name, this.doc, {
+      WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
+      ...{ disableBc: true, shouldReconnect: () => false, protocols: token === undefined ? [] : ['Bearer', token] },
+    })
+    this.provider.messageHandlers[messageAuth] = (_, { arr }) => void this.denials.push(new ByteReader(arr, 2).string())
+    this.closed = new Promise((resolve) => this.provider.once('connection-close', (event) => resolve(event?.code)))
+  }
+
+  get text(): string {
+    return this.body.toJSON()
+  }
+
+  type(letters: string): void {
+    this.body.insert(this.body.length, letters)
+  }
+}
+
+export class YjsWorld {
+  node!: Node
+  reached!: Reached
+  private readonly trust = new TrustWorld()
+  private readonly scheduler = new ManualTimers()
+  private readonly endings: (() => unknown)[] = []
+
+  async open(isEncrypted = false, options: NodeOptions = {}): Promise<void> {
+    const { trust } = this
+    const node = (this.node = await (isEncrypted ? trust.node(options) : trust.bareNode(options)))
+    const identity = isEncrypted ? await trust.identity(node, { service: 'nitro/gateway' }) : undefined
+    this.reached = { client: await trust.client(node, identity), identity, endpoints: [node.address] }
+  }
+
+  async gateway(options: Partial<YjsGatewayOptions> = {}): Promise<YjsGateway> {
+    const gateway = await startYjsGateway({
+      ...{
+        clock: systemClock,
+        scheduler: this.scheduler,
+        logger: silentLogger,
+        listen: '127.0.0.1:0',
+        hasIdentity: false,
+      },
+      connect: (token) => connectFor(this.reached, token),
+      ...options,
+    })
+    this.endings.unshift(() => gateway.close(1))
+    return gateway
+  }
+
+  /** Resolves when the page has the document, or was sent away. */
+  async page(gateway: YjsGateway, name: string, token?: string): Promise<Page> {
+    const page = new Page(gateway, name, token)
+    this.endings.unshift(() => [page.provider, page.doc].forEach((one) => one.destroy()))
+    await Promise.race([page.closed, new Promise((resolve) => page.provider.once('sync', resolve))])
+    return page
+  }
+
+  /** Resolves when the gateway has asked what it has. */
+  async socket(url: string, options: WebSocket.ClientOptions = {}): Promise<WebSocket> {
+    const socket = new WebSocket(url, options).on('error', () => undefined)
+    this.endings.unshift(() => socket.terminate())
+    await once(socket, 'message')
+    return socket
+  }
+
+  tick(): void {
+    this.scheduler.fire(5_000)
+  }
+
+  async until(holds: () => Promise<boolean> | boolean): Promise<void> {
+    while (!(await holds())) {
+      await this.node.store.get('any')
+      await new Promise<void>((resolve) => this.scheduler.endOfTurn(resolve))
+    }
+  }
+
+  async logged(name: string): Promise<string> {
+    return open(await (await this.node.store.updates(name)).read())
+      .doc.getText('body')
+      .toJSON()
+  }
+
+  async close(): Promise<void> {
+    for (const end of this.endings.splice(0)) await end()
+    await this.trust.close()
+  }
+}
