@@ -25,6 +25,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['draws', []],
   ['modules', asServers],
   ['gateway', []],
+  ['yjs', []],
   ['embedded', []],
   ['start', []],
   ['sizes', []],

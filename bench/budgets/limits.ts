@@ -42,6 +42,11 @@ export const sizes = {
   dashboard: below(150, 'kB', "the dashboard's scripts, gzipped"),
 }
 
+export const yjs = {
+  delay: atMost(2, 'x', 'until another editor of Yjs has an edit', 'a put until its event'),
+  memory: atMost(30, 'kB', 'heap and buffers of a gateway for each of 1,000 editors'),
+}
+
 export const encryption = {
   rate: atLeast(0.9, 'x', 'put, 1000/100: rate', 'plain'),
   median: atMost(1.2, 'x', 'put, 1/1: median', 'plain'),

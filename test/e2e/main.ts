@@ -26,6 +26,7 @@ const scripts: Readonly<Record<string, string>> = {
   browser: 'a web page connects, watches, locks, and logs in as a device; needs chromium',
   documents: 'fifty devices while servers die, devices that sleep, tabs of a browser; needs chromium',
   notes: 'the example notes in two browsers, with and without its server; needs chromium',
+  yjs: 'CodeMirror and Quill through two gateways, while one of them and a server die; needs chromium',
   volume: 'a million puts, then all servers die at once',
   trust: 'encrypted links, invites, certificates, and those who have to stay out; needs etcdctl',
   deploy: 'the files for systemd, Docker, Kubernetes and Prometheus; needs the tools of all but Docker',

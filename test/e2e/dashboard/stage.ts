@@ -12,7 +12,7 @@ import { Tab } from './tab.ts'
 export type Part = (report: Report, stage: Stage) => Promise<void>
 
 /** The browser knows no name and no address but these, so whatever it wants to reach by itself stays unreached. */
-const browserFlags = [
+export const browserFlags = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
   ...['--no-proxy-server', '--no-pings', '--disable-gpu', '--enable-precise-memory-info'],
 ]

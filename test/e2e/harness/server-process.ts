@@ -9,7 +9,9 @@ import { until } from './wait.ts'
 
 /** How to start a server. */
 export interface ServerStart {
-  /** Arguments after `server`. */
+  /** The command. Default `server`. */
+  readonly words?: readonly string[]
+  /** Arguments after the command. */
   readonly args: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
   /** All it writes to standard error is appended here. */
@@ -34,8 +36,8 @@ export class ServerProcess {
   private exit: Exit | undefined
   private readonly child: ChildProcess
 
-  constructor({ args, environment = {}, logPath, main = mainPath, wrapper = [] }: ServerStart) {
-    const served = [process.execPath, main, 'server', ...args, '--exit-with-parent']
+  constructor({ words = ['server'], args, environment = {}, logPath, main = mainPath, wrapper = [] }: ServerStart) {
+    const served = [process.execPath, main, ...words, ...args, '--exit-with-parent']
     const [command, ...rest] = [...wrapper, ...served] as [string, ...string[]]
     const inherited = Object.entries(process.env).filter(([name]) => !/^(?:NITROSTATE_|NODE_OPTIONS$)/.test(name))
     this.child = spawn(command, rest, {
