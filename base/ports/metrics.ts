@@ -47,7 +47,7 @@ export const metricTable = {
   nitrostate_draws_threshold: ['gauge', 'Holders that a draw needs.'],
   nitrostate_draws_faults_total: ['counter', 'Wrong shares and false parts that other members have given this node.'],
   nitrostate_store_documents: ['gauge', 'Documents in the store.'],
-  nitrostate_documents_updates: ['gauge', 'Updates that are in no folded document yet.'],
+  nitrostate_documents_updates: ['gauge', 'Updates that are in no folded document yet, without those of Yjs.'],
   nitrostate_documents_updates_bytes: ['gauge', 'Length of these updates.'],
   nitrostate_documents_folds_total: ['counter', 'Documents that this node folded as the leader.'],
   nitrostate_documents_folds_refused_total: [

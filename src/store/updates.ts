@@ -24,7 +24,6 @@ import type {
   UpdateLog,
 } from '../api/index.ts'
 // Without this, bundlers give the codec that both share a file of its own, which every page with a document has to fetch.
-// oxlint-disable-next-line import/no-unassigned-import
 import '../documents/index.ts'
 
 const program = 'nitro documents'

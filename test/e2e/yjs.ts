@@ -114,7 +114,8 @@ await main('yjs', async ({ report, directory }) => {
         `seen: ${seen.join('\n')}\nkept: ${kept.join('\n')}`,
       )
       expect(String(await agreed(ann, ben)) === String(typed), 'letters are missing')
-      return `${seen.join('').length} letters seen at the kill, ${typed.join('').length} typed and kept; ${await cluster.hashesAgree(names)}`
+      await cluster.hashesAgree(names)
+      return `${seen.join('').length} letters seen at the kill, ${typed.join('').length} typed and kept`
     },
   )
 

@@ -11,7 +11,8 @@ import { browserFlags } from '../dashboard/stage.ts'
 import { root, until } from '../harness/index.ts'
 
 const html =
-  '<!doctype html><meta charset="utf-8"><div id="code"></div><div id="rich" style="white-space: pre-wrap"></div><script src="/page.js"></script>'
+  '<!doctype html><meta charset="utf-8"><div id="code"></div><div id="rich" style="white-space: pre-wrap"></div>' +
+  '<script src="/page.js"></script>'
 
 /** Resolves with the origin of the page. */
 export async function servePage(): Promise<string> {
