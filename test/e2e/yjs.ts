@@ -122,8 +122,9 @@ await main('yjs', async ({ report, directory }) => {
   await report.check('a page that was offline for 10,000 edits and two folds merges', async () => {
     const [before = ''] = await agreed(ann, ben)
     await ben.run('editors.provider.disconnect()')
+    // Drawing each one would take most of the time, so nine of ten go to a text that no editor shows.
     const edits = (count: number, insert: string): string =>
-      `for (let i = 0; i < ${count}; i++) editors.provider.doc.getText('code').insert(i % 7, ${JSON.stringify(insert)})`
+      `for (let i = 0; i < ${count}; i++) editors.provider.doc.getText(i % 10 ? 'bulk' : 'code').insert(i % 3, ${JSON.stringify(insert)})`
     await ben.type('code', 'offline')
     const bases = new Set([(await log.read()).base?.revision])
     for (let round = 0; round < 10; round++) {
@@ -134,7 +135,12 @@ await main('yjs', async ({ report, directory }) => {
     expect(bases.size > 2, `${bases.size - 1} folds`)
     await ben.run('editors.provider.connect()')
     const [text = ''] = await agreed(ann, ben)
-    expect(text.length === before.length + 22_007 && text.endsWith('offline'), `${text.length} letters`)
+    expect(text.length === before.length + 2_207 && text.endsWith('offline'), `${text.length} letters`)
+    const bulk = async (tab: Tab): Promise<string> => tab.run(`editors.provider.doc.getText('bulk').toString()`)
+    await until(
+      'both have all edits',
+      async () => (await bulk(ann)).length === 19_800 && (await bulk(ann)) === (await bulk(ben)),
+    )
     return `${bases.size - 1} folds; 1,007 edits of its own`
   })
 
@@ -169,7 +175,13 @@ await main('yjs', async ({ report, directory }) => {
         JSON.stringify({ ...JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')), scripts: {} }),
       )
       writeFileSync(join(cwd, 'package.json'), '{}')
-      await npm('install', '--prefer-offline', '--no-audit', `./${await npm('pack', '--silent', copy)}`)
+      await npm(
+        'install',
+        '--prefer-offline',
+        '--no-audit',
+        '--ignore-scripts',
+        `./${await npm('pack', '--silent', copy)}`,
+      )
       const listed = await npm('ls', 'yjs', '--omit=optional', '--parseable')
       expect(listed === '', listed)
       const args = ['gateway', 'yjs', '--listen', '127.0.0.1:0', '--endpoints', endpoints.join()]
