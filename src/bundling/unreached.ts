@@ -13,6 +13,9 @@ export const unreached: Readonly<Record<string, readonly string[]>> = {
   // They write by transactions and plain puts, open nothing of Yjs, and fetch no snapshot.
   'src/store/store.ts': ['putFor', 'update', 'updates'],
   'src/client/client.ts': ['stream'],
+  // They show what the log has, so they enter no rooms. An opening goes on without, as when that code can't be loaded.
+  'src/documents/rooms/rooms.ts': ['constructor', 'seat', 'share'],
+  'src/documents/shared.ts': ['reopen'],
   // They have no identity files, and keep no documents on the device.
   'src/documents/database/index.ts': ['openDatabase'],
   'src/client/login/service-tls.ts': ['clientIdentity'],

@@ -5,6 +5,7 @@ import { okResult } from '../../execution/index.ts'
 import type { Session, SessionHandlers } from '../../net/index.ts'
 import type { AdminService } from '../../src/node/admin/admin-service.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
+import type { NodeRooms } from '../../src/node/rooms.ts'
 import type { NodeTrust } from '../../src/node/trust/index.ts'
 import type { Acts } from '../../src/node/admin/acts.ts'
 import { ClientPort } from '../../src/node/client-port.ts'
@@ -71,6 +72,7 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
     admin: admin as unknown as AdminService,
     auth: { enabled: false } as unknown as LocalAuth,
     trust: {} as unknown as NodeTrust,
+    rooms: {} as unknown as NodeRooms,
     acts: {} as unknown as Acts,
     certified: undefined,
     scheduler: time,
