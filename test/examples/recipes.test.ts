@@ -31,6 +31,10 @@ describe('the example', { timeout: 120_000, concurrent: true }, () => {
     expect(after).not.toEqual(before)
   })
 
+  test('mesh/devices shares a list without a cluster, also with a device that was off', async () => {
+    expect(await run('mesh/devices')).toEqual(['the laptop reads: nails', 'the phone is back, and reads: nails, glue'])
+  })
+
   test('singleton-worker works in one instance at a time, until all have stopped', async () => {
     const lines = await run('singleton-worker')
     const works = lines.flatMap((line) => /^(\w) works$/.exec(line)?.[1] ?? [])
