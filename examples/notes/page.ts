@@ -1,6 +1,7 @@
 /// <reference lib="dom" />
 /** The page: one document has all notes, each as a text. `storage` keeps it in this browser, so it opens and takes changes offline. */
 import { connect, type DocumentChange } from 'nitrostate'
+import type { Anchor } from 'nitrostate/crdt'
 
 type Edit = Extract<DocumentChange['patches'][number], { readonly type: 'sequence' }>['edits'][number]
 
@@ -122,16 +123,45 @@ function tell(text: string): void {
   if (state.textContent !== text) state.textContent = text
 }
 
-/** A key with a time to live says that this page is open. */
-async function greet(): Promise<void> {
-  try {
-    if (client.endpoint === '') throw new Error('offline')
-    await client.store.put(`online/${id}`, me.value, { ttl: 10_000, timeoutMs: 3_000 })
-    const { entries } = await client.store.range({ prefix: 'online/', timeoutMs: 3_000 })
-    tell(`Online: ${entries.map((entry) => entry.text()).join(', ')}`)
-  } catch {
-    tell('Offline. What you write is kept here, and sent later.')
-  }
-  setTimeout(() => void greet(), 2_000)
+/** Tells the others who writes here, and where. An anchor stays at its letter, whatever is typed before it. */
+function greet(): void {
+  // Until the document has what is typed, positions in the text area are not its own.
+  if (isComposing || area.value !== shown) return
+  notes.presence.set({ who: me.value, note: name, cursor: notes.text(name).anchorAt(area.selectionEnd, 'after') })
 }
-void greet()
+
+/** Others may show anything. Who is in another note has no position, nor has a cursor that came before its letter. */
+function visitor(value: unknown): { who: string; at?: number | undefined } {
+  const { who, note, cursor } = Object(value) as { who: unknown; note: unknown; cursor: Anchor }
+  const named = { who: typeof who === 'string' ? who.slice(0, 20) : 'somebody' }
+  try {
+    return note === name ? { ...named, at: notes.text(name).positionOf(cursor) } : named
+  } catch {
+    return named
+  }
+}
+
+/** A text area shows no cursors but its own, so each of the others stands in an invisible copy of the text above it. */
+function draw(): void {
+  const others = [...notes.presence.others().values()].map(visitor)
+  const names = [me.value, ...others.map(({ who }) => who)].join(', ')
+  tell(client.endpoint === '' ? 'Offline. What you write is kept here, and sent later.' : `Online: ${names}`)
+  const copies = others.flatMap(({ who, at }) => {
+    if (at === undefined) return []
+    const copy = document.createElement('div')
+    copy.append(shown.slice(0, at), Object.assign(document.createElement('span'), { title: who }), shown.slice(at))
+    Object.assign(copy.style, { width: `${area.clientWidth}px`, top: `${-area.scrollTop}px` })
+    return [copy]
+  })
+  find('#cursors').replaceChildren(...copies)
+}
+
+for (const type of ['selectionchange', 'input', 'compositionend']) document.addEventListener(type, greet)
+addEventListener('hashchange', greet)
+for (const type of ['input', 'hashchange', 'resize']) addEventListener(type, draw)
+area.addEventListener('scroll', draw)
+notes.on('change', draw)
+notes.presence.watch(draw)
+// Nothing tells when the connection comes or goes.
+setInterval(draw, 1_000)
+greet()

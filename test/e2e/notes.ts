@@ -59,6 +59,8 @@ await main('notes', async ({ report, directory }) => {
     await reads(ben, '<b>milk, bread eggs 🥚 tea')
     const cursor = await ben.see(`document.querySelector('textarea').selectionStart`)
     expect(cursor === '<b>milk, bread'.length, () => `the cursor is at ${String(cursor)}`)
+    const before = `document.querySelector('#cursors span').previousSibling.data`
+    await until('the cursor of the other to be drawn', async () => (await ann.see(before)) === '<b>milk, bread')
     await picture(ann, 'together')
   })
 
