@@ -59,7 +59,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/cli':
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/replica src/node src/entry src/server src/service src/runner src/gateway/http src/testing ' +
-    'src/gateway/yjs yjs ' +
+    'src/mesh src/gateway/yjs yjs ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',

@@ -2,6 +2,7 @@
 import { type Argument, InvalidArgumentError, type Option } from 'commander'
 import { NitroError, timerMsMax } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
+import { parseAddress } from '../../net/index.ts'
 import type { CliContext } from './context.ts'
 import { bytesOf, millisecondsOf } from './measures.ts'
 
@@ -101,6 +102,21 @@ export function endpoint(value: string): string {
     )
   }
   return value
+}
+
+/** Port 0 is any free one. */
+export function listenAddress(value: string): string {
+  try {
+    parseAddress(value)
+    return value
+  } catch {
+    throw new InvalidArgumentError('Expected host:port, such as 127.0.0.1:8080.')
+  }
+}
+
+/** Splits `a,b`, and adds to what the same flag has given before. */
+export function wordList(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...value.split(',').map((one) => one.trim())]
 }
 
 /** The addresses of a local cluster with three nodes. */

@@ -1,5 +1,6 @@
 /** Everything outside that a command uses: streams, environment, time and connections. Tests provide their own. */
 import type { Clock, Random, Scheduler } from '../../base/index.ts'
+import type { Transport } from '../../net/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
 import { decodeInput } from '../server/process.ts'
 import type { ChildRun } from './child.ts'
@@ -41,6 +42,8 @@ export interface CliContext {
   /** The directory in which `invocation` works; undefined if it works everywhere. */
   readonly invokedFrom: string | undefined
   connect(options: ConnectOptions): Promise<Client>
+  /** For the links of a mesh, in place of sockets. */
+  readonly transport?: Transport
   /** The reason why a command can't be run; undefined if nothing seems to prevent it. */
   obstacleOf(command: string): Obstacle | undefined
   /** Runs another program to its end and resolves with its exit code. */

@@ -28,6 +28,7 @@ import { locksCommand } from './commands/locks.ts'
 import { loginCommand } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { memberCommand } from './commands/member.ts'
+import { meshCommand } from './commands/mesh.ts'
 import { newCommand } from './commands/new.ts'
 import { observeCommand } from './commands/observe.ts'
 import { programCommand } from './commands/program.ts'
@@ -96,7 +97,7 @@ export function buildProgram(context: CliContext, childWords: number): Command {
         ...[callCommand(context), logsCommand(context), serviceCommand(context), gatewayCommand(context)],
       ],
     ],
-    ['Documents:', [docCommand(context)]],
+    ['Documents:', [docCommand(context), meshCommand(context)]],
     ['Draws:', [drawCommand(context)]],
     [
       'Access:',

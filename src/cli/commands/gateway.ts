@@ -1,7 +1,6 @@
 /** `nitrostate gateway ...`. `alone.ts` loads this file without the other commands, so it imports little. */
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { parseAddress } from '../../../net/index.ts'
-import { defaultEndpoints, duration, endpointList, oneOf } from '../arguments.ts'
+import { defaultEndpoints, duration, endpointList, listenAddress, oneOf, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import type { GatewayFlags } from '../gateway/run.ts'
 import { processOptions } from '../process-options.ts'
@@ -28,9 +27,9 @@ export function gatewayCommand(context: CliContext): Command {
 export function httpCommand(context: CliContext): Command {
   const option = (flags: string, help: string): Option => new Option(flags, help)
   const options = [
-    option('--listen <host:port>', 'address to listen on').argParser(address).default('127.0.0.1:8080'),
+    option('--listen <host:port>', 'address to listen on').argParser(listenAddress).default('127.0.0.1:8080'),
     option('--dashboard-listen <host:port>', 'address of the dashboard, or off (default: 127.0.0.1:8082)').argParser(
-      (value) => (value === 'off' ? value : address(value)),
+      (value) => (value === 'off' ? value : listenAddress(value)),
     ),
     option('--dashboard-read-only', 'nothing can be changed through the dashboard; calls at --listen are not limited'),
     oneOf(option('--if-in-use <what>', 'if a port is in use: fail, wait for it, or take another one'), [
@@ -48,11 +47,13 @@ export function httpCommand(context: CliContext): Command {
     option('--namespace <name>', 'namespace of requests without Nitro-Namespace (default: default)'),
     option('--host <name>', 'the host whose runner runs on this machine: its websites are reached directly'),
     option('--server-name <name,...>', 'host names by which callers know this gateway').argParser(hostNames),
-    option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(list),
+    option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(wordList),
     option('--cert-file <file>', 'certificate that browsers know, PEM; read again every 10 s'),
     option('--key-file <file>', 'its private key, PEM (default: it stands in the same file)'),
     option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and believe X-Forwarded-*'),
-    option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(address),
+    option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(
+      listenAddress,
+    ),
     option('--grace <time>', 'how long requests may go on after SIGTERM (default: 10s)').argParser(duration),
     ...processOptions(),
   ]
@@ -75,7 +76,7 @@ Examples:
 export function yjsCommand(context: CliContext): Command {
   const command = new Command('yjs')
     .description('keep the documents of editors that use y-websocket, until SIGTERM or Ctrl-C')
-    .option('--listen <host:port>', 'address to listen on', address, '127.0.0.1:1234')
+    .option('--listen <host:port>', 'address to listen on', listenAddress, '127.0.0.1:1234')
   const httpOnly = /^(?:listen|dashboard-.*|namespace|host|metrics-listen)$/
   for (const one of httpCommand(context).options) if (!httpOnly.test(one.name())) command.addOption(one)
   return command.addHelpText('after', yjsExamples).action(async () => {
@@ -84,22 +85,8 @@ export function yjsCommand(context: CliContext): Command {
   })
 }
 
-/** Port 0 is any free one. */
-function address(value: string): string {
-  try {
-    parseAddress(value)
-    return value
-  } catch {
-    throw new InvalidArgumentError('Expected host:port, such as 127.0.0.1:8080.')
-  }
-}
-
-function list(value: string, before: readonly string[] = []): readonly string[] {
-  return [...before, ...value.split(',').map((one) => one.trim())]
-}
-
 function hostNames(value: string, before: readonly string[] = []): readonly string[] {
-  const names = list(value, before)
+  const names = wordList(value, before)
   if (names.every((name) => /^[\w.-]+$/.test(name))) return names
   throw new InvalidArgumentError('Expected host names without scheme and port, such as api.example.')
 }

@@ -48,7 +48,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
   const undo: (() => unknown)[] = [() => machine.close()]
   try {
-    const metrics = flags.metricsListen === undefined ? undefined : await servedMetrics(flags.metricsListen)
+    const metrics = flags.metricsListen === undefined ? undefined : await servedMetrics(flags.metricsListen, 'runner')
     undo.push(() => metrics?.close())
     const { client, endpoints } = await reach(context, flags, {
       who: 'runner',

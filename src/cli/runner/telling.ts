@@ -33,10 +33,10 @@ function plain(value: unknown): unknown {
   return value instanceof Error ? value.message : typeof value === 'bigint' ? String(value) : value
 }
 
-/** Serves the runner's counters and gauges at `/metrics`. Throws `AddressInUse`. */
-export async function servedMetrics(address: string): Promise<Metrics & { close(): void }> {
+/** Serves the counters and gauges of one area at `/metrics`. Throws `AddressInUse`. */
+export async function servedMetrics(address: string, area: 'runner' | 'mesh'): Promise<Metrics & { close(): void }> {
   const values = new Map<string, number>()
-  const rows = Object.entries(metricTable).filter(([name]) => name.startsWith('nitrostate_runner_'))
+  const rows = Object.entries(metricTable).filter(([name]) => name.startsWith(`nitrostate_${area}_`))
   const render = (): string =>
     [...rows, ['process_resident_memory_bytes', ['gauge', 'Resident memory size in bytes.']] as const]
       .map(

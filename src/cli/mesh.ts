@@ -1,0 +1,140 @@
+/** What the commands of `nitrostate mesh` do. Labels, addresses and values come from others, and are printed as text. */
+import type { Command } from 'commander'
+import { NitroError, silentLogger } from '../../base/index.ts'
+import type { Logger, Value } from '../../base/index.ts'
+import { openMesh } from '../mesh/index.ts'
+import type { Mesh, MeshMember, MeshOptions } from '../mesh/index.ts'
+import { homePath } from '../server/index.ts'
+import { pause } from '../waiting/index.ts'
+import { escapeText } from './bytes-text.ts'
+import { note, type CliContext } from './context.ts'
+import { brief, jsonValue } from './doc/values.ts'
+import { withHint } from './failure.ts'
+import { displayField, printDone, printRows, writeText, type OutputFormat } from './output.ts'
+import { servedMetrics } from './runner/telling.ts'
+
+interface Flags extends Pick<
+  MeshOptions,
+  'join' | 'identity' | 'users' | 'insecure' | 'listen' | 'advertise' | 'allowOrigin'
+> {
+  readonly metricsListen?: string
+  readonly output?: OutputFormat
+  readonly timeout?: number
+  readonly limit?: number
+}
+
+export const meshActions = { members, publish, watch, run }
+
+/** For what two members tell each other when they have met. Gossip has no answer that says it is complete. */
+const settleMs = 300
+
+function open(context: CliContext, command: Command, more: Partial<MeshOptions> = {}): Promise<Mesh> {
+  const { join, identity, users, insecure, listen, advertise, allowOrigin } = command.opts<Flags>()
+  if (join === undefined && listen === undefined)
+    throw new NitroError('InvalidArgument', 'give the address of a member, such as --join 127.0.0.1:7500')
+  return openMesh({
+    ...{
+      name: command.args[0] ?? '',
+      label: `nitrostate mesh ${command.name()}`,
+      identity: identity && homePath(identity),
+    },
+    ...{ join, users, insecure, listen, advertise, allowOrigin, ports: context, ...more },
+  })
+}
+
+/** The usual advice for these errors is about clusters. */
+function joined(mesh: Mesh, timeoutMs: number | undefined): Promise<void> {
+  return mesh.joined({ timeoutMs }).catch((error: unknown) => {
+    if (!(error instanceof NitroError)) throw error
+    const hint =
+      error.code === 'Unavailable'
+        ? 'does a member listen at --join? "nitrostate mesh run" starts one'
+        : 'check --join and the name of the mesh, and --identity and --users at both ends; see "nitrostate mesh --help"'
+    throw withHint(error, hint)
+  })
+}
+
+async function members(context: CliContext, command: Command): Promise<void> {
+  const { output = 'table', timeout } = command.optsWithGlobals<Flags>()
+  await using mesh = await open(context, command)
+  await joined(mesh, timeout)
+  await pause(context.scheduler, settleMs)
+  const rows = mesh
+    .members()
+    .slice(1)
+    .map(({ id, label, address, state, links, protocols }) => {
+      return { id, label, address, state, links: links.filter((one) => one !== mesh.id).length, protocols }
+    })
+  await printRows(context, output, rows, 'id')
+}
+
+async function publish(context: CliContext, command: Command): Promise<void> {
+  const { output = 'table', timeout } = command.optsWithGlobals<Flags>()
+  const [, topic = '', json = ''] = command.args
+  const value = valueOf(json)
+  await using mesh = await open(context, command)
+  await joined(mesh, timeout)
+  mesh.publish(topic, value)
+  await pause(context.scheduler, settleMs)
+  await printDone(context, output, { topic, from: mesh.id }, `Published on ${escapeText(topic)}.`)
+}
+
+function valueOf(json: string): Value {
+  try {
+    return JSON.parse(json) as Value
+  } catch {
+    throw new NitroError('InvalidArgument', `the value is not JSON; a text needs quotes of its own: '"hello"'`)
+  }
+}
+
+async function watch(context: CliContext, command: Command): Promise<void> {
+  const { output = 'table', timeout, limit = Infinity } = command.optsWithGlobals<Flags>()
+  const topics = new Set(command.args.slice(1))
+  await using mesh = await open(context, command)
+  await untilInterrupted(context, async (end) => {
+    let left = limit
+    const print = (record: object, line: string, main: string): void => {
+      if (left-- <= 0) return
+      const json = JSON.stringify(record, undefined, output === 'json' ? 2 : undefined)
+      const written = writeText(context, `${output === 'table' ? line : output === 'value' ? main : json}\n`)
+      written.then(left === 0 ? () => end() : undefined, () => end(written))
+    }
+    for (const topic of topics) {
+      mesh.subscribe(topic, (value, from) =>
+        print({ topic, from, value: jsonValue(value) }, `${lineOf([topic, from])}  ${brief(value)}`, brief(value)),
+      )
+    }
+    if (topics.size === 0) mesh.watch((member) => print(newsOf(member), memberLine(member), displayField(member.id)))
+    await joined(mesh, timeout)
+    await note(context, 'Watching. Press Ctrl-C to stop.')
+  })
+}
+
+const lineOf = (fields: readonly string[]): string => fields.map(displayField).join('  ')
+const newsOf = ({ state, id, label, address }: MeshMember): Record<string, string> => ({ state, id, label, address })
+const memberLine = (member: MeshMember): string => lineOf(Object.values(newsOf(member)))
+
+async function run(context: CliContext, command: Command): Promise<void> {
+  const { metricsListen } = command.opts<Flags>()
+  const metrics = metricsListen === undefined ? undefined : await servedMetrics(metricsListen, 'mesh')
+  const warn: Logger['warn'] = (fields, text) => void note(context, escapeText(`${text}: ${JSON.stringify(fields)}`))
+  try {
+    await using mesh = await open(context, command, { metrics, logger: { ...silentLogger, warn, error: warn } })
+    mesh.watch((member) => void note(context, memberLine(member)))
+    await untilInterrupted(context, () => note(context, `Listening on ${mesh.address}. Press Ctrl-C to stop.`))
+  } finally {
+    metrics?.close()
+  }
+}
+
+/** Also ends when `begin` fails, or calls what it is given. */
+function untilInterrupted(
+  context: CliContext,
+  begin: (end: (as?: Promise<void>) => void) => Promise<void>,
+): Promise<void> {
+  let stop: () => void
+  return new Promise<void>((resolve, reject) => {
+    stop = context.onInterrupt(() => resolve())
+    begin(resolve).catch(reject)
+  }).finally(() => stop())
+}

@@ -1,0 +1,66 @@
+/** Commands over meshes, on a network in memory under virtual time. */
+import { beforeEach, expect, test } from 'vitest'
+import { runCli } from '../../src/cli/index.ts'
+import type { Mesh } from '../../src/mesh/index.ts'
+import { Shed } from '../mesh/shed.ts'
+import { type BoxOptions, type Outcome, box } from './box.ts'
+
+let shed: Shed
+let door: Mesh
+
+beforeEach(async () => {
+  shed = new Shed()
+  door = await shed.mesh('a', { label: 'door\u202e' })
+})
+
+async function run(line: string, options: BoxOptions = {}): Promise<Outcome> {
+  // Virtual time would run away while the command loads its code.
+  await import('../../src/cli/mesh.ts')
+  const { context, outcome } = box(options)
+  return outcome(await shed.time.until(runCli(['mesh', ...line.split(' ')], { ...context, ...shed.portsOf('cli') })))
+}
+
+test('mesh members lists all members but the command itself', async () => {
+  await shed.time.until((await shed.mesh('b')).joined())
+  const rows = JSON.parse((await run('members shed --join a:1 -o json')).out) as { address: string }[]
+  expect(rows.map(({ address }) => address).toSorted()).toEqual(['a:1', 'b:1'])
+})
+
+test('what mesh publish sends is heard by programs, and by mesh watch', async () => {
+  const heard: unknown[] = []
+  door.subscribe('opened', (value) => heard.push(value))
+  expect((await run('publish shed opened {"by":"ann"} --join a:1')).code).toBe(0)
+  expect(heard).toEqual([{ by: 'ann' }])
+  door.publish('rang', 1n << 60n)
+  door.publish('rang', 2)
+  const { out } = await run('watch shed rang --join a:1 --limit 1 -o jsonl')
+  expect(JSON.parse(out)).toEqual({ topic: 'rang', from: door.id, value: String(1n << 60n) })
+})
+
+test.for(['members shed', 'watch shed --limit 1', 'watch shed t --limit 1'])(
+  'the text of others stays text on a terminal: mesh %s',
+  async (line) => {
+    door.publish('t', 'door\u202e\u009b2J')
+    for (const format of ['table', 'json']) {
+      const { out } = await run(`${line} --join a:1 -o ${format}`, { terminal: true })
+      expect(out).toMatch(/^[ -~\n]*door\\[ -~\n]*$/)
+    }
+  },
+)
+
+test('mesh run is a member until it is interrupted, and then leaves', async () => {
+  const left = new Promise((resolve) => door.watch((member) => member.state === 'left' && resolve(member.address)))
+  const onInterrupt = (interrupt: () => void): void => void shed.time.after(2_000, interrupt)
+  const { code, err } = await run('run shed --listen cli:1 --join a:1', { onInterrupt })
+  expect([code, await shed.time.until(left)]).toEqual([0, 'cli:1'])
+  expect(err).toContain(`alive  ${door.id}`)
+})
+
+test.for([
+  ['members shed', 2, '--join'],
+  ['publish shed t hello --join a:1', 2, 'not JSON'],
+  ['members barn --join a:1', 1, 'the name of the mesh'],
+  ['watch shed --join c:1 --timeout 1s', 5, 'listen at --join'],
+] as const)('mesh %s ends with exit code %i', async ([line, code, text]) => {
+  expect(await run(line)).toMatchObject({ code, out: '', err: expect.stringContaining(text) })
+})
