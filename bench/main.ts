@@ -21,6 +21,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['crdt', []],
   ['peers', []],
   ['documents', []],
+  ['mesh', ['--expose-gc']],
   ['streams', []],
   ['draws', []],
   ['modules', asServers],

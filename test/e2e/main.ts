@@ -25,6 +25,7 @@ const scripts: Readonly<Record<string, string>> = {
   pages: 'foreign web pages try to call services; needs chromium',
   browser: 'a web page connects, watches, locks, and logs in as a device; needs chromium',
   documents: 'fifty devices while servers die, devices that sleep, tabs of a browser; needs chromium',
+  mesh: 'devices without a cluster or its majority, cursors in pages, strangers; needs chromium',
   notes: 'the example notes in two browsers, with and without its server; needs chromium',
   yjs: 'CodeMirror and Quill through two gateways, while one of them and a server die; needs chromium',
   volume: 'a million puts, then all servers die at once',

@@ -41,8 +41,8 @@ export class Site {
     this.files = files
   }
 
-  static async serve(): Promise<Site> {
-    const site = new Site(await bundled('test/e2e/browser/page.ts'))
+  static async serve(page = 'test/e2e/browser/page.ts'): Promise<Site> {
+    const site = new Site(await bundled(page))
     await new Promise<void>((resolve) => site.server.listen(0, '127.0.0.1', resolve))
     return site
   }

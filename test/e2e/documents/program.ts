@@ -9,10 +9,10 @@ import { atExit, Failed, root } from '../harness/index.ts'
 
 /** Within the project, so that `nitrostate` is the build of it. */
 const compiled = join(root, 'build/e2e-documents')
-const sources = join(root, 'test/e2e/documents/programs')
 
-/** Compiles all programs. What they import from packages stays where it is. */
-export async function compilePrograms(): Promise<void> {
+/** Compiles all programs of a script. What they import from packages stays where it is. */
+export async function compilePrograms(script = 'documents'): Promise<void> {
+  const sources = join(root, 'test/e2e', script, 'programs')
   const entryPoints = readdirSync(sources).map((name) => join(sources, name))
   const shape = { bundle: true, packages: 'external', format: 'esm', platform: 'node', target: 'node20' } as const
   await build({ ...shape, entryPoints, outdir: compiled, logLevel: 'warning' })
@@ -46,6 +46,10 @@ export class Program<Order, Said = never> {
       for (const tell of this.waiting.values()) tell({ error })
       this.waiting.clear()
     })
+  }
+
+  get exitCode(): number | null {
+    return this.child.exitCode
   }
 
   /** Resolves with the answer, which may take as long as it needs. */

@@ -1,0 +1,26 @@
+/** Devices as the script sees them. */
+import { Program } from '../documents/program.ts'
+import { until } from '../harness/index.ts'
+import type { Order } from './orders.ts'
+
+export interface Device {
+  ask(order: Order): Promise<unknown>
+}
+
+export const startDevice = (): Program<Order> => new Program('mesh-device', {})
+
+/** Waits until each gives this answer, for 30 s at most. */
+export async function allSay(devices: readonly Device[], order: Order, expected: unknown): Promise<void> {
+  let said: unknown[] = []
+  const look = async (): Promise<boolean> =>
+    (said = await Promise.all(devices.map((one) => one.ask(order)))).every((one) => one === expected)
+  await until(`${order[0]} to be ${JSON.stringify(expected)}`, look, { why: () => JSON.stringify(said) })
+}
+
+/** Closes what the processes have open, and waits until they end by themselves. */
+export async function allEnd(devices: readonly Program<Order>[]): Promise<string> {
+  const sinceMs = performance.now()
+  await Promise.all(devices.map((one) => one.ask(['close'])))
+  await until('the processes to end', () => devices.every(({ exitCode }) => exitCode === 0), { timeoutMs: 10_000 })
+  return `after ${Math.round(performance.now() - sinceMs)} ms`
+}
