@@ -234,8 +234,10 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
 
   /** The position of an anchor now; undefined when its item has not arrived, or is none of this sequence. */
   positionOf(anchor: Anchor): number | undefined {
-    if (anchor.at === 'start') return 0
-    if (anchor.at === 'end') return this.length
+    // A cursor is whatever another process has shown.
+    if (anchor?.at === 'start') return 0
+    if (anchor?.at === 'end') return this.length
+    if (!Number.isSafeInteger(anchor?.seq)) return undefined
     const lv = this.graph.itemOf(anchor.rid, anchor.seq)
     if (lv < 0 || lv >= this.integrated || !this.log.isInsert(lv)) return undefined
     const { tree } = this.wholeTree()
