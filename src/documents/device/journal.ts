@@ -48,7 +48,8 @@ export class Journal {
   /** The part of it that is being written to the record. */
   private recording: Uint8Array[] = []
   private work: Promise<void> = Promise.resolve()
-  private isQueued = false
+  /** The writing that has not begun, and will take all that is added until then. */
+  private queued: Promise<void> | undefined
   /** Undefined until the list is shared, and again when it begins anew. */
   private sharing: { isNoted: boolean } | undefined
 
@@ -131,7 +132,7 @@ export class Journal {
     this.updates = []
     this.instead.clear()
     this.sharing = undefined
-    return this.run(() => this.list.replace([]))
+    return this.replace([])
   }
 
   /** Another writer has made everything again that was open, also that of the writers `instead`. */
@@ -147,6 +148,12 @@ export class Journal {
     this.writer = writer
     for (const other of instead) this.instead.add(other)
     const items = updates.length + this.instead.size === 0 ? [] : [this.item(updates)]
+    return this.replace(items)
+  }
+
+  /** What is added from now on must not go with an earlier writing, which this one would wipe out. */
+  private replace(items: readonly Uint8Array[]): Promise<void> {
+    this.queued = undefined
     return this.run(() => this.list.replace(items))
   }
 
@@ -157,10 +164,10 @@ export class Journal {
 
   /** Resolves when everything is on the device. */
   flush(): Promise<void> {
-    if (this.isQueued) return this.work
-    this.isQueued = true
-    return this.run(async () => {
-      this.isQueued = false
+    if (this.queued !== undefined) return this.work
+    const queued = this.run(async () => {
+      if (this.queued !== queued) return
+      this.queued = undefined
       const { updates, sent, sharing } = this
       if (updates.length === 0 && sent === this.noted && sharing?.isNoted !== false) return
       this.updates = []
@@ -172,6 +179,7 @@ export class Journal {
         if (sharing !== undefined) sharing.isNoted = true
       }
     })
+    return (this.queued = queued)
   }
 
   private item(updates: readonly Uint8Array[]): Uint8Array {
