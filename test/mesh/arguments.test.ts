@@ -1,0 +1,12 @@
+/** Wrong arguments are refused where they are given, and do not end the process from a timer. */
+import { expect, test } from 'vitest'
+import { Shed } from './shed.ts'
+
+const invalid = { code: 'InvalidArgument' }
+
+test.each([{ metrics: {} }, { metrics: true }, { logger: () => undefined }])(
+  'no mesh opens with %o',
+  async (options) => {
+    await expect(new Shed().mesh('a', options as never)).rejects.toMatchObject(invalid)
+  },
+)
