@@ -13,6 +13,7 @@ import { openBytesMax } from '../open-changes.ts'
 import { renew } from '../renewal.ts'
 import { countOf, takeShared } from '../shared.ts'
 import { Asking } from './asking.ts'
+import { Early } from './early.ts'
 import type { LogFloor } from './floor.ts'
 import type { Lobby, Seat } from './lobby.ts'
 import { documentMessage, headsMax, seatState } from './messages.ts'
@@ -43,6 +44,7 @@ export class Exchange {
   private readonly owner: ExchangeOwner
   private readonly seat: Seat
   private readonly asking: Asking
+  private readonly early: Early
   private readonly offering: Throttle
   private isOffering = false
   private isAsked = false
@@ -56,6 +58,7 @@ export class Exchange {
     this.owner = owner
     this.told = { doc: copy.doc, events: 0 }
     this.offering = new Throttle(parts.ports.scheduler, offerGapMs, () => this.offer())
+    this.early = new Early(parts.ports.scheduler, (tell) => this.hear(tell))
     this.asking = new Asking(parts.ports, {
       lacks: ({ created, heads }) =>
         this.isOurs(created) && heads.some(({ writer, count }) => countOf(copy.doc, writer) < count),
@@ -140,20 +143,21 @@ export class Exchange {
     if (bytes.length <= toldBytesMax) this.seat.tell({ to, isChange: message.type !== 'ask', bytes })
   }
 
-  private hear({ seat: from, to, isChange, bytes }: Tell): void {
+  private hear(tell: Tell): void {
+    const { seat: from, isChange, bytes } = tell
     const message = decode(documentMessage, bytes)
     if (message === undefined || !this.isOurs(message.created)) return
     if (message.type === 'ask') return this.answer(from, message)
     // The relay has checked the right to write only for what calls itself a change.
     if (!isChange) return
     if (message.type === 'whole') return this.takeWhole(from, message)
-    if (this.knowsFloorFor(message)) return this.hearUpdate(from, to, message)
+    if (this.knowsFloorFor(message)) return this.hearUpdate(tell, message)
     if (this.waitingBytes > toldBytesMax) return
     this.waitingBytes += bytes.length
     const goOn = (): void => {
       this.waitingBytes -= bytes.length
       if (this.anchoring.ended === undefined && this.isOurs(message.created) && this.knowsFloorFor(message))
-        this.hearUpdate(from, to, message)
+        this.hearUpdate(tell, message)
     }
     void this.owner.floor.read().then(goOn, goOn)
   }
@@ -167,9 +171,10 @@ export class Exchange {
     return this.isOffline || floor.isClear(Math.max(floor.dueAt, floorAt))
   }
 
-  private hearUpdate(from: string, to: string, message: Update): void {
+  private hearUpdate(tell: Tell, message: Update): void {
+    const { seat: from, to } = tell
     try {
-      if (this.take(message) && to !== '') this.asking.helped(from)
+      if (this.take(tell, message) && to !== '') this.asking.helped(from)
     } catch (error) {
       if (!isNitroError(error)) throw error
       if (error.code === 'HistoryCompacted' && to !== '') this.sendWhole(from, message.revision)
@@ -193,8 +198,8 @@ export class Exchange {
     if (spans.length > 0) this.sendUpdate(to, spans)
   }
 
-  /** Whether an update was new. One that comes too early is dropped: its sender's offer follows. Throws as `Doc.apply`. */
-  private take({ created, floorAt, bytes }: Update): boolean {
+  /** Whether an update was new. One that comes too early is held or dropped: its sender's offer follows. Throws as `Doc.apply`. */
+  private take(tell: Tell, { created, floorAt, bytes }: Update): boolean {
     const { anchoring } = this
     const { copy, changes, barred, parts } = anchoring
     const { doc } = copy
@@ -204,7 +209,11 @@ export class Exchange {
       throw new NitroError('HistoryCompacted', 'the log has forgotten what it builds on')
     const writers = spans.filter(({ rid, seq, length }) => seq + length > countOf(doc, rid)).map(({ rid }) => rid)
     const isBarred = (writer: number): boolean => writer === doc.replica || barred.get(writer) === countOf(doc, writer)
-    if (writers.length === 0 || writers.some(isBarred) || !hasPastOf(doc, spans)) return false
+    if (writers.length === 0 || writers.some(isBarred)) return false
+    if (!hasPastOf(doc, spans)) {
+      if (this.seat.kind === 'member' && tell.to === '') this.early.hold(tell)
+      return false
+    }
     takeShared(anchoring, [bytes], 'remote', () => {
       anchoring.created ||= created
       parts.journal?.addShared(bytes)
@@ -242,6 +251,7 @@ export class Exchange {
     this.look()
     this.offering.cancel()
     this.asking.close()
+    this.early.close()
     this.seat.leave()
   }
 }
