@@ -56,9 +56,6 @@ const burstMs = 2_000
 
 const everything: Rights = { user: () => '', may: () => true }
 
-/** Makes a peer forget all that this relay has shown. */
-export const resetFrame: Uint8Array = encode(roomMessage, { type: 'reset' })
-
 export class Relay {
   private readonly parts: RelayParts
   private readonly boards = new Boards<Guest | string>()
@@ -114,9 +111,14 @@ export class Relay {
     for (const { room, seat } of this.boards.from((source) => source === peer)) this.post(peer, hidden(room, seat))
   }
 
-  /** What the guests of this relay show, as frames for a peer. */
+  /** What the guests of this relay show. */
+  shows(): Show[] {
+    return this.boards.from((source) => typeof source !== 'string')
+  }
+
+  /** The same, as frames for a peer. */
   shownHere(): Uint8Array[] {
-    return this.boards.from((source) => typeof source !== 'string').map((show) => encode(roomMessage, show))
+    return this.shows().map((show) => encode(roomMessage, show))
   }
 
   private get isFull(): boolean {

@@ -6,7 +6,7 @@ import { capabilities, isNitroError } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import { knownCaller } from '../../execution/index.ts'
 import type { Caller } from '../../execution/index.ts'
-import { Backlog, Relay, meshLimits, resetFrame } from '../../net/gossip/rooms.ts'
+import { Backlog, Owed, Relay, meshLimits } from '../../net/gossip/rooms.ts'
 import type { Line, LineEnd, Rights } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
@@ -14,6 +14,7 @@ import { frameKinds } from '../wire/index.ts'
 
 /** Beyond so many unsent bytes a link takes nothing of rooms, which leaves the rest of it to the log and to answers. */
 const unsentBytesMax = 4 << 20
+const goneSeatsMax = 4096
 const reviewMs = 1_000
 
 export class NodeRooms {
@@ -21,9 +22,7 @@ export class NodeRooms {
   private readonly relay: Relay
   private readonly backlog = new Backlog(meshLimits.keptBytes)
   /** The linked members that are relays. */
-  private readonly peers = new Set<string>()
-  /** Those that have missed something that is shown here. */
-  private readonly behind = new Set<string>()
+  private readonly peers = new Map<string, Owed>()
   private timer: Timer | undefined
 
   constructor(replica: Replica) {
@@ -31,9 +30,12 @@ export class NodeRooms {
     const { ports, links } = replica
     this.relay = new Relay({
       ...ports,
-      spread: (frame, { type }, peer) => {
-        for (const name of peer === undefined ? this.peers : [peer]) {
-          if (!this.send(name, frame) && type === 'show') this.greetLater(name)
+      spread: (frame, message, peer) => {
+        for (const [name, owed] of this.peers) {
+          if (message.type === 'show') {
+            owed.add(message)
+            this.pay(name)
+          } else if (peer === undefined || peer === name) this.send(name, frame)
         }
       },
       keep: (room, frame) => this.keep(room, frame),
@@ -85,10 +87,9 @@ export class NodeRooms {
   }
 
   private linkChanged(name: string): void {
-    this.behind.delete(name)
     if (this.replica.links.helloOf(name)?.capabilities?.includes(capabilities.rooms) === true) {
-      this.peers.add(name)
-      this.greet(name, this.relay.shownHere())
+      this.peers.set(name, new Owed(() => this.relay.shows(), goneSeatsMax))
+      this.pay(name)
     } else {
       this.peers.delete(name)
       this.relay.lose(name)
@@ -100,13 +101,8 @@ export class NodeRooms {
     return links.bufferedBytes(name, 'bulk') < unsentBytesMax && links.send(name, 'bulk', frameKinds.gossip, frame)
   }
 
-  private greet(name: string, frames: readonly Uint8Array[]): void {
-    if (!frames.every((frame) => this.send(name, frame))) this.greetLater(name)
-  }
-
-  private greetLater(name: string): void {
-    this.behind.add(name)
-    this.reviewLater()
+  private pay(name: string): void {
+    if (this.peers.get(name)?.pay((frame) => this.send(name, frame)) === false) this.reviewLater()
   }
 
   private keep(room: string, frame: Uint8Array): void {
@@ -125,9 +121,7 @@ export class NodeRooms {
       if (this.hasLeader && ledReviews >= 2) this.backlog.clear()
       metrics.set('nitrostate_mesh_kept_bytes', this.backlog.bytes)
       if (this.backlog.bytes > 0) this.reviewLater(this.hasLeader ? ledReviews + 1 : 0)
-      const behind = [...this.behind]
-      this.behind.clear()
-      for (const name of behind) this.greet(name, [resetFrame, ...this.relay.shownHere()])
+      for (const name of this.peers.keys()) this.pay(name)
     })
   }
 
