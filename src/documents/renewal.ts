@@ -1,7 +1,8 @@
 /** What follows when the log refuses a sending: the copy is replaced by what the log has, and open changes are put on it again. */
-import { NitroError, isNitroError } from '../../base/index.ts'
+import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
 import { patchesBetween, redo } from '../../crdt/again.ts'
 import type { Doc } from '../../crdt/document.ts'
+import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions, Receipt } from '../api/index.ts'
 import type { Anchoring } from './anchoring.ts'
@@ -10,7 +11,7 @@ import type { OpenChange, Parcel, Writer } from './open-changes.ts'
 import { giveBack, remake, sameEvents } from './remake.ts'
 import { countOf, isShared, keepShared, reopen } from './shared.ts'
 
-/** Shared changes whose times are at most so far ahead wait until these have come. */
+/** A mesh may have worked together for long, and would lose by making changes again: it waits for times that are at most so far ahead. */
 const waitedAheadMs = 24 * 3_600_000
 
 /** What is not put on the new copy as it was. */
@@ -43,7 +44,11 @@ export async function refused(anchoring: Anchoring, parcel: Parcel, error: Error
   const isOutdated = code === 'HistoryCompacted' || code === 'PastMissing'
   const hasShared = parcel.changes.some(isShared)
   if (code === 'Conflict' && parcel.ends.some(({ writer, sharedBefore }) => writer.shared > sharedBefore)) return
-  if (isAhead && hasShared && leadOf(error as NitroError) <= waitedAheadMs) throw error
+  if (isAhead && hasShared) {
+    const waits = anchoring.sharing?.hasMesh === true && leadOf(error as NitroError) <= waitedAheadMs
+    if (!waits) await outdate(anchoring, state)
+    throw error
+  }
   if (code === 'Conflict' && (error as NitroError).details['reason'] === 'replica')
     renameWriters(anchoring, state, parcel)
   else if (first.isInitial && !isOutdated) renew(anchoring, state, { without: first })
@@ -51,6 +56,21 @@ export async function refused(anchoring: Anchoring, parcel: Parcel, error: Error
   else if (parcel.changes.length > 1) changes.separate(parcel)
   else if (isOutdated) renew(anchoring, state, { outdated: first })
   else renew(anchoring, state, { without: first, error })
+}
+
+/**
+ * Changes that are ahead would be taken later, from whoever has them. Before they can be made again, the log must refuse them for ever: it
+ * gets an event without an effect, which they lack, and forgets its history.
+ */
+async function outdate(anchoring: Anchoring, state: DocumentState): Promise<void> {
+  const { log, name, lease } = anchoring.parts
+  const key = fromLatin1(name)
+  const update = openState(state, anchoring.optionsOf()).transact((doc) => {
+    doc.text('').insert(0, ' ')
+    doc.text('').delete(0, 1)
+  }) as Uint8Array
+  await log.merge({ key, created: state.created, fresh: 0, only: 0, lease, update })
+  await log.engine.command('nitro documents', 'hold', encodeDocumentKey(key))
 }
 
 function leadOf({ details }: NitroError): number {

@@ -9,10 +9,12 @@ import { Sharing } from './sharing.ts'
 
 export class Rooms {
   private readonly lobbies: readonly Lobby[]
+  private readonly hasMesh: boolean
   private readonly ports: DocumentPorts
 
   constructor(lines: readonly (Line | undefined)[], ports: DocumentPorts) {
     this.ports = ports
+    this.hasMesh = lines.some((line) => line?.kind === 'mesh')
     this.lobbies = lines.flatMap((line) => (line === undefined ? [] : new Lobby(line, ports)))
   }
 
@@ -22,7 +24,7 @@ export class Rooms {
 
   /** What a device has opened by itself talks to the log alone. */
   share(anchoring: Anchoring): Sharing {
-    return new Sharing(anchoring, anchoring.parts.owner.isQuiet ? [] : this.lobbies)
+    return new Sharing(anchoring, anchoring.parts.owner.isQuiet ? [] : this.lobbies, this.hasMesh)
   }
 
   close(): void {

@@ -14,13 +14,15 @@ const carryMs = 1_000
 
 export class Sharing {
   readonly floor: LogFloor
+  readonly hasMesh: boolean
   private readonly anchoring: Anchoring
   private readonly exchanges: readonly Exchange[]
   private looking: Timer | undefined
   private carrying: Timer | undefined
   private isAboutToLook = false
 
-  constructor(anchoring: Anchoring, lobbies: readonly Lobby[]) {
+  constructor(anchoring: Anchoring, lobbies: readonly Lobby[], hasMesh: boolean) {
+    this.hasMesh = hasMesh
     this.anchoring = anchoring
     const id = lobbies.length === 0 ? '' : hex(anchoring.parts.ports.random.bytes(8))
     const floor = (this.floor = new LogFloor(anchoring))
@@ -100,7 +102,7 @@ export class Sharing {
 
   /** The log has these updates by this revision, whoever has sent them. */
   heard(updates: readonly Uint8Array[], revision: number): void {
-    if (this.exchanges.some(({ isMesh }) => isMesh)) this.lookLater()
+    if (this.hasMesh) this.lookLater()
     if (this.hasNewWriter(updates)) this.floor.newWriter(revision)
     if (!this.anchoring.changes.isShared) return
     const version = new Map<number, number>()
