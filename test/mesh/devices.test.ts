@@ -154,6 +154,30 @@ test('shared changes of a clock that is an hour ahead wait under their names', a
   expect([shed.log.value('n'), a.refused]).toEqual([{ body: '1' }, []])
 })
 
+test('shared changes of a clock that is a year ahead are made again, once the log refuses the originals for ever', async () => {
+  const { shed, time, a, b, take } = await pair()
+  await take(a, '1')
+  const details = { reason: 'ahead', wallMs: 0, latestMs: 365 * 86_400_000 }
+  shed.log.refusals.push(new NitroError('InvalidArgument', 'ahead', { details }))
+  a.online()
+  await time.pass(1_000)
+  expect([shed.log.value('n'), shed.log.documents.get('n')?.isHeld]).toEqual([{}, true])
+  shed.forget()
+  b.online()
+  await time.pass(5_000)
+  expect([shed.log.value('n'), b.text, a.refused]).toEqual([{ body: '1' }, '1', []])
+})
+
+test('a newcomer gets what a writer that is gone has left with another device', async () => {
+  const { shed, time, a, take } = await pair()
+  await take(a, 'left')
+  await time.pass(70_000)
+  await a.kill()
+  const c = await shed.device('c')
+  await time.pass(20_000)
+  expect(c.text).toBe('left')
+})
+
 test('a deleted document does not come back through the mesh', async () => {
   const { shed, time, a, b, take } = await pair()
   a.online()

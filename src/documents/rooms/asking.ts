@@ -33,6 +33,10 @@ export class Asking {
     return this.offers.size > 0
   }
 
+  get all(): Offer[] {
+    return [...this.offers.values()].map(({ offer }) => offer)
+  }
+
   shown(seat: string, state: Uint8Array | undefined): void {
     const offer = state && decode(seatState, state)
     if (offer?.type !== 'offer') return void this.offers.delete(seat)

@@ -1,4 +1,6 @@
-/** Changes that a member has passed on before the log has brought what they build on. Their writer may be gone, so nobody offers them again. */
+/**
+ * Changes that a member has passed on before the log has brought what they build on. Their writer may be gone, so nobody offers them again.
+ */
 import type { Scheduler, Timer } from '../../../base/index.ts'
 import { toldBytesMax } from '../../../net/gossip/codec.ts'
 import type { Tell } from '../../../net/gossip/codec.ts'

@@ -3,7 +3,7 @@
  * Further changes then go to the whole room as they are made. In a mesh it always offers, since some have no way to the log.
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
-import { hasPastOf, headsOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/again.ts'
+import { hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/again.ts'
 import type { Doc } from '../../../crdt/document.ts'
 import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
 import { decode, encode, toldBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
@@ -16,16 +16,15 @@ import { Asking } from './asking.ts'
 import { Early } from './early.ts'
 import type { LogFloor } from './floor.ts'
 import type { Lobby, Seat } from './lobby.ts'
-import { documentMessage, headsMax, seatState } from './messages.ts'
+import { documentMessage, seatState } from './messages.ts'
 import type { DocumentMessage } from './messages.ts'
-import { Throttle } from './throttle.ts'
+import { Offering } from './offering.ts'
 
 /** The log is late when a sending has had no answer for so long, beside the way there and back. */
 export const lateMs = 100
 const roundTripMaxMs = 500
 /** After so long a member gets changes although nobody has asked, and keeps them for those who come later. */
 const outageMs = 2_000
-const offerGapMs = 500
 
 type Update = Extract<DocumentMessage, { type: 'update' }>
 
@@ -39,14 +38,13 @@ export interface ExchangeOwner {
 }
 
 export class Exchange {
-  readonly isMesh: boolean
+  private readonly isMesh: boolean
   private readonly anchoring: Anchoring
   private readonly owner: ExchangeOwner
   private readonly seat: Seat
   private readonly asking: Asking
   private readonly early: Early
-  private readonly offering: Throttle
-  private isOffering = false
+  private readonly offering: Offering
   private isAsked = false
   /** Of updates that wait until the floor is read. */
   private waitingBytes = 0
@@ -57,7 +55,11 @@ export class Exchange {
     const { copy, parts } = (this.anchoring = anchoring)
     this.owner = owner
     this.told = { doc: copy.doc, events: 0 }
-    this.offering = new Throttle(parts.ports.scheduler, offerGapMs, () => this.offer())
+    this.offering = new Offering(anchoring, {
+      isWanted: () => this.isMesh || this.isLate,
+      others: () => this.asking.all,
+      show: (offer) => this.seat.show(offer === undefined ? emptyBytes : encode(seatState, offer)),
+    })
     this.early = new Early(parts.ports.scheduler, (tell) => this.hear(tell))
     this.asking = new Asking(parts.ports, {
       lacks: ({ created, heads }) =>
@@ -67,7 +69,11 @@ export class Exchange {
         this.send(to, { type: 'ask', ...this.about, version })
       },
     })
-    const shown = (other: string): void => this.asking.shown(other, this.seat.room.shown.get(other))
+    const shown = (other: string): void => {
+      const state = this.seat.room.shown.get(other)
+      this.asking.shown(other, state)
+      if (state === undefined) this.offering.look()
+    }
     this.seat = lobby.sit(parts.name, id, { entered: () => owner.look(), shown, told: (tell) => this.hear(tell) })
     this.isMesh = this.seat.kind === 'mesh'
     for (const other of this.seat.room.shown.keys()) shown(other)
@@ -109,16 +115,7 @@ export class Exchange {
     const isOutage = this.seat.kind === 'member' && sender.waitedMs >= outageMs
     if (!isLate) this.isAsked = false
     else if ((this.isAsked || isOutage || this.asking.hasCompany) && this.owner.release()) this.push()
-    if (isLate || this.isMesh || this.isOffering) this.offering.want()
-  }
-
-  private offer(): void {
-    const { copy, created } = this.anchoring
-    this.isOffering = this.isMesh || this.isLate
-    const heads = headsOf(copy.doc).map(({ rid, seq }) => ({ writer: rid, count: seq + 1 }))
-    this.seat.show(
-      this.isOffering ? encode(seatState, { type: 'offer', created, heads: heads.slice(-headsMax) }) : emptyBytes,
-    )
+    this.offering.look()
   }
 
   /** Tells the room all from the first own change on that it was not told. Of much only the beginning: whoever wants the rest asks. */
@@ -182,7 +179,7 @@ export class Exchange {
   }
 
   private answer(to: string, { version, revision }: DocumentMessage & { type: 'ask' }): void {
-    if (!this.isOffering) return
+    if (this.offering.shown === undefined) return
     const { copy, changes } = this.anchoring
     this.isAsked = true
     this.look()
@@ -249,7 +246,7 @@ export class Exchange {
 
   close(): void {
     this.look()
-    this.offering.cancel()
+    this.offering.close()
     this.asking.close()
     this.early.close()
     this.seat.leave()
