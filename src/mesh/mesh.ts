@@ -126,7 +126,9 @@ class OpenMesh implements Mesh {
     else logger.error({ reason: messageOf(error), stack: stackOf(error) }, 'a handler of the mesh has failed')
   }
 
-  async joined({ timeoutMs = 10_000, signal }: RequestOptions = {}): Promise<void> {
+  async joined(options: RequestOptions = {}): Promise<void> {
+    checkObject(options, 'what joined is given', '{ timeoutMs: 5000 }')
+    const { timeoutMs = 10_000, signal } = options
     const { clock, scheduler, join } = this.settings
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs)
     const others = join.filter((address) => address !== this.address)

@@ -2,12 +2,10 @@
 import { ByteReader, NitroError, fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
 import {
   decodeDocumentBase,
-  decodeDocumentState,
   decodeMergeResult,
   documentBounds,
   documentKinds,
   documentLimits,
-  encodeDocumentRead,
   encodeFoldArgs,
   readDocumentKey,
 } from '../../execution/format/document-codec.ts'
@@ -23,8 +21,7 @@ import type {
   StoredUpdates,
   UpdateLog,
 } from '../api/index.ts'
-// Without this, bundlers give the codec that both share a file of its own, which every page with a document has to fetch.
-import '../documents/index.ts'
+import { DocumentLog } from '../documents/index.ts'
 
 const program = 'nitro documents'
 
@@ -52,19 +49,13 @@ export class EngineUpdates implements UpdateLog {
   }
 
   private async readAfter(after: number, options?: ReadOptions): Promise<StoredUpdates> {
-    let base: StoredUpdate | undefined
-    let updates: StoredUpdate[] = []
-    for (;;) {
-      const args = encodeDocumentRead(this.key, updates.at(-1)?.revision ?? after)
-      // Copied, because the memory of an answer belongs to its frame.
-      const page = decodeDocumentState(
-        new Uint8Array(await this.engine.query(program, 'read', args, options).catch(explain)),
-      )
-      // An answer begins anew if the document was folded, replaced or deleted between two pages.
-      if (page.base !== undefined || page.created === 0) [base, updates] = [page.base && baseOf(page.base), []]
-      for (const { revision, update } of page.updates) updates.push({ revision, bytes: update })
-      if (!page.more) return { createRevision: page.created, revision: page.revision, base, updates }
-    }
+    const { created, revision, base, updates } = await new DocumentLog(this.engine).read(
+      latin1(this.key),
+      after,
+      options,
+    )
+    const stored = updates.map((one) => ({ revision: one.revision, bytes: one.update }))
+    return { createRevision: created, revision, base: base && baseOf(base), updates: stored }
   }
 
   async append(update: Uint8Array, options?: AppendUpdateOptions): Promise<Position> {
