@@ -4,6 +4,8 @@ import * as Y from 'yjs'
 import { NitroError } from '../../../base/index.ts'
 import type { StoredUpdates } from '../../api/index.ts'
 
+const depthMax = 256
+
 /** Throws unless Yjs could have written this update. */
 export function checkUpdate(update: Uint8Array): void {
   const { structs, ds } = Y.decodeUpdate(update)
@@ -15,12 +17,26 @@ export function checkUpdate(update: Uint8Array): void {
       last?.id.client === client ? last.id.clock + last.length === clock : client < (last?.id.client ?? 2 ** 53)
     return (
       isInOrder &&
+      (!(struct instanceof Y.Item) || valuesIn(struct).every((value) => isPlain(value, depthMax))) &&
       isSpan(clock, struct.length) &&
       pastOf(struct).every((id) => id.client !== client || id.clock < clock)
     )
   })
   if (isSound && [...ds.clients.values()].flat().every(({ clock, len }) => isSpan(clock, len))) return
-  throw new NitroError('MalformedFrame', 'an update that contradicts itself')
+  throw new NitroError('MalformedFrame', 'an update that contradicts itself, or has a value that cannot be kept')
+}
+
+function valuesIn({ content }: Y.Item): unknown[] {
+  if (content instanceof Y.ContentString || content instanceof Y.ContentType) return []
+  if (content instanceof Y.ContentDoc) return [content.doc.guid, content.opts]
+  return content instanceof Y.ContentFormat ? [content.key, content.value] : content.getContent()
+}
+
+/** Yjs reads values that it can't write again: very deep ones, and those to which a key `__proto__` gives another class. */
+function isPlain(value: unknown, depth: number): boolean {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return true
+  const isData = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+  return isData && depth > 0 && Object.values(value).every((inner) => isPlain(inner, depth - 1))
 }
 
 function pastOf(struct: Y.AbstractStruct): Y.ID[] {
@@ -74,23 +90,26 @@ export function folded(read: StoredUpdates): Uint8Array {
   const { doc, sound } = open(read)
   const base = Y.encodeStateAsUpdate(doc)
   const reopen = (bytes: Uint8Array): Y.Doc => open({ ...read, base: { revision: 0, bytes }, updates: [] }).doc
-  const factsOf = (one: Y.Doc): unknown => [
-    Y.encodeSnapshot(Y.snapshot(one)),
-    new Map([...one.share].map(([name, type]) => [name, contentOf(type)])),
-  ]
   if (isDeepStrictEqual(factsOf(reopen(base)), factsOf(doc))) return base
   const joined = Y.mergeUpdates(sound)
   reopen(joined)
   return joined
 }
 
-/** Only editors know of which type a root is, so `toJSON` can't tell. */
-function contentOf(value: unknown): unknown {
-  if (!(value instanceof Y.AbstractType)) return value instanceof Y.Doc ? value.guid : value
-  const valuesOf = ({ deleted, content }: Y.Item): unknown[] =>
-    deleted ? [] : content instanceof Y.ContentFormat ? [content] : content.getContent().map(contentOf)
-  return [
-    Y.getTypeChildren(value).flatMap(valuesOf),
-    new Map([...value['_map']].map(([key, item]) => [key, valuesOf(item)])),
-  ]
+/** Only editors know of which type a root is, so `toJSON` can't tell. The list is flat, since types may be nested to any depth. */
+function factsOf(doc: Y.Doc): unknown {
+  const [types, facts] = [new Map<string, Y.ContentType['type']>(), new Map<string, unknown>()]
+  const valuesOf = (item: Y.Item): unknown[] => {
+    const { id, deleted, content } = item
+    if (deleted) return []
+    if (content instanceof Y.ContentString) return content.getContent()
+    if (content instanceof Y.ContentType) types.set(`${id.client} ${id.clock}`, content.type)
+    return content instanceof Y.ContentType ? [id] : valuesIn(item)
+  }
+  for (const [name, type] of doc.share) types.set(`root ${name}`, type)
+  for (const [name, type] of types) {
+    const entries = new Map([...type['_map']].map(([key, item]) => [key, valuesOf(item)]))
+    facts.set(name, [Y.getTypeChildren(type).flatMap(valuesOf), entries])
+  }
+  return [Y.encodeSnapshot(Y.snapshot(doc)), facts]
 }
