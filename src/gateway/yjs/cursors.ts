@@ -29,11 +29,11 @@ export class Cursors {
 
   /** y-websocket sends back every cursor that it gets. Its own is the first that it can't have got. Returns false for one too large. */
   async show(editor: object, cursors: readonly Cursor[], hasGotAny: boolean): Promise<boolean> {
-    const isKnown = (client: number, clock: number): boolean =>
-      [...this.left, ...this.shown.values()].some((one) => one.client === client && one.clock >= clock)
     let own = this.seats.get(editor)
+    const got = own === undefined && hasGotAny ? [...this.left, ...this.shown.values()] : []
+    const latest = new Map(got.toSorted((a, b) => a.clock - b.clock).map(({ client, clock }) => [client, clock]))
     const cursor = cursors.find(({ client, clock, json }) =>
-      own ? client === own.client : json !== 'null' && !(hasGotAny && isKnown(client, clock)),
+      own ? client === own.client : json !== 'null' && clock > (latest.get(client) ?? -1),
     )
     if (cursor === undefined) return true
     this.seats.set(editor, (own ??= { client: cursor.client, seat: this.sit() }))

@@ -14,13 +14,8 @@ import { checkUpdate, continues } from './updates.ts'
 
 /** After 4400 to 4499 y-websocket does not connect again by itself. All other errors are 1013, "try again later". */
 const closeCodes: Partial<Record<ErrorCode, number>> = {
-  ...{
-    MalformedFrame: 1007,
-    InvalidArgument: 4400,
-    KeyTooLarge: 4400,
-    UnsupportedFormat: 4400,
-    ProtocolMismatch: 4400,
-  },
+  MalformedFrame: 1007,
+  ...{ InvalidArgument: 4400, KeyTooLarge: 4400, UnsupportedFormat: 4400, ProtocolMismatch: 4400 },
   ...{ UserEmpty: 4401, UserNotFound: 4401, InvalidAuthToken: 4401, AuthOldRevision: 4401 },
   ...{ PermissionDenied: 4403, DocumentGone: 4410 },
 }
@@ -96,6 +91,9 @@ export class Editor {
     this.isWorking = true
     for (let message = this.waiting.shift(); message !== undefined; message = this.waiting.shift()) {
       await this.handle(message).catch((error: unknown) => this.refuse(error))
+      // A few bytes can cost a pass over the whole document, so others get their turn.
+      if (message.type !== 'cursors' && this.waiting.length > 0)
+        await new Promise<void>((resolve) => this.room.house.scheduler.endOfTurn(resolve))
     }
     this.isWorking = false
     this.waitingBytes = 0

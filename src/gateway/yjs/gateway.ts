@@ -43,7 +43,7 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
   const isEncrypted = certificate !== undefined || options.isBehindProxy === true
   mustBeGuarded(address, { isEncrypted, hasIdentity }, 'change every document')
   const [limits, pages] = [{ ...usualLimits, ...options.limits }, pageRulesOf(options)]
-  const house: House = { copies: new Map(), limits, logger }
+  const house: House = { copies: new Map(), limits, logger, scheduler }
   const logins = new Map<string | undefined, Login>()
   const sockets = new WebSocketServer({ noServer: true, maxPayload: limits.messageBytesMax })
   let [port, emptied]: [OpenPort?, (() => void)?] = []

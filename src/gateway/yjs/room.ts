@@ -1,6 +1,6 @@
 /** The editors of one document that have one login. A room reads and writes with that login, so the nodes decide what it may. */
 import { NitroError, messageOf } from '../../../base/index.ts'
-import type { Logger } from '../../../base/index.ts'
+import type { Logger, Scheduler } from '../../../base/index.ts'
 import type { Store, StoredUpdates, UpdateLog } from '../../api/index.ts'
 import { Copy } from './copy.ts'
 import { Cursors } from './cursors.ts'
@@ -12,6 +12,7 @@ export interface House {
   readonly copies: Map<string, Copy>
   readonly limits: { readonly documentsBytesMax: number }
   readonly logger: Logger
+  readonly scheduler: Scheduler
 }
 
 export class Room {
@@ -20,7 +21,7 @@ export class Room {
   copy!: Copy
   cursors!: Cursors
   private log!: UpdateLog
-  private readonly house: House
+  readonly house: House
   private readonly name: string
   private readonly ended: (done: Promise<void>) => void
   private readonly ending = new AbortController()
