@@ -66,13 +66,14 @@ export class EngineUpdates implements UpdateLog {
   }
 
   async fold(read: Position, base: Uint8Array, options?: RequestOptions): ReturnType<UpdateLog['fold']> {
-    const [created, upTo] = [checkRevision(read.createRevision), checkRevision(read.revision)]
+    const [created, upTo] = [checkRevision(read?.createRevision), checkRevision(read.revision)]
     const args = encodeFoldArgs({ key: this.key, created, upTo, document: checkBytes(base, 'a base') })
     const reader = new ByteReader(await this.engine.command(program, 'replace', args, options).catch(explain))
     return { revision: reader.uint(), folded: reader.u8() === 1 }
   }
 
   async follow(take: (updates: StoredUpdates) => void, options: RequestOptions = {}): Promise<void> {
+    if (typeof take !== 'function') throw new NitroError('InvalidArgument', 'follow takes a function')
     let at: Position = { createRevision: 0, revision: 0 }
     const tell = (next: StoredUpdates): void => {
       const { createRevision, revision } = next
