@@ -1,7 +1,6 @@
 /** The documents of a store, over any engine. */
-import { ByteReader, NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
+import { NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
-import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { Line } from '../../net/gossip/codec.ts'
 import type {
   BytesLike,
@@ -17,11 +16,9 @@ import type {
 } from '../api/index.ts'
 import { loadAgain } from './again.ts'
 import { checkDocumentOptions, checkListOptions } from './checks.ts'
-import { Follower } from './follower.ts'
 import { initialOf } from './initial.ts'
 import { Opening } from './live.ts'
 import { DocumentLog, beginningOf } from './log.ts'
-import { within } from './patience.ts'
 import { DocumentPresence } from './presence.ts'
 import type { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -130,30 +127,7 @@ export class Documents implements DocumentStore {
 
   async forgetDoc(key: BytesLike, options: RequestOptions = {}): Promise<{ readonly revision: number }> {
     const name = latin1(utf8(keyOf(key)))
-    const { engine } = this.log
-    const answer = await engine.command('nitro documents', 'hold', encodeDocumentKey(fromLatin1(name)), options)
-    const held = new ByteReader(answer).uint()
-    let follower: Follower | undefined
-    const released = new Promise<number>((resolve, reject) => {
-      const ignore = (): void => undefined
-      follower = new Follower(engine, name, {
-        ...{ merged: ignore, created: ignore, reached: ignore },
-        deleted: resolve,
-        released: resolve,
-        behind: () => resolve(held),
-        ended: reject,
-      })
-      follower.follow(held)
-    })
-    try {
-      const { timeoutMs = this.ports.defaultTimeoutMs ?? 10_000, signal } = options
-      const revision = await within(this.ports, timeoutMs, signal, released)
-      const { updates } = await this.log.read(name, 0, options)
-      if (updates.some((update) => update.revision <= held)) throw notForgotten()
-      return { revision }
-    } finally {
-      follower?.close()
-    }
+    return (await loadAgain()).forget(this.log, this.ports, name, options)
   }
 
   keepDocs({ prefix }: { readonly prefix: BytesLike }): KeptDocuments {
@@ -193,10 +167,4 @@ function keyOf(given: BytesLike): string {
   const key = text(bytes)
   if (typeof given === 'string' ? key === given : latin1(utf8(key)) === latin1(bytes)) return key
   throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
-}
-
-/** The cluster gave up, for example because the document is too large without its history, too. */
-function notForgotten(): NitroError {
-  const message = 'the history of the document could not be cut off; the log of the leader says why'
-  return new NitroError('Unavailable', message, { executed: 'no' })
 }

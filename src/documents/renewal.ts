@@ -2,10 +2,10 @@
 import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
 import { patchesBetween, redo } from '../../crdt/again.ts'
 import type { Doc } from '../../crdt/document.ts'
-import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions, Receipt } from '../api/index.ts'
 import type { Anchoring } from './anchoring.ts'
+import { forget } from './forget.ts'
 import { openState } from './log.ts'
 import type { OpenChange, Parcel, Writer } from './open-changes.ts'
 import { giveBack, remake, sameEvents } from './remake.ts'
@@ -63,14 +63,14 @@ export async function refused(anchoring: Anchoring, parcel: Parcel, error: Error
  * gets an event without an effect, which they lack, and forgets its history.
  */
 async function outdate(anchoring: Anchoring, state: DocumentState): Promise<void> {
-  const { log, name, lease } = anchoring.parts
+  const { log, name, lease, ports } = anchoring.parts
   const key = fromLatin1(name)
   const update = openState(state, anchoring.optionsOf()).transact((doc) => {
     doc.text('').insert(0, ' ')
     doc.text('').delete(0, 1)
   }) as Uint8Array
   await log.merge({ key, created: state.created, fresh: 0, only: 0, lease, update })
-  await log.engine.command('nitro documents', 'hold', encodeDocumentKey(key))
+  await forget(log, ports, name)
 }
 
 function leadOf({ details }: NitroError): number {

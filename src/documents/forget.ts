@@ -1,0 +1,47 @@
+/** Has the history of a document cut off at once. */
+import { ByteReader, NitroError, fromLatin1 } from '../../base/index.ts'
+import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
+import type { RequestOptions } from '../api/index.ts'
+import { Follower } from './follower.ts'
+import type { DocumentLog } from './log.ts'
+import { within } from './patience.ts'
+import type { DocumentPorts } from './sender.ts'
+
+/** Resolves when the fold is in the log. */
+export async function forget(
+  log: DocumentLog,
+  ports: DocumentPorts,
+  name: string,
+  options: RequestOptions = {},
+): Promise<{ readonly revision: number }> {
+  const { engine } = log
+  const answer = await engine.command('nitro documents', 'hold', encodeDocumentKey(fromLatin1(name)), options)
+  const held = new ByteReader(answer).uint()
+  let follower: Follower | undefined
+  const released = new Promise<number>((resolve, reject) => {
+    const ignore = (): void => undefined
+    follower = new Follower(engine, name, {
+      ...{ merged: ignore, created: ignore, reached: ignore },
+      deleted: resolve,
+      released: resolve,
+      behind: () => resolve(held),
+      ended: reject,
+    })
+    follower.follow(held)
+  })
+  try {
+    const { timeoutMs = ports.defaultTimeoutMs ?? 10_000, signal } = options
+    const revision = await within(ports, timeoutMs, signal, released)
+    const { updates } = await log.read(name, 0, options)
+    if (updates.some((update) => update.revision <= held)) throw notForgotten()
+    return { revision }
+  } finally {
+    follower?.close()
+  }
+}
+
+/** The cluster gave up, for example because the document is too large without its history, too. */
+function notForgotten(): NitroError {
+  const message = 'the history of the document could not be cut off; the log of the leader says why'
+  return new NitroError('Unavailable', message, { executed: 'no' })
+}
