@@ -229,7 +229,8 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
       return side === 'before' ? endAnchor : startAnchor
     const { tree } = this.wholeTree()
     tree.seekEnd(side === 'before' ? position : position - 1)
-    return { at: side, ...this.graph.dotOf(this.log.lvOf(tree.id)) }
+    // Callers without a compiler leave the side out.
+    return { at: side === 'before' ? side : 'after', ...this.graph.dotOf(this.log.lvOf(tree.id)) }
   }
 
   /** The position of an anchor now; undefined when its item has not arrived, or is none of this sequence. */

@@ -8,7 +8,11 @@ export function encodeWithin(value: unknown, name: 'messageBytes' | 'presenceByt
   const bytes = encodeValue(value as Value)
   const limit = meshLimits[name]
   if (bytes.length <= limit) return bytes
-  throw new NitroError('LimitExceeded', `${bytes.length} bytes; the limit is ${limit}`, { details: { name, limit } })
+  throw new NitroError(
+    'LimitExceeded',
+    `the ${name.replace('Bytes', '')} has ${bytes.length} bytes; the limit is ${limit}`,
+    { details: { name, limit } },
+  )
 }
 
 /** Throws `InvalidArgument`. */

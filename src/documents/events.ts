@@ -12,7 +12,11 @@ export class Events {
 
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
     const listeners = this.listeners[name] as Set<DocumentEvents[Name]> | undefined
-    if (listeners === undefined) throw new NitroError('InvalidArgument', `no event ${name}`)
+    if (listeners === undefined)
+      throw new NitroError(
+        'InvalidArgument',
+        `no event ${name}; there are change, refused and deleted, and presence.watch`,
+      )
     checkFunction(listener, 'a listener')
     listeners.add(listener)
     const { unheard } = this

@@ -100,7 +100,10 @@ function notInForce(): NitroError {
 /** Opens what {@link DocumentLog.read} gave from the beginning. Throws `UnsupportedFormat` for a document of another kind. */
 export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updates'>, options: DocOptions): Doc {
   if (base !== undefined && base.kind !== documentKinds.nitro) {
-    throw new NitroError('UnsupportedFormat', 'this is a document of Yjs, which only its gateway can open')
+    throw new NitroError(
+      'UnsupportedFormat',
+      'this is a document of Yjs, which only its gateway and store.updates open',
+    )
   }
   const isEmpty = base === undefined || base.document.length === 0
   const doc = isEmpty ? new Doc(options) : Doc.decode(base.document, options)

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest'
 import { memberFrames, silentLogger, silentMetrics, utf8 } from '../../base/index.ts'
 import type { NitroError } from '../../base/index.ts'
 import { clientHello, connectSession } from '../../net/index.ts'
+import { connect } from '../../src/client/index.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
 import { defineGossip, openMesh } from '../../src/mesh/index.ts'
 import type { Mesh, MeshOptions } from '../../src/mesh/index.ts'
 import { Shed } from './shed.ts'
@@ -137,6 +139,20 @@ test('whoever names another mesh is denied, and whoever finds nobody hears why',
   const lonely = await shed.mesh('y', { join: ['nobody:1'] })
   await expect(time.until(lonely.joined({ timeoutMs: 100 }))).rejects.toThrow(/was met; nobody:1: /)
   expect(a.members()).toHaveLength(2)
+})
+
+test('a device without endpoints is told at once that there are no keys', async () => {
+  const { shed, time, a } = await formed(1)
+  const openStorage = () => Promise.resolve(new MemoryStorage(new MemoryDisk()))
+  const client = await connect({
+    endpoints: [],
+    storage: 'notes',
+    mesh: a,
+    ports: { ...shed.portsOf('a'), openStorage },
+  })
+  for (const ask of [() => client.store.get('k'), () => client.store.put('k', 'v')])
+    await expect(time.until<unknown>(ask())).rejects.toMatchObject({ code: 'Unavailable' })
+  expect(time.monotonicMs()).toBeLessThan(10_100)
 })
 
 test('damaged frames are dropped and counted, and the third ends the link', async () => {

@@ -116,5 +116,5 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
     found:
       'a device could not make a mark again whose ends had changed places, and sent nothing any more (crdt/doc/redo-sequence.ts)',
   },
-  { seed: 219, found: 'shared changes waited for a leader whose clock was behind (src/documents/renewal.ts)' },
+  { seed: 191, found: 'shared changes waited for a leader whose clock was behind (src/documents/renewal.ts)' },
 ]
