@@ -62,6 +62,7 @@ export class Relay {
   private readonly rooms = new Map<string, Set<Guest>>()
   private seats = 0
   private seatsBytes = 0
+  private isClosed = false
 
   constructor(parts: RelayParts) {
     this.parts = parts
@@ -73,6 +74,7 @@ export class Relay {
     const damaged = damageCounter(this.parts.metrics, (error) => port.close(error))
     return {
       send: (frame) => {
+        if (this.isClosed) return
         const message = decode(roomMessage, frame)
         if (message === undefined || !this.fromGuest(guest, message)) damaged()
       },
@@ -119,6 +121,11 @@ export class Relay {
   /** The same, as frames for a peer. */
   shownHere(): Uint8Array[] {
     return this.shows().map((show) => encode(roomMessage, show))
+  }
+
+  /** Guests in this process get no more answers, so their timers end. */
+  close(): void {
+    this.isClosed = true
   }
 
   private get isFull(): boolean {

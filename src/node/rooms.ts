@@ -126,6 +126,7 @@ export class NodeRooms {
   }
 
   close(): void {
+    this.relay.close()
     this.timer?.cancel()
   }
 }

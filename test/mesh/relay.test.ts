@@ -32,7 +32,7 @@ function relayed(capacityBytes = 1 << 20) {
       tell: (words: string, to = '') => say({ type: 'tell', room: 'r', seat, to, isChange: true, bytes: utf8(words) }),
     }
   }
-  return { time, backlog, guest }
+  return { time, relay, backlog, guest }
 }
 
 function wordsOf(message: RoomMessage): string {
@@ -93,4 +93,13 @@ test('the third damaged frame ends a connection', () => {
   expect(ann.heard).toEqual(['entered'])
   ann.enter('r'.repeat(4097))
   expect(ann.heard).toEqual(['entered', 'MalformedFrame'])
+})
+
+test('a closed relay refuses nobody, who would try again for ever', () => {
+  const { relay, guest } = relayed()
+  const ann = guest('a')
+  ann.link.hasRoom = false
+  relay.close()
+  ann.show('1')
+  expect(ann.heard).toEqual(['entered'])
 })
