@@ -72,6 +72,7 @@ export const clientFrames = {
   leaderHint: 39,
   watch: 40,
   watchEvents: 41,
+  actFor: 42,
 } as const
 
 /** Kinds of messages between apps. The rest up to 79 belongs to them, too. */

@@ -3,7 +3,7 @@
  *
  *   npm run bench:yjs [-- --editors <n>] [--rounds <n>]
  *
- * Three servers, a gateway, and this process with all editors, which use y-websocket and show a cursor. Memory is what the gateway has
+ * Three encrypted servers, a gateway, and this process with all editors, which use y-websocket and show a cursor. Memory is what the gateway has
  * more with them, after each has typed and after a full collection. While they stay connected, edits until another editor has them
  * alternate with puts until another client has their events. Figures are medians of the rounds, with the lowest and the highest.
  */
@@ -16,6 +16,7 @@ import { yjsFlags } from '../src/cli/node-flags.ts'
 import type { Client } from '../src/client/index.ts'
 import { yjs as budgets } from './budgets/limits.ts'
 import { openClients, startNitrostate } from './cluster/nitrostate.ts'
+import type { NitrostateTarget } from './cluster/nitrostate.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import { ServerProcess, eventually, freePorts } from './cluster/process.ts'
 import { record } from './harness/budget.ts'
@@ -23,6 +24,8 @@ import { withDirectory } from './harness/directory.ts'
 import { significant } from './harness/markdown.ts'
 import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
+import { makeUsers } from './yjs/users.ts'
+import type { Users } from './yjs/users.ts'
 
 const mainPath = 'dist/src/cli/main.js'
 const { values } = scriptArgs('bench/yjs.ts', {
@@ -33,7 +36,8 @@ if (!(editors >= 1 && rounds >= 1)) throw new Error('--editors and --rounds are 
 const shapes = [
   { title: '10 in a document', together: 10, hasLogins: false },
   { title: 'each in a document of its own', together: 1, hasLogins: false },
-  { title: '10 in a document, each with a token of its own', together: 10, hasLogins: true },
+  { title: '10 in a document, each another user', together: 10, hasLogins: true },
+  { title: 'each another user, in a document of its own', together: 1, hasLogins: true },
 ]
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)
 // Each editor listens to the end of the process.
@@ -43,16 +47,17 @@ print(
   `Node ${process.version}, ${cpus()[0]?.model}, ${coreCount()} cores; ${significant(loadPerCore())} runnable processes per core before`,
 )
 await withDirectory(async (directory) => {
-  const cluster = await startNitrostate({ directory: join(directory, 'nitrostate'), mainPath })
+  const cluster = await startNitrostate({ directory: join(directory, 'nitrostate'), mainPath, isEncrypted: true })
   try {
-    for (const shape of shapes) await measure(cluster.addresses, shape)
+    const users = await makeUsers(cluster, directory, editors + 2)
+    for (const shape of shapes) await measure(cluster, users, shape)
   } finally {
     await cluster.stop()
   }
 })
 process.exit(0)
 
-async function measure(endpoints: readonly string[], shape: (typeof shapes)[number]): Promise<void> {
+async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<void> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const probe = [...yjsFlags, '--expose-gc', '--import', new URL('yjs/probe.js', import.meta.url).href]
   const gateway = new ServerProcess('gateway', process.execPath, [
@@ -63,13 +68,15 @@ async function measure(endpoints: readonly string[], shape: (typeof shapes)[numb
     '--listen',
     address,
     '--endpoints',
-    endpoints.join(),
+    cluster.addresses.join(),
+    '--invite',
+    users.invite,
   ])
   const providers: WebsocketProvider[] = []
   const open = async (name: string): Promise<Doc> => {
-    const provider = new WebsocketProvider(`ws://${address}`, `${address}/${name}`, new Doc(), {
+    const provider = new WebsocketProvider(`ws://${address}`, `notes/${address}/${name}`, new Doc(), {
       WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
-      ...{ disableBc: true, protocols: shape.hasLogins ? ['Bearer', `token${providers.length}`] : [] },
+      ...{ disableBc: true, protocols: shape.hasLogins ? ['Bearer', users.tokens[providers.length] ?? ''] : [] },
     })
     provider.awareness.setLocalState({ user: { name: `editor ${providers.push(provider)}` } })
     await new Promise((resolve) => provider.once('sync', resolve))
@@ -89,7 +96,7 @@ async function measure(endpoints: readonly string[], shape: (typeof shapes)[numb
     const [kept = 0, resident = 0] = (await memoryOf(gateway, 2)).map(
       (bytes, at) => (bytes - (before[at] ?? 0)) / editors / 1000,
     )
-    const { edits, puts } = await delays(endpoints, edit)
+    const { edits, puts } = await delays(cluster, edit)
     if (providers.some(({ synced }) => !synced)) throw new Error('an editor has lost its connection')
     const ratios = edits.map((ms, at) => ms / (puts[at] ?? 0))
     print(`${editors} editors, ${shape.title}`)
@@ -113,10 +120,10 @@ function memoryOf(gateway: ServerProcess, count: number): Promise<number[]> {
 }
 
 async function delays(
-  endpoints: readonly string[],
+  { addresses, login }: NitrostateTarget,
   edit: () => Promise<unknown>,
 ): Promise<{ edits: number[]; puts: number[] }> {
-  const [writer, reader] = (await openClients(endpoints, 2)) as [Client, Client]
+  const [writer, reader] = (await openClients(addresses, 2, login)) as [Client, Client]
   const watch = reader.store.watch({ key: 'timed' })
   await watch.opened
   const put = (): Promise<unknown> => {

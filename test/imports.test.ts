@@ -91,6 +91,7 @@ const besides = new Set([
   ...['execution/format/update-codec.ts', 'net/sockets/ws-requests.ts', 'src/gateway/http/listening.ts'],
   // What a runner shares with clients, and users do not get.
   'src/client/members.ts',
+  ...['src/client/shared/shared-client.ts', 'src/store/updates.ts'],
   ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
   ...[
     'crdt/document.ts',

@@ -17,6 +17,8 @@ import { decode, encode } from './shapes.ts'
 export interface Rights {
   user(): string
   may(wish: 'read' | 'write', room: string): boolean
+  /** For how many users it stands; each may show and send as much as a guest alone. Default 1. */
+  shares?(): number
 }
 
 /** A guest's connection. */
@@ -147,13 +149,13 @@ export class Relay {
   }
 
   private admits(guest: Guest, { type, room }: { readonly type: string; readonly room: string }): boolean {
-    if (type !== 'tell' && (this.isFull || guest.bytes > meshLimits.shownBytes)) return false
+    if (type !== 'tell' && (this.isFull || guest.bytes > meshLimits.shownBytes * sharesOf(guest))) return false
     if (guest.busyUntilMs > this.parts.clock.monotonicMs() + burstMs) return false
     return guest.port.hasRoom() && guest.port.may('read', room)
   }
 
   private charge(guest: Guest, frame: Uint8Array, times: number): void {
-    const ms = (times * (overheadBytes + frame.length)) / shareBytesPerMs
+    const ms = (times * (overheadBytes + frame.length)) / (shareBytesPerMs * sharesOf(guest))
     guest.busyUntilMs = Math.max(guest.busyUntilMs, this.parts.clock.monotonicMs()) + ms
   }
 
@@ -268,6 +270,10 @@ export class Relay {
     for (const guest of unfit) this.refuse(guest, room)
     return guests.length
   }
+}
+
+function sharesOf({ port }: Guest): number {
+  return port.shares?.() ?? 1
 }
 
 function forGuests(show: Show): Uint8Array {

@@ -7,14 +7,12 @@
  */
 import { NitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
-import { decodeResult, errorResult } from '../../execution/codec.ts'
-import type { Answer } from '../../execution/codec.ts'
+import { decodeResult } from '../../execution/codec.ts'
 import type { LineEnd } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { pause } from '../waiting/index.ts'
 import {
-  CommandBatchWriter,
   decodeCall,
   encodeLeaderHint,
   encodeReply,
@@ -23,21 +21,22 @@ import {
   forEachQuery,
   frameKinds,
 } from '../wire/index.ts'
-import type { Call, CallParams, CallValue, CommandOwner } from '../wire/index.ts'
+import type { Call, CallParams, CallValue } from '../wire/index.ts'
 import { deedOf } from './admin/acts.ts'
 import type { Acts } from './admin/acts.ts'
-import type { Deed } from '../api/index.ts'
+import type { Actor, Deed } from '../api/index.ts'
 import type { AdminService } from './admin/admin-service.ts'
 import { ConnectionLogin, isAuthCall } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import type { PassedPage } from './auth/passed-pages.ts'
+import { SharedLogins, isSharedCall } from './auth/shared-logins.ts'
+import { Results } from './client-results.ts'
 import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
 import type { NodeTrust } from './trust/index.ts'
 import { isTrustCall } from './trust/service.ts'
 import { RemoteOutlet } from './watch-outlet.ts'
 
-const frameBytesMax = 1 << 20
 const unsentBytesMax = 16 << 20
 const streamsMax = 4
 /** Above this many unsent bytes a stream waits. So it leaves room for results, which end the connection if they find its queue full. */
@@ -45,60 +44,6 @@ const streamUnsentMax = 4 << 20
 const lookAgainMs = 10
 /** How long a connection whose certificate is void may still get answers. */
 const lastAnswerMs = 100
-const resultsBytesMin = 256
-/** Frames up to this size are copied, so that their memory can be used again for other connections. */
-const copiedBytesMax = 1024
-
-/** Gathers the results of one kind during a turn. Usually there are only a few, of some ten bytes each. */
-class Results implements CommandOwner {
-  private readonly port: ClientPort
-  private readonly kind: number
-  private readonly batch = new CommandBatchWriter(resultsBytesMin)
-
-  constructor(port: ClientPort, kind: number) {
-    this.port = port
-    this.kind = kind
-  }
-
-  completed(tag: number, result: Uint8Array): void {
-    this.completedWith(tag, result)
-  }
-
-  completedLent(tag: number, result: Uint8Array): void {
-    this.completedWith(tag, result)
-  }
-
-  completedWith(tag: number, answer: Answer): void {
-    if (this.batch.count === 0) this.port.flushLater()
-    this.batch.addAnswer(tag, answer)
-    if (this.batch.sizeBytes >= frameBytesMax) this.flush()
-  }
-
-  failed(tag: number, error: NitroError): void {
-    this.completed(tag, errorResult(error))
-  }
-
-  get isFull(): boolean {
-    return this.port.isFull
-  }
-
-  whenRoom(run: () => void): void {
-    this.port.whenRoom(run)
-  }
-
-  runEnded(): void {
-    this.port.flush()
-  }
-
-  flush(): void {
-    if (this.batch.count === 0) return
-    if (this.batch.sizeBytes > copiedBytesMax) this.port.send(this.kind, this.batch.take())
-    else {
-      this.port.sendCopy(this.kind, this.batch.view())
-      this.batch.clear()
-    }
-  }
-}
 
 export interface ClientPortOptions {
   readonly replica: Replica
@@ -124,6 +69,7 @@ export class ClientPort {
   private readonly queries: Results
   private readonly watches: RemoteOutlet
   private readonly login: ConnectionLogin
+  private shared: SharedLogins | undefined
   private seats: LineEnd | undefined
   private flushing = false
   private paused = false
@@ -142,7 +88,7 @@ export class ClientPort {
     this.watches = new RemoteOutlet({
       hub: () => options.replica.group?.watches,
       scheduler: options.scheduler,
-      caller: () => this.login.caller,
+      caller: () => this.active.caller,
       client: () => ({ name: session.remote.name, address: this.login.actor.address }),
       send: (kind, payload) => this.send(kind, payload),
       unsentBytes: () => session.bufferedBytes,
@@ -181,6 +127,19 @@ export class ClientPort {
     }
   }
 
+  /** For whom queries and watches are. */
+  private get active(): ConnectionLogin {
+    return this.shared?.active ?? this.login
+  }
+
+  private share(): SharedLogins {
+    const { auth, certified, passed } = this.options
+    return (this.shared ??= new SharedLogins(
+      auth,
+      (withCertificate) => new ConnectionLogin(auth, this.session, withCertificate ? certified : undefined, passed),
+    ))
+  }
+
   private message(kind: number, payload: Uint8Array): void {
     const { replica, rooms, passed } = this.options
     const unguarded = this.login.unguarded
@@ -190,16 +149,17 @@ export class ClientPort {
         case frameKinds.commands:
           forEachCommand(payload, (tag, bytes, start, end) => {
             const command = bytes.subarray(start, end)
-            const refusal = this.login.refusal(command)
+            const login = this.shared?.of(command) ?? this.login
+            const refusal = login.refusal(command)
             if (refusal !== undefined) this.commands.failed(tag, refusal)
-            else if (this.login.deed === undefined) replica.submit(command, this.commands, tag)
-            else this.submitTold(command, tag, this.login.deed)
+            else if (login.deed === undefined) replica.submit(command, this.commands, tag)
+            else this.submitTold(command, tag, login.actor, login.deed)
           })
           return
         case frameKinds.queries:
           forEachQuery(payload, (query) => {
             const { program, method, args, consistency, timeoutMs, tag } = query
-            replica.query(program, method, args, consistency, timeoutMs, this.queries, tag, this.login.current)
+            replica.query(program, method, args, consistency, timeoutMs, this.queries, tag, this.active.current)
           })
           return
         case frameKinds.watch:
@@ -208,8 +168,15 @@ export class ClientPort {
         case frameKinds.call:
           this.call(decodeCall(payload))
           return
+        case frameKinds.actFor:
+          this.share().actFor(payload)
+          return
         case frameKinds.gossip:
-          this.seats ??= rooms.attend(this.session, () => this.login.current, passed?.isReadOnly === true)
+          this.seats ??= rooms.attend(
+            this.session,
+            this.shared ?? (() => this.login.current),
+            passed?.isReadOnly === true,
+          )
           this.seats.send(payload)
           return
         default:
@@ -223,7 +190,7 @@ export class ClientPort {
     }
   }
 
-  private submitTold(command: Uint8Array, tag: number, deed: Deed): void {
+  private submitTold(command: Uint8Array, tag: number, actor: Actor, deed: Deed): void {
     const { acts, replica } = this.options
     const submitted = (resolve: () => void, reject: (error: NitroError) => void): void => {
       const completed = (_: number, bytes: Uint8Array): void => {
@@ -239,7 +206,7 @@ export class ClientPort {
       replica.submit(command, { completed, failed }, tag)
     }
     // The client has got its answer already.
-    acts.during(this.login.actor, deed, () => new Promise<void>(submitted)).catch(() => undefined)
+    acts.during(actor, deed, () => new Promise<void>(submitted)).catch(() => undefined)
   }
 
   private call(call: Call): void {
@@ -275,6 +242,7 @@ export class ClientPort {
   /** Answers a call. A login takes effect at once, for every later request on this connection. */
   private async run(method: string, params: CallParams): Promise<CallValue> {
     this.login.mustBeOpenTo(method)
+    if (isSharedCall(method)) return this.share().call(method, params)
     if (isAuthCall(method)) return this.login.call(method, params)
     this.login.check(method, params)
     const { admin, certified, trust } = this.options

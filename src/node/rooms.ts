@@ -2,15 +2,16 @@
  * A member as a relay for those who have a document open: presence, and changes that the log is late with. It needs no leader and no
  * majority, only the permissions that this member knows. Members pass these on over the links that they have.
  */
-import { capabilities, isNitroError } from '../../base/index.ts'
+import { capabilities } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
-import { knownCaller } from '../../execution/index.ts'
-import type { Caller } from '../../execution/index.ts'
+import type { Caller, Machine } from '../../execution/index.ts'
 import { Backlog, Owed, Relay, meshLimits } from '../../net/gossip/rooms.ts'
-import type { Line, LineEnd, Rights } from '../../net/gossip/rooms.ts'
+import type { Line, LineEnd } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { frameKinds } from '../wire/index.ts'
+import { ownRights, sharedRights } from './auth/room-rights.ts'
+import type { SharedLogins } from './auth/shared-logins.ts'
 
 /** Beyond so many unsent bytes a link takes nothing of rooms, which leaves the rest of it to the log and to answers. */
 const unsentBytesMax = 4 << 20
@@ -56,35 +57,20 @@ export class NodeRooms {
 
   /** For the documents that this process opens. */
   line(caller: () => Caller): Line {
-    return this.relay.line('member', this.rightsOf(caller, false))
+    return this.relay.line('member', ownRights(this.gate, caller, false))
   }
 
   /** Takes a client as a guest. */
-  attend(session: Session, caller: () => Caller, isReadOnly: boolean): LineEnd {
+  attend(session: Session, who: SharedLogins | (() => Caller), isReadOnly: boolean): LineEnd {
     return this.relay.attend({
-      ...this.rightsOf(caller, isReadOnly),
+      ...(typeof who === 'function' ? ownRights(this.gate, who, isReadOnly) : sharedRights(this.gate, who)),
       hasRoom: () => session.bufferedBytes < unsentBytesMax,
       send: (frame) => void session.send(frameKinds.gossip, frame),
       close: (error) => session.close(error),
     })
   }
 
-  private rightsOf(caller: () => Caller, isReadOnly: boolean): Rights {
-    return {
-      user: () => knownCaller(caller()).name,
-      may: (wish, room) => {
-        const gate = this.replica.group?.machine?.gate
-        if (gate === undefined || (isReadOnly && wish === 'write')) return false
-        try {
-          if (gate.auth.enabled) gate.key(knownCaller(caller()), wish, room)
-          return true
-        } catch (error) {
-          if (isNitroError(error)) return false
-          throw error
-        }
-      },
-    }
-  }
+  private readonly gate = (): Machine['gate'] | undefined => this.replica.group?.machine?.gate
 
   private linkChanged(name: string): void {
     if (this.replica.links.helloOf(name)?.capabilities?.includes(capabilities.rooms) === true) {

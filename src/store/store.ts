@@ -274,7 +274,7 @@ class EngineStore implements Store {
   }
 
   async updates(key: BytesLike): Promise<UpdateLog> {
-    return new (await import('./updates.ts')).EngineUpdates(this.engine, this, keyBytes(key))
+    return new (await import('./updates.ts')).EngineUpdates(this.engine, key)
   }
 
   doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {

@@ -1,5 +1,14 @@
 /** The updates of a document of kind 2, over any engine. Loaded with the first one. */
-import { ByteReader, NitroError, fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
+import {
+  ByteReader,
+  NitroError,
+  fromLatin1,
+  isClosedInOrder,
+  isNitroError,
+  latin1,
+  text,
+  utf8,
+} from '../../base/index.ts'
 import {
   decodeDocumentBase,
   decodeMergeResult,
@@ -13,35 +22,35 @@ import type { DocumentBase } from '../../execution/format/document-codec.ts'
 import { encodeUpdateArgs } from '../../execution/format/update-codec.ts'
 import type {
   AppendUpdateOptions,
+  BytesLike,
   Engine,
   ReadOptions,
   RequestOptions,
-  Store,
   StoredUpdate,
   StoredUpdates,
   UpdateLog,
+  WatchDelivery,
 } from '../api/index.ts'
 import { DocumentLog } from '../documents/index.ts'
+import { keyBytes } from './input.ts'
 
 const program = 'nitro documents'
+const watching = { puts: true, deletes: true, emits: true, previous: false, creditBytes: 1 << 20, progressMs: 0 }
 
 type Position = Pick<StoredUpdates, 'createRevision' | 'revision'>
 
 export class EngineUpdates implements UpdateLog {
   private readonly engine: Engine
-  private readonly store: Pick<Store, 'watch'>
-  private readonly key: Uint8Array
+  /** The key as latin1. */
+  private readonly name: string
 
-  constructor(engine: Engine, store: Pick<Store, 'watch'>, key: Uint8Array) {
+  constructor(engine: Engine, key: BytesLike) {
+    const bytes = keyBytes(key)
     this.engine = engine
-    this.store = store
-    this.key = new Uint8Array(key)
-    try {
-      new TextDecoder('utf-8', { fatal: true }).decode(key)
-    } catch {
-      // `docs` could not name such a document, nor `deleteDoc` delete it.
-      throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
-    }
+    this.name = latin1(bytes)
+    if (typeof key === 'string' ? text(bytes) === key : latin1(utf8(text(bytes))) === this.name) return
+    // `docs` could not name such a document, nor `deleteDoc` delete it.
+    throw new NitroError('InvalidArgument', 'the key of a document is text; this is no valid Unicode')
   }
 
   read(options?: ReadOptions): Promise<StoredUpdates> {
@@ -49,25 +58,21 @@ export class EngineUpdates implements UpdateLog {
   }
 
   private async readAfter(after: number, options?: ReadOptions): Promise<StoredUpdates> {
-    const { created, revision, base, updates } = await new DocumentLog(this.engine).read(
-      latin1(this.key),
-      after,
-      options,
-    )
+    const { created, revision, base, updates } = await new DocumentLog(this.engine).read(this.name, after, options)
     const stored = updates.map((one) => ({ revision: one.revision, bytes: one.update }))
     return { createRevision: created, revision, base: base && baseOf(base), updates: stored }
   }
 
   async append(update: Uint8Array, options?: AppendUpdateOptions): Promise<Position> {
     const created = checkRevision(options?.createRevision ?? 0)
-    const args = encodeUpdateArgs({ key: this.key, created, update: checkBytes(update, 'an update') })
+    const args = encodeUpdateArgs({ key: fromLatin1(this.name), created, update: checkBytes(update, 'an update') })
     const result = decodeMergeResult(await this.engine.command(program, 'append', args, options).catch(explain))
     return { revision: result.revision, createRevision: result.created }
   }
 
   async fold(read: Position, base: Uint8Array, options?: RequestOptions): ReturnType<UpdateLog['fold']> {
     const [created, upTo] = [checkRevision(read?.createRevision), checkRevision(read.revision)]
-    const args = encodeFoldArgs({ key: this.key, created, upTo, document: checkBytes(base, 'a base') })
+    const args = encodeFoldArgs({ key: fromLatin1(this.name), created, upTo, document: checkBytes(base, 'a base') })
     const reader = new ByteReader(await this.engine.command(program, 'replace', args, options).catch(explain))
     return { revision: reader.uint(), folded: reader.u8() === 1 }
   }
@@ -91,31 +96,46 @@ export class EngineUpdates implements UpdateLog {
     }
   }
 
-  private async watchFrom(from: Position, tell: (next: StoredUpdates) => void, signal?: AbortSignal): Promise<void> {
-    const [start, end] = documentBounds(latin1(this.key)).map(fromLatin1)
+  /** A gateway has thousands of these, so it listens to the engine: an iteration would take several times the memory. */
+  private watchFrom(from: Position, tell: (next: StoredUpdates) => void, signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted()
+    const [start, end] = documentBounds(this.name)
+    const range = { start: fromLatin1(start), end: fromLatin1(end) }
     let { createRevision } = from
-    for await (const { revision, events } of this.store.watch({
-      start,
-      end,
-      fromRevision: from.revision + 1,
-      signal,
-    })) {
-      for (const { key, entry } of events) {
-        if (entry === undefined) throw gone()
-        if (readDocumentKey(latin1(key))?.kind === 'base') {
-          baseOf(decodeDocumentBase(entry.value))
-          createRevision = revision
-        } else
-          tell({
-            createRevision,
-            revision,
-            base: undefined,
-            updates: [{ revision, bytes: new Uint8Array(entry.value) }],
-          })
+    return new Promise((resolve, reject) => {
+      const ended = (error: unknown): void => {
+        watch.close()
+        signal?.removeEventListener('abort', aborted)
+        if (isClosedInOrder(error)) resolve()
+        else reject(error)
       }
-    }
+      const aborted = (): void => ended(signal?.reason)
+      const delivered = (delivery: WatchDelivery): void => {
+        try {
+          for (const { revision, events } of delivery.revisions()) {
+            for (const { key, entry } of events) {
+              signal?.throwIfAborted()
+              if (entry === undefined) throw gone()
+              const bytes = new Uint8Array(entry.value)
+              if (readDocumentKey(latin1(key))?.kind === 'base') {
+                baseOf(decodeDocumentBase(bytes))
+                createRevision = revision
+              } else tell({ createRevision, revision, base: undefined, updates: [{ revision, bytes }] })
+            }
+          }
+          watch.consumed(delivery.sizeBytes)
+        } catch (error) {
+          ended(error)
+        }
+      }
+      const listener = { opened: ignore, progress: ignore, delivered, ended }
+      const watch = this.engine.watch({ range, fromRevision: from.revision + 1, ...watching }, listener)
+      signal?.addEventListener('abort', aborted)
+    })
   }
 }
+
+function ignore(): void {}
 
 /** Throws `UnsupportedFormat`. */
 function baseOf({ kind, upTo, document }: DocumentBase): StoredUpdate | undefined {

@@ -31,7 +31,7 @@ const frozen = {
   },
   clientFrames: {
     ...{ commands: 32, results: 33, queries: 34, queryResults: 35, call: 36, reply: 37, stream: 38, leaderHint: 39 },
-    ...{ watch: 40, watchEvents: 41 },
+    ...{ watch: 40, watchEvents: 41, actFor: 42 },
   },
   serviceFrames: {
     ...{

@@ -42,16 +42,18 @@ describe.each(['node', 'client'])('on a %s', (where) => {
     const log = await store.updates('behind')
     await log.append(utf8('a'))
     let watches = 0
-    async function* watch(): AsyncGenerator<never> {
-      if (watches++ > 0) return yield* []
+    const ending = async (): Promise<NitroError> => {
+      if (watches++ > 0) return new NitroError('Closed', 'enough')
       await log.fold(await log.append(utf8('b')), utf8('ab'))
       await log.append(utf8('c'))
-      throw new NitroError('Compacted', 'too late')
+      return new NitroError('Compacted', 'too late')
+    }
+    const watch: typeof node.engine.watch = (_, listener) => {
+      void ending().then((error) => listener.ended(error))
+      return { close() {}, consumed() {}, requestProgress() {} }
     }
     const got: string[][] = []
-    await new EngineUpdates(node.engine, { watch } as unknown as Store, utf8('behind')).follow((news) =>
-      got.push(textsOf(news)),
-    )
+    await new EngineUpdates({ ...node.engine, watch }, 'behind').follow((news) => got.push(textsOf(news)))
     expect(got).toEqual([['a'], ['ab', 'c']])
   })
 

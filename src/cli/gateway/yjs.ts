@@ -1,7 +1,6 @@
 /** The process of a gateway for Yjs. */
-import { NitroError, isNitroError } from '../../../base/index.ts'
-import { connect } from '../../client/index.ts'
-import type { Client } from '../../client/index.ts'
+import { NitroError } from '../../../base/index.ts'
+import { SharedClient } from '../../client/shared/shared-client.ts'
 import type { CliContext } from '../context.ts'
 import type { Reached } from '../runner/reaching.ts'
 import { runProcess } from './process.ts'
@@ -11,13 +10,11 @@ import type { ProcessFlags } from './process.ts'
 export async function runYjsGateway(context: CliContext, flags: ProcessFlags): Promise<void> {
   await mustHaveYjs(() => import('yjs'))
   const { startYjsGateway } = await import('../../gateway/yjs/index.ts')
-  await runProcess(context, flags, (options, reached) =>
-    startYjsGateway({
-      ...options,
-      hasIdentity: reached.identity !== undefined,
-      connect: (token) => connectFor(reached, token),
-    }),
-  )
+  let cluster: SharedClient | undefined
+  await runProcess(context, flags, (options, reached) => {
+    cluster = clientOfEditors(reached)
+    return startYjsGateway({ ...options, cluster, hasIdentity: reached.identity !== undefined })
+  }).finally(() => cluster?.close())
 }
 
 /** The peer dependency takes any version, and none tells its number. */
@@ -30,13 +27,8 @@ export async function mustHaveYjs(load: () => Promise<object>): Promise<void> {
   throw new NitroError('InvalidArgument', message)
 }
 
-/** An editor is the user of its token, or else `public`. The gateway's own client renews the identity for all. */
-export async function connectFor({ client, identity, ...known }: Reached, token: string | undefined): Promise<Client> {
-  const options = { endpoints: [client.endpoint, ...known.endpoints].filter(Boolean), name: 'gateway yjs' }
-  if (token !== undefined || identity === undefined)
-    return connect({ ...options, token, encryption: identity?.encryption })
-  return connect({ ...options, identity, as: { user: 'public' } }).catch((error: unknown) => {
-    if (!isNitroError(error, 'UserNotFound')) throw error
-    throw new NitroError('UserEmpty', "log in with protocols: ['Bearer', token]; there is no user public")
-  })
+/** The gateway's own client renews the identity, and learns of new members. */
+export function clientOfEditors({ client, identity, ...known }: Reached): SharedClient {
+  const endpoints = (): string[] => [...new Set([client.endpoint, ...known.endpoints])].filter(Boolean)
+  return new SharedClient({ endpoints, identity, name: 'gateway yjs' })
 }

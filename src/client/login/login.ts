@@ -21,7 +21,7 @@ export type Credentials =
   | { readonly identity: true }
 
 /** Errors against which a new login may help. A request that is answered with one of them was not executed. */
-const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
+export const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
 /** Errors that another node would answer too, and that a later attempt would get again. */
 const finalErrors: ReadonlySet<string> = new Set([
   ...['AuthFailed', 'NoPasswordUser', 'InvalidAuthToken', 'PermissionDenied', 'UserNotFound', 'InviteInvalid'],

@@ -2,7 +2,8 @@
 import * as Y from 'yjs'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { documentLimits } from '../../../execution/format/document-codec.ts'
-import type { StoredUpdate, StoredUpdates, UpdateLog } from '../../api/index.ts'
+import type { OpenPresence, StoredUpdate, StoredUpdates, UpdateLog } from '../../api/index.ts'
+import { Cursors } from './cursors.ts'
 import { checkUpdate, docOf, folded, open } from './updates.ts'
 
 /** A quarter of what the log takes between two folds. */
@@ -11,7 +12,8 @@ const dueBytes = 32 << 10
 
 export class Copy {
   readonly doc: Y.Doc
-  readonly readers = new Set<{ end(error: unknown): void }>()
+  readonly cursors: Cursors
+  readonly readers = new Set<{ tell(message: Uint8Array): void; end(error: unknown): void }>()
   /** All updates up to here are in the copy. */
   revision: number
   /** About the most that a base would take. */
@@ -21,12 +23,13 @@ export class Copy {
   private tail: ReturnType<typeof tailOf>
   private folding: Promise<void> | undefined
 
-  constructor(read: StoredUpdates) {
+  constructor(read: StoredUpdates, sit: () => Promise<OpenPresence>) {
     this.doc = open(read).doc
     this.revision = read.revision
     this.createRevision = read.createRevision
     this.tail = tailOf(read)
     this.sizeBytes = this.tail.baseBytes + this.tail.bytes
+    this.cursors = new Cursors(sit, (message) => this.readers.forEach((reader) => reader.tell(message)))
   }
 
   /** Takes what any reader has got. If that fails, all readers end, and the copy with them. */

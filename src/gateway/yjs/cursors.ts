@@ -1,4 +1,4 @@
-/** The cursors of a room. Each editor shows its own on a seat of the document's presence, and one more seat looks on for all. */
+/** The cursors of a document. Each editor shows its own on a seat of its presence, and one more seat looks on for all. */
 import { isNitroError } from '../../../base/index.ts'
 import type { OpenPresence as Seat } from '../../api/index.ts'
 import { decodeMessage, encodeCursors } from './messages.ts'
@@ -13,8 +13,9 @@ export class Cursors {
   /** Cursors that have left lately: editors may still be sending them back. */
   private readonly left: Cursor[] = []
   private readonly sit: () => Promise<Seat>
+  private readonly onlooker: Promise<Seat | undefined>
 
-  constructor(sit: () => Promise<Seat>, onlooker: Seat, tell: (message: Uint8Array) => void) {
+  constructor(sit: () => Promise<Seat>, tell: (message: Uint8Array) => void) {
     this.sit = sit
     const take = (id: string, value: unknown): void => {
       const [before, cursor] = [this.shown.get(id), cursorIn(value)]
@@ -23,8 +24,11 @@ export class Cursors {
       else if (this.shown.delete(id) && this.left.push(before) > leftMax) this.left.shift()
       tell(encodeCursors([cursor ?? { ...(before as Cursor), json: 'null' }]))
     }
-    for (const [id, value] of onlooker.others()) take(id, value)
-    onlooker.watch(({ id, value }) => take(id, value))
+    this.onlooker = sit().catch(() => undefined)
+    void this.onlooker.then((seat) => {
+      for (const [id, value] of seat?.others() ?? []) take(id, value)
+      seat?.watch(({ id, value }) => take(id, value))
+    })
   }
 
   /** y-websocket sends back every cursor that it gets. Its own is the first that it can't have got. Returns false for one too large. */
@@ -52,6 +56,10 @@ export class Cursors {
     const own = this.seats.get(editor)
     own?.seat.then((seat) => seat.close()).catch(() => undefined)
     this.seats.delete(editor)
+  }
+
+  close(): void {
+    void this.onlooker.then((seat) => seat?.close())
   }
 }
 

@@ -27,9 +27,10 @@ const silentTicksMax = 12
 
 export function closeWith(socket: WebSocket, error: unknown): void {
   const { code, message } = asNitroError(error)
+  const reason = `${code}: ${message}${code === 'UserEmpty' ? "; log in with protocols: ['Bearer', token]" : ''}`
   const status = closeCodes[code] ?? 1013
-  if (status >= 4400) socket.send(encodeMessage('denial', utf8(`${code}: ${message}`)))
-  socket.close(status, `${code}: ${message}`.replaceAll(/[^ -~]/g, '?').slice(0, 123))
+  if (status >= 4400) socket.send(encodeMessage('denial', utf8(reason)))
+  socket.close(status, reason.replaceAll(/[^ -~]/g, '?').slice(0, 123))
   socket.resume()
 }
 
@@ -61,7 +62,7 @@ export class Editor {
   begin(): void {
     this.socket.on('message', (bytes: Buffer, isBinary) => this.receive(bytes, isBinary)).resume()
     this.ask()
-    this.send(this.room.cursors.all())
+    this.send(this.room.copy.cursors.all())
   }
 
   private ask(): void {
@@ -102,10 +103,10 @@ export class Editor {
   }
 
   private async handle(message: Message): Promise<void> {
-    const { copy, cursors } = this.room
-    if (message.type === 'question') return this.send(cursors.all())
+    const { copy } = this.room
+    if (message.type === 'question') return this.send(copy.cursors.all())
     if (message.type === 'cursors') {
-      if (await cursors.show(this, message.cursors, this.hasAnswered)) return
+      if (await copy.cursors.show(this, message.cursors, this.hasAnswered)) return
       return this.send(encodeMessage('denial', utf8('LimitExceeded: an awareness state has at most 8 KiB')))
     }
     if (message.type === 'ask')

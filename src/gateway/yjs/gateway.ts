@@ -8,7 +8,6 @@ import type { PageRules } from '../../../net/index.ts'
 import { wsTransport } from '../../../net/node.ts'
 import type { HttpHandler, OpenPort, UpgradeHandler } from '../../../net/node.ts'
 import { refuse } from '../../../net/sockets/ws-requests.ts'
-import type { Client } from '../../client/index.ts'
 import { atMost } from '../../waiting/index.ts'
 import type { GatewayOptions } from '../http/index.ts'
 import { encryptionOf, listenOn, mustBeGuarded } from '../http/listening.ts'
@@ -24,10 +23,8 @@ const tickMs = 5_000
 
 type AsHttp = 'listen' | 'ifInUse' | 'names' | 'allowOrigin' | 'certificate' | 'isBehindProxy' | 'signal'
 
-export interface YjsGatewayOptions extends Pick<GatewayOptions, AsHttp | 'clock' | 'scheduler' | 'logger'> {
-  /** Connects with an editor's token, or for editors without one. Never with the gateway's own rights. */
-  readonly connect: (token: string | undefined) => Promise<Client>
-  readonly hasIdentity: boolean
+export interface YjsGatewayOptions
+  extends Pick<GatewayOptions, AsHttp | 'clock' | 'scheduler' | 'logger'>, Pick<House, 'cluster' | 'hasIdentity'> {
   readonly limits?: Partial<typeof usualLimits> | undefined
 }
 
@@ -39,20 +36,19 @@ export interface YjsGateway {
 
 /** Resolves when the gateway listens. Throws `InvalidArgument`, `InsecureAddress`, `AddressInUse`. */
 export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGateway> {
-  const { listen: address, certificate, hasIdentity, scheduler, clock, logger, ifInUse = 'fail' } = options
+  const { listen: address, cluster, certificate, hasIdentity, scheduler, clock, logger, ifInUse = 'fail' } = options
   const isEncrypted = certificate !== undefined || options.isBehindProxy === true
   mustBeGuarded(address, { isEncrypted, hasIdentity }, 'change every document')
   const [limits, pages] = [{ ...usualLimits, ...options.limits }, pageRulesOf(options)]
-  const house: House = { copies: new Map(), limits, logger, scheduler }
+  const house: House = { cluster, hasIdentity, copies: new Map(), limits, logger, scheduler }
   const logins = new Map<string | undefined, Login>()
   const sockets = new WebSocketServer({ noServer: true, maxPayload: limits.messageBytesMax })
   let [port, emptied]: [OpenPort?, (() => void)?] = []
 
   const loginOf = (token: string | undefined): Login => {
     if (logins.size >= limits.loginsMax) throw new NitroError('Overloaded', `there are ${logins.size} logins already`)
-    const login = new Login(token, options.connect(token), () => {
+    const login = new Login(house, token, () => {
       logins.delete(token)
-      void login.close()
       if (logins.size === 0) emptied?.()
     })
     logins.set(token, login)
@@ -64,7 +60,7 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
     try {
       const [, token] = /^Bearer *, *([^ ,]+)$/.exec(request.headers['sec-websocket-protocol'] ?? '') ?? []
       const name = nameIn(request.url ?? '')
-      const room = (logins.get(token) ?? loginOf(token)).roomOf(house, name)
+      const room = (logins.get(token) ?? loginOf(token)).roomOf(name)
       room.enter(new Editor(socket, room, limits.unsentBytesMax))
     } catch (error) {
       closeWith(socket, error)
@@ -88,14 +84,16 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
   })
   let timer = scheduler.after(tickMs, function tick() {
     timer = scheduler.after(tickMs, tick)
-    for (const login of logins.values()) login.tick()
+    void cluster.review()
+    for (const { rooms } of logins.values())
+      for (const room of rooms.values()) for (const one of room.editors) one.tick()
   })
   const close = async (graceMs: number): Promise<void> => {
     timer.cancel()
     port?.stopAccepting()
     for (const socket of sockets.clients) socket.close(1001, 'the gateway stops')
     if (logins.size > 0) await atMost(scheduler, graceMs, new Promise<void>((resolve) => (emptied = resolve)))
-    await Promise.all([listener, ...logins.values()].map((one) => one.close()))
+    await listener.close()
   }
   return { address: listener.address, close }
 }
@@ -110,8 +108,10 @@ function pageRulesOf({ names = [], allowOrigin = [], certificate, isBehindProxy 
 }
 
 function nameIn(url: string): string {
+  const path = url.slice(1).replace(/\?.*/, '')
+  if (path === '') throw new NitroError('InvalidArgument', 'the path names no document: give y-websocket a room name')
   try {
-    return decodeURIComponent(url.slice(1).replace(/\?.*/, ''))
+    return decodeURIComponent(path)
   } catch {
     throw new NitroError('InvalidArgument', "the path is the document's name, in which % is written as %25")
   }

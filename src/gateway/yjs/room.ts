@@ -1,14 +1,17 @@
 /** The editors of one document that have one login. A room reads and writes with that login, so the nodes decide what it may. */
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { Logger, Scheduler } from '../../../base/index.ts'
-import type { Store, StoredUpdates, UpdateLog } from '../../api/index.ts'
+import type { StoredUpdates, UpdateLog } from '../../api/index.ts'
+import type { SharedClient } from '../../client/shared/shared-client.ts'
 import { Copy } from './copy.ts'
-import { Cursors } from './cursors.ts'
 import type { Editor } from './editor.ts'
 import { encodeMessage } from './messages.ts'
 
 /** What all rooms of a gateway share. */
 export interface House {
+  readonly cluster: SharedClient
+  /** Then editors without a token are the user `public`. */
+  readonly hasIdentity: boolean
   readonly copies: Map<string, Copy>
   readonly limits: { readonly documentsBytesMax: number }
   readonly logger: Logger
@@ -17,9 +20,8 @@ export interface House {
 
 export class Room {
   readonly editors = new Set<Editor>()
-  /** These three are there when editors begin. */
+  /** These two are there when editors begin. */
   copy!: Copy
-  cursors!: Cursors
   private log!: UpdateLog
   readonly house: House
   private readonly name: string
@@ -29,20 +31,17 @@ export class Room {
   private openedAt: number | undefined
   private hasWritten = false
 
-  /** `ended` is called when the room takes no more editors; it needs its store until `done`. */
-  constructor(house: House, name: string, store: Promise<Store>, ended: (done: Promise<void>) => void) {
+  /** `ended` is called when the room takes no more editors; it needs its log until `done`. */
+  constructor(house: House, name: string, log: Promise<UpdateLog>, ended: (done: Promise<void>) => void) {
     this.house = house
     this.name = name
     this.ended = ended
-    store.then((one) => this.follow(one)).catch((error: unknown) => this.end(error))
+    log.then((one) => this.follow(one)).catch((error: unknown) => this.end(error))
   }
 
-  private async follow(store: Store): Promise<never> {
-    const { signal } = this.ending
-    this.log = await store.updates(this.name)
-    const onlooker = await store.presence(this.name)
-    this.cursors = new Cursors(() => store.presence(this.name), onlooker, this.tell)
-    await this.log.follow((news) => this.take(news), { signal }).finally(() => onlooker.close())
+  private async follow(log: UpdateLog): Promise<never> {
+    this.log = log
+    await log.follow((news) => this.take(news), { signal: this.ending.signal })
     throw new NitroError('Unavailable', 'the connection to the cluster was closed')
   }
 
@@ -59,16 +58,16 @@ export class Room {
     for (const { revision, bytes } of parts) if (revision > this.openedAt) this.tell(encodeMessage('update', bytes))
   }
 
-  private readonly tell = (message: Uint8Array): void => {
-    if (this.openedAt !== undefined) for (const editor of this.editors) editor.send(message)
+  tell(message: Uint8Array): void {
+    for (const editor of this.editors) editor.send(message)
   }
 
   private newCopy(read: StoredUpdates): Copy {
-    const { copies, limits } = this.house
+    const { cluster, copies, limits } = this.house
     const bytes = [...copies.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     if (bytes >= limits.documentsBytesMax)
       throw new NitroError('Overloaded', `the open documents have ${bytes} bytes already`)
-    const copy = new Copy(read)
+    const copy = new Copy(read, cluster.presence.bind(cluster, this.name))
     copies.set(this.name, copy)
     return copy
   }
@@ -80,7 +79,7 @@ export class Room {
 
   leave(editor: Editor): void {
     this.editors.delete(editor)
-    if (this.openedAt !== undefined) this.cursors.leave(editor)
+    if (this.openedAt !== undefined) this.copy.cursors.leave(editor)
     if (this.editors.size === 0) this.end(undefined)
   }
 
@@ -100,8 +99,10 @@ export class Room {
   end(error: unknown): void {
     if (this.ending.signal.aborted) return
     this.ending.abort()
-    if (this.openedAt !== undefined && this.copy.readers.delete(this) && this.copy.readers.size === 0)
+    if (this.openedAt !== undefined && this.copy.readers.delete(this) && this.copy.readers.size === 0) {
       this.house.copies.delete(this.name)
+      this.copy.cursors.close()
+    }
     for (const editor of this.editors) editor.end(error)
     this.ended(error === undefined && this.hasWritten ? this.fold('now') : Promise.resolve())
   }

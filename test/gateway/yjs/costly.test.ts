@@ -67,10 +67,10 @@ test('the cursors of a room are gone through once for a message, however many it
   const cursor = { client: 1, clock: 1, json: '1' }
   const onlooker = { others: () => new Map([['seat', encodeCursors([cursor])]]), watch: () => undefined }
   const cursors = new Cursors(
-    () => expect.unreachable(),
-    onlooker as never,
+    async () => onlooker as never,
     () => undefined,
   )
+  await cursors['onlooker']
   const passes = vi.spyOn(cursors['shown'], 'values')
   await cursors.show({}, [cursor, cursor, cursor], true)
   expect(passes).toHaveBeenCalledTimes(1)

@@ -28,7 +28,7 @@ test('whatever is let into the log can be applied, edited further and folded', (
     const below = (bound: number): number => random.u32() % bound
     const updates: StoredUpdate[] = []
     const read = { createRevision: 1, revision: 0, base: undefined, updates }
-    const copy = new Copy(read)
+    const copy = new Copy(read, () => new Promise(() => undefined))
     const take = (bytes: Uint8Array): void => {
       const revision = updates.push({ revision: updates.length + 1, bytes })
       expect(() => copy.take(1, updates, revision), `seed ${seed}`).not.toThrow()

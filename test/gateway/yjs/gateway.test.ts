@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { NitroError } from '../../../base/index.ts'
-import { connectFor, mustHaveYjs } from '../../../src/cli/gateway/yjs.ts'
+import { clientOfEditors, mustHaveYjs } from '../../../src/cli/gateway/yjs.ts'
 import { documentLimits } from '../../../execution/index.ts'
 import { encodeCursors, encodeMessage } from '../../../src/gateway/yjs/messages.ts'
 import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
@@ -32,15 +32,15 @@ test('editors on two gateways share the document that the path names, and it is 
 
 test('nobody gets an edit before the log has it', async () => {
   const [asked, allowed] = [later(), later()]
-  const gateway = await world.gateway({
-    async connect() {
-      const client = await connectFor(world.reached, undefined)
-      const [log, real] = [await client.store.updates('a'), await client.store.updates('a')]
-      log.append = (...args) => (asked.resolve(), allowed.promise.then(() => real.append(...args)))
-      client.store.updates = async () => log
-      return client
-    },
-  })
+  const cluster = clientOfEditors(world.reached)
+  const logIn = cluster.logIn.bind(cluster)
+  cluster.logIn = (...args) => {
+    const login = logIn(...args)
+    const command = login.command.bind(login)
+    login.command = (...request) => (asked.resolve(), allowed.promise.then(() => command(...request)))
+    return login
+  }
+  const gateway = await world.gateway({ cluster })
   const [ann, ben] = [await world.page(gateway, 'a'), await world.page(gateway, 'a')]
   ann.type('x')
   await asked.promise
@@ -128,10 +128,9 @@ test('a deleted document, one of the other kind and a wrong name end the connect
 })
 
 test('editors are sent away while the cluster is gone', async () => {
-  const client = await connectFor(world.reached, undefined)
-  const ann = await world.page(await world.gateway({ connect: async () => client }), 'a')
-  Object.defineProperty(client, 'endpoint', { value: '' })
-  client.admin.status = () => Promise.reject(new NitroError('Timeout', 'no answer'))
+  const cluster = clientOfEditors(world.reached)
+  const ann = await world.page(await world.gateway({ cluster }), 'a')
+  cluster['channel'].calls.read = () => Promise.reject(new NitroError('Timeout', 'no answer'))
   world.tick()
   expect(await ann.closed).toBe(1013)
 })

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/index.ts'
 import type { Access } from '../../../src/api/index.ts'
-import { connectFor } from '../../../src/cli/gateway/yjs.ts'
+import { connect } from '../../../src/client/index.ts'
 import type { YjsGateway } from '../../../src/gateway/yjs/index.ts'
 import { YjsWorld } from './world.ts'
 
@@ -59,7 +59,12 @@ test('who may not read gets a denial, and nothing of a document that others have
     const page = await world.page(gateway, 'a', token)
     expect([await page.closed, page.text, page.denials]).toEqual([code, '', [expect.stringContaining(reason)]])
   }
-  await using reader = await connectFor(world.reached, await user('public', 'read'))
+  const { endpoints, identity } = world.reached
+  await using reader = await connect({
+    endpoints,
+    encryption: identity?.encryption,
+    token: await user('public', 'read'),
+  })
   expect((await world.page(gateway, 'a')).text).toBe('secret')
   const log = await reader.store.updates('a')
   await expect(log.fold(await log.read(), Uint8Array.of(0, 0))).rejects.toThrow('may write')

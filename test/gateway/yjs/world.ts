@@ -4,7 +4,7 @@ import { WebSocket } from 'ws'
 import { WebsocketProvider, messageAuth } from 'y-websocket'
 import * as Y from 'yjs'
 import { ByteReader, silentLogger, systemClock } from '../../../base/index.ts'
-import { connectFor } from '../../../src/cli/gateway/yjs.ts'
+import { clientOfEditors } from '../../../src/cli/gateway/yjs.ts'
 import type { Reached } from '../../../src/cli/runner/reaching.ts'
 import { startYjsGateway } from '../../../src/gateway/yjs/index.ts'
 import type { YjsGateway, YjsGatewayOptions } from '../../../src/gateway/yjs/index.ts'
@@ -54,15 +54,17 @@ export class YjsWorld {
   }
 
   async gateway(options: Partial<YjsGatewayOptions> = {}): Promise<YjsGateway> {
+    const cluster = options.cluster ?? clientOfEditors(this.reached)
+    this.endings.unshift(() => cluster.close())
     const gateway = await startYjsGateway({
       ...{
         clock: systemClock,
         scheduler: this.scheduler,
         logger: silentLogger,
         listen: '127.0.0.1:0',
-        hasIdentity: false,
+        hasIdentity: this.reached.identity !== undefined,
       },
-      connect: (token) => connectFor(this.reached, token),
+      cluster,
       ...options,
     })
     this.endings.unshift(() => gateway.close(1))

@@ -1,0 +1,127 @@
+/** Takes the requests of many logins to the connection in use. Those of a login that it does not know yet are held back. */
+import { ByteWriter, NitroError } from '../../../base/index.ts'
+import { CommandHeader, callerOf, decodeCommandHeader } from '../../../execution/codec.ts'
+import type { Principal } from '../../../execution/codec.ts'
+import type { RequestOptions } from '../../api/index.ts'
+import { CommandSession, QueryRetrier, WatchSession, frameKinds } from '../../wire/index.ts'
+import type { CallParams, CommandChannel, QueryChannel, RequestsOptions, WatchChannel } from '../../wire/index.ts'
+import { Calls } from '../calls.ts'
+import type { CallChannel } from '../calls.ts'
+import { Connection } from '../connection.ts'
+import type { Connector } from '../connector.ts'
+
+/** A login, which is also the caller of its requests. */
+export interface Sharer extends Principal {
+  readonly number: number
+  readonly shownOn: Connection | undefined
+  readonly endedWith: NitroError | undefined
+}
+
+const nobody = { completed: (): void => undefined, failed: (): void => undefined }
+
+export class SharedChannel implements CommandChannel, QueryChannel, CallChannel, WatchChannel {
+  readonly calls: Calls
+  readonly queries: QueryRetrier
+  readonly watches: WatchSession
+  readonly connector: Connector
+  private readonly ports: RequestsOptions
+  /** Only a user can close a session, so it ends with the last login that has sent a command. */
+  private commands: CommandSession | undefined
+  /** Those logins, by user. */
+  private readonly writers = new Map<string, Sharer[]>()
+  private lastWriter: Sharer | undefined
+  private readonly acting = new WeakMap<Connection, number>()
+  private readonly header = new CommandHeader()
+  private readonly notYet = new NitroError('Unavailable', 'the node has not taken the login yet', { executed: 'no' })
+
+  constructor(connector: Connector, ports: RequestsOptions) {
+    this.connector = connector
+    this.ports = ports
+    this.calls = new Calls(this, ports)
+    this.queries = new QueryRetrier({ ...ports, channel: this })
+    this.watches = new WatchSession({ ...ports, channel: this })
+  }
+
+  command(by: Sharer, ...request: [string, string, Uint8Array, RequestOptions | undefined]): Promise<Uint8Array> {
+    const known = this.writers.get(by.user) ?? []
+    if (!known.includes(by)) this.writers.set(by.user, known.concat(by))
+    this.lastWriter = by
+    const caller = (): Sharer | undefined => this.lastWriter ?? this.writers.values().next().value?.[0]
+    this.commands ??= new CommandSession({ ...this.ports, channel: this, caller })
+    return this.commands.command(...request, by)
+  }
+
+  /** A login is about to end, or to be another user's. */
+  forget(login: Sharer): void {
+    const others = this.writers.get(login.user)?.filter((one) => one !== login)
+    if (others === undefined) return
+    if (others.length === 0 && this.writers.size === 1) {
+      this.commands?.close()
+      this.commands = undefined
+    }
+    if (this.lastWriter === login) this.lastWriter = undefined
+    if (others.length > 0) this.writers.set(login.user, others)
+    else this.writers.delete(login.user)
+  }
+
+  readonly submit: CommandChannel['submit'] = (command, done, tag) => {
+    const { header, connector } = this
+    decodeCommandHeader(command, 0, command.length, header)
+    const logins = this.writers.get(header.callerAt < 0 ? '' : (callerOf(command, header) as Principal).user) ?? []
+    const way = this.wayOf(logins.find(({ shownOn }) => shownOn === connector.current) ?? logins[0])
+    if (way instanceof Connection) way.submit(command, done, tag)
+    else done.failed(tag, way)
+  }
+
+  readonly query: QueryChannel['query'] = (program, method, args, consistency, timeoutMs, done, tag, caller) => {
+    const way = this.actFor(caller as Sharer)
+    if (way instanceof Connection) way.query(program, method, args, consistency, timeoutMs, done, tag)
+    else done.failed(tag, way)
+  }
+
+  readonly watch: WatchChannel['watch'] = (request, sink) => {
+    const way = this.actFor(request.caller as Sharer)
+    return way instanceof Connection ? way.watch(request, sink) : way
+  }
+
+  readonly call: CallChannel['call'] = (method, params, done, tag) => {
+    const { current } = this.connector
+    if (current === undefined) done.failed(tag, this.connector.unavailable())
+    else current.call(method, params, done, tag)
+  }
+
+  /** Makes a call that is about the present connection alone, after all requests so far. */
+  tell(method: string, params: CallParams): void {
+    this.connector.current?.flush()
+    this.call(method, params, nobody, 0)
+  }
+
+  private wayOf(login: Sharer | undefined): Connection | NitroError {
+    // An error that is tried again would keep a number of the session open, and all others would wait for it.
+    if (login === undefined || login.endedWith !== undefined)
+      return new NitroError('InvalidAuthToken', 'the login has ended', { executed: 'no' })
+    const { current } = this.connector
+    if (current === undefined) return this.connector.unavailable()
+    return login.shownOn === current ? current : this.notYet
+  }
+
+  private actFor(login: Sharer): Connection | NitroError {
+    const way = this.wayOf(login)
+    if (!(way instanceof Connection) || this.acting.get(way) === login.number) return way
+    // What was gathered so far is for the login before.
+    way.flush()
+    const writer = new ByteWriter(8)
+    writer.uint(login.number)
+    way.send({ kind: frameKinds.actFor, payload: writer.take() })
+    this.acting.set(way, login.number)
+    return way
+  }
+
+  retryNow(): void {
+    for (const part of [this.commands, this.queries, this.watches]) part?.retryNow()
+  }
+
+  close(): void {
+    for (const part of [this.commands, this.queries, this.watches, this.calls]) part?.close()
+  }
+}

@@ -1,0 +1,106 @@
+/** One user's part of a shared client: an engine that takes a few hundred bytes. */
+import { Fields, NitroError, asNitroError, isNitroError } from '../../../base/index.ts'
+import type { Engine, ReadOptions, RequestOptions, UpdateLog } from '../../api/index.ts'
+import { EngineUpdates } from '../../store/updates.ts'
+import type { Connection } from '../connection.ts'
+import { loginErrors } from '../login/login.ts'
+import type { SharedChannel, Sharer } from './channel.ts'
+
+/** A token, or for the gateway the name of a user. Without either the login is nobody's. */
+export type Proof = { readonly token?: string | undefined } | { readonly as: string }
+
+const attempts = 10
+
+export class SharedLogin implements Sharer, Engine {
+  user = ''
+  authRevision = 0
+  shownOn: Connection | undefined
+  endedWith: NitroError | undefined
+  readonly number: number
+  private readonly channel: SharedChannel
+  private readonly proof: Proof
+  private readonly ended: (error: NitroError) => void
+  private showing: Promise<void> | undefined
+  /** A node that lags behind must not take the login at an older auth revision than this. */
+  private reached = 0
+
+  constructor(channel: SharedChannel, number: number, proof: Proof, ended: (error: NitroError) => void) {
+    this.channel = channel
+    this.number = number
+    this.proof = proof
+    this.ended = ended
+  }
+
+  /** Has the node check the login anew. If that throws, the login has ended. */
+  show(): Promise<void> {
+    return (this.showing ??= this.enter().then(undefined, (error: unknown) => {
+      this.close(isNitroError(error, 'UnknownMethod') ? tooOld() : error)
+      // An attempt may have followed the end.
+      this.channel.tell('auth.leave', { login: this.number })
+      throw this.endedWith
+    }))
+  }
+
+  private async enter(): Promise<void> {
+    const { calls, connector } = this.channel
+    while (this.endedWith === undefined) {
+      const connection = connector.current
+      const answer = await calls.read('auth.enter', { ...this.proof, login: this.number, atLeast: this.reached })
+      if (this.endedWith !== undefined || connection === undefined || connection !== connector.current) continue
+      const fields = new Fields(answer, "the node's answer")
+      if (fields.text('user') !== this.user) this.channel.forget(this)
+      this.user = fields.text('user')
+      this.authRevision = fields.count('authRevision')
+      this.reached = Math.max(this.reached, this.authRevision)
+      this.shownOn = connection
+      this.showing = undefined
+      return
+    }
+    throw this.endedWith
+  }
+
+  command(program: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
+    return this.request(() => this.channel.command(this, program, method, args, options))
+  }
+
+  query(program: string, method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
+    return this.request(() => this.channel.queries.query(program, method, args, options, this))
+  }
+
+  /** Its owner has to close it when the login ends. */
+  watch(...[request, listener]: Parameters<Engine['watch']>): ReturnType<Engine['watch']> {
+    return this.channel.watches.watch({ caller: this, ...request }, listener)
+  }
+
+  /** As `store.updates`. */
+  updates(key: string): UpdateLog {
+    return new EngineUpdates(this, key)
+  }
+
+  /** After each change of users or roles, the login has to be shown again. */
+  private async request(run: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    for (let attempt = 1; ; attempt++) {
+      if (attempt > 1 || this.shownOn === undefined) await this.show()
+      if (this.endedWith !== undefined) throw this.endedWith
+      try {
+        return await run()
+      } catch (error) {
+        if (!isNitroError(error) || !loginErrors.has(error.code) || error.executed !== 'no') throw error
+        if (attempt === attempts || (attempt > 1 && error.code === 'UserEmpty' && this.user === '')) throw error
+        this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 1)
+      }
+    }
+  }
+
+  close(reason: unknown = new NitroError('Closed', 'the login was closed')): void {
+    if (this.endedWith !== undefined) return
+    this.channel.forget(this)
+    this.endedWith = asNitroError(reason)
+    this.channel.tell('auth.leave', { login: this.number })
+    this.ended(this.endedWith)
+  }
+}
+
+function tooOld(): NitroError {
+  return new NitroError('Unavailable', 'the node runs a release that takes only one login on a connection')
+}

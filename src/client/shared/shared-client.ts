@@ -1,0 +1,103 @@
+/**
+ * A client for many users at once, as a gateway needs it. They share one connection and one session, and the node checks each request by
+ * the login that it is for. Nothing runs with the rights of the client's own identity.
+ */
+import { NitroError } from '../../../base/index.ts'
+import type { OpenPresence } from '../../api/index.ts'
+import { LazyDocuments } from '../../store/index.ts'
+import { useMsgpackr } from '../../wire/node.ts'
+import type { Connection } from '../connection.ts'
+import { Connector } from '../connector.ts'
+import { ClientLine } from '../line.ts'
+import { nodePlatform } from '../node-client.ts'
+import { checkOptions } from '../options.ts'
+import type { ConnectOptions } from '../options.ts'
+import { SharedChannel } from './channel.ts'
+import { SharedLogin } from './login.ts'
+import type { Proof } from './login.ts'
+
+export type { SharedLogin } from './login.ts'
+
+export interface SharedOptions extends Pick<ConnectOptions, 'identity' | 'name' | 'timeoutMs' | 'logger' | 'ports'> {
+  /** Is asked at each round of dialing. */
+  readonly endpoints: () => readonly string[]
+}
+
+export class SharedClient {
+  private readonly connector: Connector
+  private readonly channel: SharedChannel
+  private readonly documents: LazyDocuments
+  private readonly line = new ClientLine()
+  private readonly logins = new Map<number, SharedLogin>()
+  private lastNumber = 0
+
+  /** Begins to dial; requests wait for that until their deadline. Throws `InvalidArgument`. */
+  constructor({ endpoints, ...options }: SharedOptions) {
+    useMsgpackr()
+    const settings = {
+      ...checkOptions({ ...options, endpoints: endpoints() }, nodePlatform),
+      get endpoints() {
+        return endpoints()
+      },
+    }
+    this.connector = new Connector(settings, { up: (one) => void this.up(one), roundFailed: () => undefined })
+    const ports = { ...settings.ports, defaultTimeoutMs: settings.timeoutMs }
+    this.channel = new SharedChannel(this.connector, ports)
+    this.documents = new LazyDocuments(noEngine, { ...ports, lines: [this.line] })
+    void this.connector.dial()
+  }
+
+  /** `ended` is called once: when the login is refused, can't be shown in time, or is closed. */
+  logIn(proof: Proof, ended: (error: NitroError) => void): SharedLogin {
+    const number = ++this.lastNumber
+    const login = new SharedLogin(this.channel, number, proof, (error) => {
+      this.logins.delete(number)
+      ended(error)
+    })
+    this.logins.set(number, login)
+    void login.show().catch(() => undefined)
+    return login
+  }
+
+  /** It has a seat while any of the users may read the key. Whom it shows what is up to the caller. */
+  presence(key: string): Promise<OpenPresence> {
+    return this.documents.presence(key)
+  }
+
+  /** Ends the logins that have expired, which no node does by itself, and all if no node answers. Never rejects. */
+  async review(): Promise<void> {
+    const logins = [...this.logins.values()]
+    if (logins.length === 0) return
+    try {
+      const lapsed = (await this.channel.calls.read('auth.lapsed', {})) as readonly number[]
+      await Promise.allSettled(lapsed.map(async (number) => this.logins.get(number)?.show()))
+    } catch (error) {
+      for (const login of logins) login.close(error)
+    }
+  }
+
+  private async up(connection: Connection): Promise<void> {
+    // From its first call of this kind on, the node gives the connection no rights of its own.
+    this.channel.tell('auth.lapsed', {})
+    this.channel.calls.retryNow()
+    const known = [...this.logins.values()].filter((login) => login.shownOn !== undefined)
+    await Promise.allSettled(known.map((login) => login.show()))
+    if (this.connector.current !== connection) return
+    this.channel.retryNow()
+    this.line.use(connection)
+  }
+
+  async close(): Promise<void> {
+    await this.documents.close()
+    for (const login of this.logins.values()) login.close()
+    this.channel.close()
+    await this.connector.close()
+  }
+}
+
+function needsLogin(): never {
+  throw new NitroError('UserEmpty', 'a shared client makes requests only for its logins')
+}
+
+/** Presence asks nothing of the log. */
+const noEngine = { command: needsLogin, query: needsLogin, watch: needsLogin }

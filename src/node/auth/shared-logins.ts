@@ -1,0 +1,134 @@
+/**
+ * The logins of a connection that many users share. Each is proved as that of a connection of its own, and has a number that the client
+ * chooses. Once there was one, the connection's own login counts for calls alone.
+ */
+import { ByteReader, Fields, NitroError, latin1 } from '../../../base/index.ts'
+import { CommandHeader, decodeCommandHeader } from '../../../execution/index.ts'
+import type { Caller, Principal } from '../../../execution/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
+import type { ConnectionLogin } from './login.ts'
+import type { LocalAuth } from './node-auth.ts'
+import { nameOf } from './user-name.ts'
+
+const loginsMax = 4096
+
+interface Entered {
+  readonly login: ConnectionLogin
+  /** Empty for nobody, and until the login is proved. */
+  readonly user: string
+  readonly token: string | undefined
+  hasLapsed: boolean
+}
+
+export function isSharedCall(method: string): boolean {
+  return method === 'auth.enter' || method === 'auth.leave' || method === 'auth.lapsed'
+}
+
+export class SharedLogins {
+  private readonly auth: LocalAuth
+  private readonly newLogin: (withCertificate: boolean) => ConnectionLogin
+  private readonly nobody: ConnectionLogin
+  private readonly entered = new Map<number, Entered>()
+  /** By names as the machine has them. The latest login of a user stands last. */
+  private readonly byUser = new Map<string, Entered[]>()
+  private readonly header = new CommandHeader()
+  private acting = 0
+
+  constructor(auth: LocalAuth, newLogin: (withCertificate: boolean) => ConnectionLogin) {
+    this.auth = auth
+    this.newLogin = newLogin
+    this.nobody = newLogin(false)
+  }
+
+  /** Takes the frame that says for whom the next queries and watches are. Throws `MalformedFrame`. */
+  actFor(payload: Uint8Array): void {
+    const reader = new ByteReader(payload)
+    this.acting = reader.uint()
+    reader.finish()
+  }
+
+  get active(): ConnectionLogin {
+    return this.entered.get(this.acting)?.login ?? this.nobody
+  }
+
+  /** The login that has to judge a command. */
+  of(command: Uint8Array): ConnectionLogin {
+    const { header } = this
+    try {
+      decodeCommandHeader(command, 0, command.length, header)
+    } catch {
+      return this.nobody
+    }
+    return header.callerAt < 0 ? this.nobody : this.ofUser(latin1(command, header.callerAt, header.callerEnd))
+  }
+
+  private ofUser(user: string): ConnectionLogin {
+    return this.byUser.get(user)?.at(-1)?.login ?? this.nobody
+  }
+
+  get users(): ReadonlyMap<string, unknown> {
+    return this.byUser
+  }
+
+  callerOf(user: string): Caller {
+    return this.ofUser(user).current
+  }
+
+  /** Throws what a login throws, and `LimitExceeded`. */
+  async call(method: string, params: CallParams): Promise<CallValue> {
+    if (method === 'auth.lapsed') return this.lapsed()
+    const number = new Fields(params, `a call of ${method}`).count('login')
+    if (method === 'auth.enter') return this.enter(number, params)
+    this.leave(number)
+    return null
+  }
+
+  private async enter(number: number, params: CallParams): Promise<CallValue> {
+    const before = this.entered.get(number) ?? this.reserve(number)
+    // The certificate says who may name others. It is never the user of such a login.
+    const login = this.newLogin(params['as'] !== undefined)
+    const { user, authRevision } = (await login.call('auth.login', params)) as unknown as Principal
+    if (this.entered.get(number) !== before) throw new NitroError('Unavailable', 'the login has changed meanwhile')
+    const token = user !== '' && typeof params['token'] === 'string' ? params['token'] : undefined
+    const entered = { login, user, token, hasLapsed: false }
+    this.leave(number)
+    this.entered.set(number, entered)
+    if (user !== '') this.byUser.set(nameOf(user), [...(this.byUser.get(nameOf(user)) ?? []), entered])
+    return { user, authRevision }
+  }
+
+  private reserve(number: number): Entered {
+    if (this.entered.size >= loginsMax) {
+      const details = { name: 'logins', limit: loginsMax }
+      throw new NitroError('LimitExceeded', `this connection has ${loginsMax} logins already`, { details })
+    }
+    const reserved = { login: this.nobody, user: '', token: undefined, hasLapsed: false }
+    this.entered.set(number, reserved)
+    return reserved
+  }
+
+  private leave(number: number): void {
+    const entered = this.entered.get(number)
+    if (entered === undefined) return
+    this.entered.delete(number)
+    const name = nameOf(entered.user)
+    const others = this.byUser.get(name)?.filter((one) => one !== entered) ?? []
+    if (others.length > 0) this.byUser.set(name, others)
+    else this.byUser.delete(name)
+  }
+
+  /** The numbers of the logins that might be refused if they were shown again. */
+  private lapsed(): number[] {
+    const numbers: number[] = []
+    for (const [number, one] of this.entered) if ((one.hasLapsed ||= !this.holds(one))) numbers.push(number)
+    return numbers
+  }
+
+  private holds({ user, token }: Entered): boolean {
+    try {
+      return user === '' || (token === undefined ? this.auth.named(user) : this.auth.principalNow(token)).user === user
+    } catch {
+      return false
+    }
+  }
+}

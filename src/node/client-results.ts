@@ -1,0 +1,70 @@
+/** Gathers a client's results of one kind during a turn. Usually there are only a few, of some ten bytes each. */
+import type { NitroError } from '../../base/index.ts'
+import { errorResult } from '../../execution/index.ts'
+import type { Answer } from '../../execution/index.ts'
+import { CommandBatchWriter } from '../wire/index.ts'
+import type { CommandOwner } from '../wire/index.ts'
+
+const frameBytesMax = 1 << 20
+const resultsBytesMin = 256
+/** Frames up to this size are copied, so that their memory can be used again for other connections. */
+const copiedBytesMax = 1024
+
+interface ResultsPort {
+  readonly isFull: boolean
+  whenRoom(run: () => void): void
+  flush(): void
+  flushLater(): void
+  send(kind: number, payload: Uint8Array): void
+  sendCopy(kind: number, payload: Uint8Array): void
+}
+
+export class Results implements CommandOwner {
+  private readonly port: ResultsPort
+  private readonly kind: number
+  private readonly batch = new CommandBatchWriter(resultsBytesMin)
+
+  constructor(port: ResultsPort, kind: number) {
+    this.port = port
+    this.kind = kind
+  }
+
+  completed(tag: number, result: Uint8Array): void {
+    this.completedWith(tag, result)
+  }
+
+  completedLent(tag: number, result: Uint8Array): void {
+    this.completedWith(tag, result)
+  }
+
+  completedWith(tag: number, answer: Answer): void {
+    if (this.batch.count === 0) this.port.flushLater()
+    this.batch.addAnswer(tag, answer)
+    if (this.batch.sizeBytes >= frameBytesMax) this.flush()
+  }
+
+  failed(tag: number, error: NitroError): void {
+    this.completed(tag, errorResult(error))
+  }
+
+  get isFull(): boolean {
+    return this.port.isFull
+  }
+
+  whenRoom(run: () => void): void {
+    this.port.whenRoom(run)
+  }
+
+  runEnded(): void {
+    this.port.flush()
+  }
+
+  flush(): void {
+    if (this.batch.count === 0) return
+    if (this.batch.sizeBytes > copiedBytesMax) this.port.send(this.kind, this.batch.take())
+    else {
+      this.port.sendCopy(this.kind, this.batch.view())
+      this.batch.clear()
+    }
+  }
+}
