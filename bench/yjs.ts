@@ -3,9 +3,9 @@
  *
  *   npm run bench:yjs [-- --editors <n>] [--rounds <n>]
  *
- * Three encrypted servers, a gateway, and this process with all editors, which use y-websocket and show a cursor. Memory is what the gateway has
- * more with them, after each has typed and after a full collection. While they stay connected, edits until another editor has them
- * alternate with puts until another client has their events. Figures are medians of the rounds, with the lowest and the highest.
+ * Three encrypted servers, a gateway, and this process with all editors, which use y-websocket and show a cursor. Memory is what the
+ * gateway has more with them, after each has typed and after a full collection. While they stay connected, edits until another editor has
+ * them alternate with puts until another client has their events. Figures are medians of the rounds, with the lowest and the highest.
  */
 import { cpus } from 'node:os'
 import { join } from 'node:path'
@@ -102,8 +102,8 @@ async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof s
     print(`${editors} editors, ${shape.title}`)
     print(`- an edit ${spread(edits, ' ms')}, a put ${spread(puts, ' ms')}: ${spread(ratios, 'x')}`)
     print(`- each connection: ${significant(kept)} kB of heap and buffers, ${significant(resident)} kB resident`)
-    if (shape === shapes[0])
-      print(`- delay: ${record(budgets.delay, ratios)}; memory: ${record(budgets.memory, [kept])}`)
+    if (shape === shapes.at(-1))
+      print(`- delay: ${record(budgets.delay, ratios)}; memory: ${record(budgets.memory, [Math.max(kept, resident)])}`)
   } finally {
     for (const provider of providers) for (const one of [provider, provider.doc]) one.destroy()
     await gateway.stop()

@@ -44,8 +44,12 @@ export const gatewayFlags: readonly string[] = [
   ...(/^2[4-6]\./.test(process.versions.node) ? ['--memory-saver-mode'] : []),
 ]
 
-/** For a gateway of editors, whose connections live long and would make the young generation grow. */
-export const yjsFlags: readonly string[] = ['--max-semi-space-size=4']
+/** For a gateway of editors. A grown young generation, and what compilers keep, would take as much as a thousand connections each. */
+export const yjsFlags: readonly string[] = [
+  '--max-semi-space-size=4',
+  '--v8-pool-size=1',
+  ...(tried.test(process.versions.node) ? ['--no-maglev', '--max-inlined-bytecode-size-cumulative=100'] : []),
+]
 
 /**
  * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that
