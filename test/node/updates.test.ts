@@ -65,6 +65,10 @@ describe.each(['node', 'client'])('on a %s', (where) => {
     expect(await codeOf(log.fold(read, new Uint8Array((1 << 20) + 1)))).toBe('LimitExceeded')
   })
 
+  test('a key is valid Unicode', async () => {
+    for (const key of ['\ud800', Uint8Array.of(255)]) expect(await codeOf(store.updates(key))).toBe('InvalidArgument')
+  })
+
   test('each kind says so to whoever takes it for the other', async () => {
     await using early = await store.doc('yjs')
     await (await store.updates('yjs')).append(utf8('a'))

@@ -82,3 +82,18 @@ test('a connection ends with its token: after a new password, and after its time
   world.tick()
   expect(await ben.closed).toBe(4401)
 })
+
+test('cursors outlive the user who opened the document, who sees no more of them without the right', async () => {
+  const pages = []
+  for (const name of ['ann', 'ben', 'cem']) pages.push(await world.page(gateway, 'a', await user(name, 'read')))
+  const [ann, ben, cem] = pages
+  const seen = []
+  const cursorAt = (page) => page.provider.awareness.getStates().get(ben.doc.clientID)?.at
+  ann.provider.awareness.on('change', () => seen.push(cursorAt(ann)))
+  ben.provider.awareness.setLocalState({ at: 1 })
+  await world.until(() => seen.includes(1))
+  await world.node.auth.roleRevokePermission('ann', 'a')
+  ben.provider.awareness.setLocalState({ at: 2 })
+  await world.until(() => cursorAt(cem) === 2)
+  expect([await ann.closed, seen.includes(2)]).toEqual([4403, false])
+})
