@@ -11,10 +11,14 @@ export async function runYjsGateway(context: CliContext, flags: ProcessFlags): P
   await mustHaveYjs(() => import('yjs'))
   const { startYjsGateway } = await import('../../gateway/yjs/index.ts')
   let cluster: SharedClient | undefined
-  await runProcess(context, flags, (options, reached) => {
-    cluster = clientOfEditors(reached)
-    return startYjsGateway({ ...options, cluster, hasIdentity: reached.identity !== undefined })
-  }).finally(() => cluster?.close())
+  try {
+    await runProcess(context, flags, (options, reached) => {
+      cluster = clientOfEditors(reached)
+      return startYjsGateway({ ...options, cluster, hasIdentity: reached.identity !== undefined })
+    })
+  } finally {
+    await cluster?.close()
+  }
 }
 
 /** The peer dependency takes any version, and none tells its number. */

@@ -2,7 +2,10 @@
 import { expect, test } from 'vitest'
 import { text, utf8 } from '../../../base/index.ts'
 import { SharedClient } from '../../../src/client/shared/shared-client.ts'
+import type { Node } from '../../../src/node/index.ts'
 import { cluster } from '../../../src/testing/index.ts'
+
+type Step = (name: string) => void
 
 const users = ['ann', 'ben', 'çem']
 const seeds = [1, 2, 3]
@@ -13,18 +16,18 @@ test.each(seeds)(
     const three = cluster(3, { seed })
     three.startAll()
     expect(await three.until(() => three.converged(), 10_000)).toBe(true)
-    const leader = () => three.node(three.leader())
+    const leader = () => three.node(three.leader() ?? '') as Node
     const tokens = await three.answer(makeUsers(leader().auth))
-    const endpoints = three.names.map((name) => three.node(name).address)
+    const endpoints = three.names.map((name) => three.node(name)?.address ?? '')
     const { ports } = three.mortalClient('gateway', [], { followLeader: true })
     const shared = new SharedClient({ endpoints: () => endpoints, ports, timeoutMs: 60_000 })
-    const wrong = []
+    const wrong: unknown[] = []
     let isOver = false
 
-    const edit = async (user, at) => {
+    const edit = async (user: string, at: number) => {
       const login = shared.logIn({ token: tokens[at] }, (error) => isOver || wrong.push(error))
-      const [own, other] = [login.updates(user), login.updates(users.at(at - 1))]
-      const [made, heard] = [[], []]
+      const [own, other] = [login.updates(user), login.updates(users.at(at - 1) ?? '')]
+      const [made, heard]: [string[], string[]] = [[], []]
       own
         .follow(({ updates }) => heard.push(...updates.map(({ bytes }) => text(bytes))))
         .catch((error) => wrong.push(error))
@@ -35,20 +38,20 @@ test.each(seeds)(
         const passing = shared.logIn({ token: tokens[at] }, () => undefined)
         const log = made.length % 2 === 0 ? own : passing.updates(user)
         const ends = await Promise.allSettled([
-          log.append(utf8(made.at(-1))),
+          log.append(utf8(made.at(-1) ?? '')),
           own.read(),
           other.read(),
           other.append(utf8('foreign')),
         ])
         passing.close()
-        const codes = ends.map((end) => end.reason?.code ?? 'ok').join()
+        const codes = ends.map((end) => (end.status === 'rejected' ? end.reason.code : 'ok')).join()
         if (codes !== 'ok,ok,PermissionDenied,PermissionDenied') wrong.push(codes)
-        await new Promise((resolve) => ports.scheduler.after(ports.random.u32() % 200, resolve))
+        await new Promise<void>((resolve) => ports.scheduler.after(ports.random.u32() % 200, resolve))
       }
     }
     const editing = Promise.all(users.map(edit))
 
-    const faults = [
+    const faults: [Step, Step][] = [
       [(name) => three.crash(name), (name) => three.start(name)],
       [(name) => three.pause(name), (name) => three.resume(name)],
       [(name) => three.isolate(name, 'blackhole'), () => three.heal()],
@@ -58,7 +61,7 @@ test.each(seeds)(
       await three.clock.advance(300 + (ports.random.u32() % 300))
       await three.answer(leader().auth.roleAdd(`role${round}`))
       await three.clock.advance(ports.random.u32() % 100)
-      const name = three.leader()
+      const name = three.leader() ?? ''
       harm(name)
       await three.clock.advance(4_000)
       mend(name)
@@ -75,7 +78,7 @@ test.each(seeds)(
   },
 )
 
-async function makeUsers(auth) {
+async function makeUsers(auth: Node['auth']) {
   for (const name of ['root', ...users]) await auth.userAdd(name, { password: 'secret' })
   await auth.userGrantRole('root', 'root')
   for (const name of users) {

@@ -1,13 +1,17 @@
 /** What a node lets a shared connection do. The connection shows the certificate of a root, which none of its logins may profit from. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { utf8 } from '../../../base/index.ts'
+import { systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
+import type { Identity } from '../../../src/client/index.ts'
 import { SharedClient } from '../../../src/client/shared/shared-client.ts'
+import type { SharedLogin } from '../../../src/client/shared/shared-client.ts'
+import type { Node } from '../../../src/node/index.ts'
 import { createStore } from '../../../src/store/index.ts'
+import type { CallParams } from '../../../src/wire/index.ts'
 import { TrustWorld, until } from '../../node/trust/world.ts'
 
 const world = new TrustWorld()
-const tokens = {}
-let node, identity, shared
+const tokens: Record<string, string> = {}
+let node: Node, identity: Identity, shared: SharedClient
 
 beforeAll(async () => {
   node = await world.node()
@@ -24,24 +28,24 @@ beforeEach(() => void (shared = new SharedClient({ endpoints: () => [node.addres
 afterEach(() => shared.close())
 afterAll(() => world.close())
 
-const codeOf = (promise) =>
+const codeOf = (promise: Promise<unknown>) =>
   promise.then(
     () => 'ok',
     ({ code }) => code,
   )
-const call = (method, params) => codeOf(shared.channel.calls.read(method, params))
+const call = (method: string, params: CallParams) => codeOf(shared['channel'].calls.read(method, params))
 
-async function logIn(name) {
+async function logIn(name: string) {
   const login = shared.logIn({ token: tokens[name] }, () => undefined)
   await login.show()
   return login
 }
 
 /** A read, a write and a watch. */
-function tryKey(login, key) {
+function tryKey(login: SharedLogin, key: string) {
   const store = createStore(
     { command: login.command.bind(login), query: login.query.bind(login), watch: login.watch.bind(login) },
-    {},
+    { clock: systemClock, scheduler: systemScheduler },
   )
   return Promise.all([store.get(key), store.put(key, 'x'), store.watch({ key }).opened].map(codeOf))
 }
@@ -79,9 +83,9 @@ test('the connection sees a room only while one of its users may read there', as
   const rooms = ['secret', 'ann', 'ben']
   const shown = await Promise.all(rooms.map((room) => node.store.presence(room)))
   const seats = await Promise.all(rooms.map((room) => shared.presence(room)))
-  const seen = async (value) => {
+  const seen = async (value: number) => {
     for (const one of shown) one.set(value)
-    await until(node, () => [...seats[2].others().values()].includes(value))
+    await until(node, () => [...(seats[2]?.others().values() ?? [])].includes(value))
     return seats.map((seat) => [...seat.others().values()])
   }
   expect(await seen(1)).toEqual([[], [1], [1]])
@@ -107,7 +111,7 @@ test('two users have room for more cursors than one client', async () => {
   const onlooker = await node.store.presence('ben')
   const large = 'x'.repeat(8000)
   for (let at = 0; at < 500; at++) (await shared.presence('ben')).set(large)
+  await until(node, () => onlooker.others().size >= 500)
   await shared.review()
-  await node.store.put('any', 'turn')
   expect([...onlooker.others().values()].filter((value) => value === large).length).toBe(500)
 })

@@ -84,11 +84,10 @@ test('a connection ends with its token: after a new password, and after its time
 })
 
 test('cursors outlive the user who opened the document, who sees no more of them without the right', async () => {
-  const pages = []
-  for (const name of ['ann', 'ben', 'cem']) pages.push(await world.page(gateway, 'a', await user(name, 'read')))
-  const [ann, ben, cem] = pages
-  const seen = []
-  const cursorAt = (page) => page.provider.awareness.getStates().get(ben.doc.clientID)?.at
+  const reader = async (name: string) => world.page(gateway, 'a', await user(name, 'read'))
+  const [ann, ben, cem] = [await reader('ann'), await reader('ben'), await reader('cem')]
+  const seen: unknown[] = []
+  const cursorAt = (page: typeof ann) => page.provider.awareness.getStates().get(ben.doc.clientID)?.['at']
   ann.provider.awareness.on('change', () => seen.push(cursorAt(ann)))
   ben.provider.awareness.setLocalState({ at: 1 })
   await world.until(() => seen.includes(1))
