@@ -101,7 +101,8 @@ async function reachAs(
   await client.close()
   throw new NitroError(
     'InvalidArgument',
-    `${path ?? 'that'} is the identity of ${user}, and a ${who} is nitro/${who}: ${remedy(who)}`,
+    `${path ?? 'that'} is the identity of ${user}, and a ${who} is nitro/${who}: ${remedy(who)}` +
+      (path === undefined ? '' : ', and --identity a file that is not there yet'),
   )
 }
 

@@ -60,11 +60,11 @@ export class SharedLogin implements Sharer, Engine {
   }
 
   command(program: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
-    return this.request(() => this.channel.command(this, program, method, args, options))
+    return this.request('change', () => this.channel.command(this, program, method, args, options))
   }
 
   query(program: string, method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
-    return this.request(() => this.channel.queries.query(program, method, args, options, this))
+    return this.request('read', () => this.channel.queries.query(program, method, args, options, this))
   }
 
   /** Its owner has to close it when the login ends. */
@@ -78,14 +78,15 @@ export class SharedLogin implements Sharer, Engine {
   }
 
   /** After each change of users or roles, the login has to be shown again. */
-  private async request(run: () => Promise<Uint8Array>): Promise<Uint8Array> {
+  private async request(kind: 'read' | 'change', run: () => Promise<Uint8Array>): Promise<Uint8Array> {
     for (let attempt = 1; ; attempt++) {
       if (attempt > 1 || this.shownOn === undefined) await this.show()
       if (this.endedWith !== undefined) throw this.endedWith
       try {
         return await run()
       } catch (error) {
-        if (!isNitroError(error) || !loginErrors.has(error.code) || error.executed !== 'no') throw error
+        if (!isNitroError(error) || !loginErrors.has(error.code)) throw error
+        if (kind === 'change' && error.executed !== 'no') throw error
         if (attempt === attempts || (attempt > 1 && error.code === 'UserEmpty' && this.user === '')) throw error
         this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 1)
       }

@@ -24,10 +24,11 @@ const waitingBytesMax = 64 << 10
 /** The time of `Y.mergeUpdates` grows with the square of their number. */
 const joinedMax = 64
 const silentTicksMax = 12
+const noLogin = "log in with protocols: ['Bearer', token]; guests need a user public and a gateway with an identity"
 
 export function closeWith(socket: WebSocket, error: unknown): void {
   const { code, message } = asNitroError(error)
-  const reason = `${code}: ${message}${code === 'UserEmpty' ? "; log in with protocols: ['Bearer', token]" : ''}`
+  const reason = `${code}: ${code === 'UserEmpty' ? noLogin : message}`
   const status = closeCodes[code] ?? 1013
   if (status >= 4400) socket.send(encodeMessage('denial', utf8(reason)))
   socket.close(status, reason.replaceAll(/[^ -~]/g, '?').slice(0, 123))

@@ -17,6 +17,8 @@ interface Entered {
   /** Empty for nobody, and until the login is proved. */
   readonly user: string
   readonly token: string | undefined
+  /** Whether a token or name was given while permissions were not in force. */
+  readonly isUnchecked?: boolean
   hasLapsed: boolean
 }
 
@@ -90,7 +92,8 @@ export class SharedLogins {
     const { user, authRevision } = (await login.call('auth.login', params)) as unknown as Principal
     if (this.entered.get(number) !== before) throw new NitroError('Unavailable', 'the login has changed meanwhile')
     const token = user !== '' && typeof params['token'] === 'string' ? params['token'] : undefined
-    const entered = { login, user, token, hasLapsed: false }
+    const isUnchecked = user === '' && Boolean(params['token'] ?? params['as'])
+    const entered = { login, user, token, isUnchecked, hasLapsed: false }
     this.leave(number)
     this.entered.set(number, entered)
     if (user !== '') this.byUser.set(nameOf(user), [...(this.byUser.get(nameOf(user)) ?? []), entered])
@@ -124,9 +127,10 @@ export class SharedLogins {
     return numbers
   }
 
-  private holds({ user, token }: Entered): boolean {
+  private holds({ user, token, isUnchecked }: Entered): boolean {
+    if (user === '') return isUnchecked !== true || !this.auth.enabled
     try {
-      return user === '' || (token === undefined ? this.auth.named(user) : this.auth.principalNow(token)).user === user
+      return (token === undefined ? this.auth.named(user) : this.auth.principalNow(token)).user === user
     } catch {
       return false
     }

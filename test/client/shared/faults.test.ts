@@ -8,7 +8,8 @@ import { cluster } from '../../../src/testing/index.ts'
 type Step = (name: string) => void
 
 const users = ['ann', 'ben', 'çem']
-const seeds = [1, 2, 3]
+/** In 41 a read loses its connection, and then meets a change of roles. */
+const seeds = [1, 2, 41]
 
 test.each(seeds)(
   'each edit is made once and in order, and nobody gets at the document of another: seed %i',

@@ -98,7 +98,7 @@ test('a connection has at most 4,096 logins, and those that were refused or clos
   expect(await codeOf(shared.logIn({ token: 'invented' }, () => undefined).show())).toBe('InvalidAuthToken')
   const logins = await Promise.all(Array.from({ length: 4096 }, () => logIn('nobody')))
   expect(await codeOf(logIn('ann'))).toBe('LimitExceeded')
-  logins[0].close()
+  logins[0]?.close()
   expect(await codeOf(logIn('ann'))).toBe('ok')
 })
 

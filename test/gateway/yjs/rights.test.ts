@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/index.ts'
 import type { Access } from '../../../src/api/index.ts'
+import { clientOfEditors } from '../../../src/cli/gateway/yjs.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { YjsGateway } from '../../../src/gateway/yjs/index.ts'
 import { YjsWorld } from './world.ts'
@@ -81,6 +82,16 @@ test('a connection ends with its token: after a new password, and after its time
   await expect(world.node.auth.who(token)).rejects.toThrow('token')
   world.tick()
   expect(await ben.closed).toBe(4401)
+})
+
+test('a token that was checked while permissions were off ends when they are on again', async () => {
+  const cluster = clientOfEditors(world.reached)
+  const ann = await world.page(await world.gateway({ cluster }), 'a', await user('ann', 'read'))
+  await world.node.auth.disable()
+  await cluster.review()
+  await world.node.auth.enable()
+  await cluster.review()
+  expect(await ann.closed).toBe(4401)
 })
 
 test('cursors outlive the user who opened the document, who sees no more of them without the right', async () => {
