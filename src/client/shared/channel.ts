@@ -2,13 +2,14 @@
 import { ByteWriter, NitroError } from '../../../base/index.ts'
 import { CommandHeader, callerOf, decodeCommandHeader } from '../../../execution/codec.ts'
 import type { Principal } from '../../../execution/codec.ts'
-import type { RequestOptions } from '../../api/index.ts'
+import type { ReadOptions, RequestOptions } from '../../api/index.ts'
 import { CommandSession, QueryRetrier, WatchSession, frameKinds } from '../../wire/index.ts'
 import type { CallParams, CommandChannel, QueryChannel, RequestsOptions, WatchChannel } from '../../wire/index.ts'
 import { Calls } from '../calls.ts'
 import type { CallChannel } from '../calls.ts'
 import { Connection } from '../connection.ts'
 import type { Connector } from '../connector.ts'
+import { LineUp } from './line-up.ts'
 
 /** A login, which is also the caller of its requests. */
 export interface Sharer extends Principal {
@@ -17,6 +18,13 @@ export interface Sharer extends Principal {
   readonly endedWith: NitroError | undefined
 }
 
+type SharedPorts = RequestsOptions & { readonly defaultTimeoutMs: number; readonly loginsMax: number }
+
+/** Answers may have a MiB each. A node drops the connection's cursors at 4 MiB unsent, and reads nothing from it at 16. */
+const readsAtOnce = { least: 2, most: 12 }
+const largeBytes = 128 << 10
+const newcomersAtOnce = 32
+
 const nobody = { completed: (): void => undefined, failed: (): void => undefined }
 
 export class SharedChannel implements CommandChannel, QueryChannel, CallChannel, WatchChannel {
@@ -24,20 +32,26 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   readonly queries: QueryRetrier
   readonly watches: WatchSession
   readonly connector: Connector
-  private readonly ports: RequestsOptions
-  /** Only a user can close a session, so it ends with the last login that has sent a command. */
-  private commands: CommandSession | undefined
-  /** Those logins, by user. */
+  readonly ports: SharedPorts
+  /** First logins, which any stranger can cause. */
+  readonly newcomers = new LineUp(newcomersAtOnce)
+  /** The logins that a node has taken. */
+  readonly taken = new Set<Sharer>()
+  private readonly reads = new LineUp(readsAtOnce.least)
+  private readonly commands: CommandSession
+  /** The logins that have sent a command, by user. One of them opens the session. */
   private readonly writers = new Map<string, Sharer[]>()
   private lastWriter: Sharer | undefined
   private readonly acting = new WeakMap<Connection, number>()
   private readonly header = new CommandHeader()
   private readonly notYet = new NitroError('Unavailable', 'the node has not taken the login yet', { executed: 'no' })
 
-  constructor(connector: Connector, ports: RequestsOptions) {
+  constructor(connector: Connector, ports: SharedPorts) {
     this.connector = connector
     this.ports = ports
     this.calls = new Calls(this, ports)
+    const caller = (): Sharer | undefined => this.lastWriter ?? this.writers.values().next().value?.[0]
+    this.commands = new CommandSession({ ...ports, channel: this, caller })
     this.queries = new QueryRetrier({ ...ports, channel: this })
     this.watches = new WatchSession({ ...ports, channel: this })
   }
@@ -46,29 +60,33 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     const known = this.writers.get(by.user) ?? []
     if (!known.includes(by)) this.writers.set(by.user, known.concat(by))
     this.lastWriter = by
-    const caller = (): Sharer | undefined => this.lastWriter ?? this.writers.values().next().value?.[0]
-    this.commands ??= new CommandSession({ ...this.ports, channel: this, caller })
     return this.commands.command(...request, by)
+  }
+
+  /** An aborted query keeps its place until its answer has come. */
+  read(by: Sharer, program: string, method: string, args: Uint8Array, options: ReadOptions = {}): Promise<Uint8Array> {
+    const { reads } = this
+    const { signal, ...others } = options
+    return reads.run(by.user, async () => {
+      signal?.throwIfAborted()
+      const answer = await this.queries.query(program, method, args, others, by)
+      reads.width = answer.length > largeBytes ? readsAtOnce.least : Math.min(reads.width + 1, readsAtOnce.most)
+      signal?.throwIfAborted()
+      return answer
+    })
   }
 
   /** A login is about to end, or to be another user's. */
   forget(login: Sharer): void {
     const others = this.writers.get(login.user)?.filter((one) => one !== login)
     if (others === undefined) return
-    if (others.length === 0 && this.writers.size === 1) {
-      this.commands?.close()
-      this.commands = undefined
-    }
     if (this.lastWriter === login) this.lastWriter = undefined
     if (others.length > 0) this.writers.set(login.user, others)
     else this.writers.delete(login.user)
   }
 
   readonly submit: CommandChannel['submit'] = (command, done, tag) => {
-    const { header, connector } = this
-    decodeCommandHeader(command, 0, command.length, header)
-    const logins = this.writers.get(header.callerAt < 0 ? '' : (callerOf(command, header) as Principal).user) ?? []
-    const way = this.wayOf(logins.find(({ shownOn }) => shownOn === connector.current) ?? logins[0])
+    const way = this.wayOfCommand(command)
     if (way instanceof Connection) way.submit(command, done, tag)
     else done.failed(tag, way)
   }
@@ -96,6 +114,14 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     this.call(method, params, nobody, 0)
   }
 
+  private wayOfCommand(command: Uint8Array): Connection | NitroError {
+    const { header, connector } = this
+    decodeCommandHeader(command, 0, command.length, header)
+    if (header.callerAt < 0) return connector.current ?? connector.unavailable()
+    const logins = this.writers.get((callerOf(command, header) as Principal).user) ?? []
+    return this.wayOf(logins.find(({ shownOn }) => shownOn === connector.current) ?? logins[0])
+  }
+
   private wayOf(login: Sharer | undefined): Connection | NitroError {
     // An error that is tried again would keep a number of the session open, and all others would wait for it.
     if (login === undefined || login.endedWith !== undefined)
@@ -118,10 +144,10 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   }
 
   retryNow(): void {
-    for (const part of [this.commands, this.queries, this.watches]) part?.retryNow()
+    for (const part of [this.commands, this.queries, this.watches]) part.retryNow()
   }
 
   close(): void {
-    for (const part of [this.commands, this.queries, this.watches, this.calls]) part?.close()
+    for (const part of [this.commands, this.queries, this.watches, this.calls]) part.close()
   }
 }

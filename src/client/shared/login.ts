@@ -1,4 +1,4 @@
-/** One user's part of a shared client: an engine that takes a few hundred bytes. */
+/** One user's part of a shared client: an engine whose requests are that user's. */
 import { Fields, NitroError, asNitroError, isNitroError } from '../../../base/index.ts'
 import type { Engine, ReadOptions, RequestOptions, UpdateLog } from '../../api/index.ts'
 import { EngineUpdates } from '../../store/updates.ts'
@@ -33,7 +33,9 @@ export class SharedLogin implements Sharer, Engine {
 
   /** Has the node check the login anew. If that throws, the login has ended. */
   show(): Promise<void> {
-    return (this.showing ??= this.enter().then(undefined, (error: unknown) => {
+    if (this.showing !== undefined) return this.showing
+    const entered = this.shownOn === undefined ? this.channel.newcomers.run('', () => this.enter()) : this.enter()
+    return (this.showing = entered.catch((error: unknown) => {
       this.close(isNitroError(error, 'UnknownMethod') ? tooOld() : error)
       // An attempt may have followed the end.
       this.channel.tell('auth.leave', { login: this.number })
@@ -42,11 +44,14 @@ export class SharedLogin implements Sharer, Engine {
   }
 
   private async enter(): Promise<void> {
-    const { calls, connector } = this.channel
+    const { calls, connector, taken, ports } = this.channel
     while (this.endedWith === undefined) {
       const connection = connector.current
       const answer = await calls.read('auth.enter', { ...this.proof, login: this.number, atLeast: this.reached })
       if (this.endedWith !== undefined || connection === undefined || connection !== connector.current) continue
+      if (!taken.has(this) && taken.size >= ports.loginsMax)
+        throw new NitroError('Overloaded', `there are ${taken.size} logins already`)
+      taken.add(this)
       const fields = new Fields(answer, "the node's answer")
       if (fields.text('user') !== this.user) this.channel.forget(this)
       this.user = fields.text('user')
@@ -64,7 +69,7 @@ export class SharedLogin implements Sharer, Engine {
   }
 
   query(program: string, method: string, args: Uint8Array, options?: ReadOptions): Promise<Uint8Array> {
-    return this.request('read', () => this.channel.queries.query(program, method, args, options, this))
+    return this.request('read', () => this.channel.read(this, program, method, args, options))
   }
 
   /** Its owner has to close it when the login ends. */
@@ -79,6 +84,8 @@ export class SharedLogin implements Sharer, Engine {
 
   /** After each change of users or roles, the login has to be shown again. */
   private async request(kind: 'read' | 'change', run: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    const { clock, defaultTimeoutMs } = this.channel.ports
+    let untilMs: number | undefined
     for (let attempt = 1; ; attempt++) {
       if (attempt > 1 || this.shownOn === undefined) await this.show()
       if (this.endedWith !== undefined) throw this.endedWith
@@ -87,7 +94,9 @@ export class SharedLogin implements Sharer, Engine {
       } catch (error) {
         if (!isNitroError(error) || !loginErrors.has(error.code)) throw error
         if (kind === 'change' && error.executed !== 'no') throw error
-        if (attempt === attempts || (attempt > 1 && error.code === 'UserEmpty' && this.user === '')) throw error
+        if (error.code !== 'AuthOldRevision' && (attempt >= attempts || (attempt > 1 && this.user === ''))) throw error
+        untilMs ??= clock.monotonicMs() + defaultTimeoutMs
+        if (clock.monotonicMs() > untilMs) throw new NitroError('Unavailable', 'users or roles change without a pause')
         this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 1)
       }
     }
@@ -96,6 +105,7 @@ export class SharedLogin implements Sharer, Engine {
   close(reason: unknown = new NitroError('Closed', 'the login was closed')): void {
     if (this.endedWith !== undefined) return
     this.channel.forget(this)
+    this.channel.taken.delete(this)
     this.endedWith = asNitroError(reason)
     this.channel.tell('auth.leave', { login: this.number })
     this.ended(this.endedWith)

@@ -21,6 +21,8 @@ export type { SharedLogin } from './login.ts'
 export interface SharedOptions extends Pick<ConnectOptions, 'identity' | 'name' | 'timeoutMs' | 'logger' | 'ports'> {
   /** Is asked at each round of dialing. */
   readonly endpoints: () => readonly string[]
+  /** Further ones get `Overloaded`. Default 2,000. */
+  readonly loginsMax?: number
 }
 
 export class SharedClient {
@@ -32,7 +34,7 @@ export class SharedClient {
   private lastNumber = 0
 
   /** Begins to dial; requests wait for that until their deadline. Throws `InvalidArgument`. */
-  constructor({ endpoints, ...options }: SharedOptions) {
+  constructor({ endpoints, loginsMax = 2_000, ...options }: SharedOptions) {
     useMsgpackr()
     const settings = {
       ...checkOptions({ ...options, endpoints: endpoints() }, nodePlatform),
@@ -42,7 +44,7 @@ export class SharedClient {
     }
     this.connector = new Connector(settings, { up: (one) => void this.up(one), roundFailed: () => undefined })
     const ports = { ...settings.ports, defaultTimeoutMs: settings.timeoutMs }
-    this.channel = new SharedChannel(this.connector, ports)
+    this.channel = new SharedChannel(this.connector, { ...ports, loginsMax })
     this.documents = new LazyDocuments(noEngine, { ...ports, lines: [this.line] })
     void this.connector.dial()
   }
@@ -89,8 +91,8 @@ export class SharedClient {
 
   async close(): Promise<void> {
     await this.documents.close()
-    for (const login of this.logins.values()) login.close()
     this.channel.close()
+    for (const login of this.logins.values()) login.close()
     await this.connector.close()
   }
 }

@@ -16,7 +16,7 @@ import { Login } from './login.ts'
 import type { House } from './room.ts'
 
 const usualLimits = {
-  ...{ connectionsMax: 10_000, loginsMax: 2_000, documentsBytesMax: 64 << 20 },
+  ...{ connectionsMax: 10_000, documentsBytesMax: 64 << 20 },
   ...{ messageBytesMax: 4 << 20, unsentBytesMax: 4 << 20 },
 }
 const tickMs = 5_000
@@ -46,7 +46,6 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
   let [port, emptied]: [OpenPort?, (() => void)?] = []
 
   const loginOf = (token: string | undefined): Login => {
-    if (logins.size >= limits.loginsMax) throw new NitroError('Overloaded', `there are ${logins.size} logins already`)
     const login = new Login(house, token, () => {
       logins.delete(token)
       if (logins.size === 0) emptied?.()

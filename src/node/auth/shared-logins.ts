@@ -34,7 +34,7 @@ export class SharedLogins {
   /** By names as the machine has them. The latest login of a user stands last. */
   private readonly byUser = new Map<string, Entered[]>()
   private readonly header = new CommandHeader()
-  private acting = 0
+  private acting = -1
 
   constructor(auth: LocalAuth, newLogin: (withCertificate: boolean) => ConnectionLogin) {
     this.auth = auth
@@ -89,7 +89,10 @@ export class SharedLogins {
     const before = this.entered.get(number) ?? this.reserve(number)
     // The certificate says who may name others. It is never the user of such a login.
     const login = this.newLogin(params['as'] !== undefined)
-    const { user, authRevision } = (await login.call('auth.login', params)) as unknown as Principal
+    const { user, authRevision } = (await login.call('auth.login', params).catch((error: unknown) => {
+      if (before.login === this.nobody && this.entered.get(number) === before) this.leave(number)
+      throw error
+    })) as unknown as Principal
     if (this.entered.get(number) !== before) throw new NitroError('Unavailable', 'the login has changed meanwhile')
     const token = user !== '' && typeof params['token'] === 'string' ? params['token'] : undefined
     const isUnchecked = user === '' && Boolean(params['token'] ?? params['as'])

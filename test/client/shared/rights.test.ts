@@ -24,7 +24,7 @@ beforeAll(async () => {
     tokens[name] = (await node.auth.authenticate(name, 'secret')).token
   }
 })
-beforeEach(() => void (shared = new SharedClient({ endpoints: () => [node.address], identity })))
+beforeEach(() => void (shared = new SharedClient({ endpoints: () => [node.address], identity, loginsMax: 5_000 })))
 afterEach(() => shared.close())
 afterAll(() => world.close())
 
@@ -95,7 +95,7 @@ test('the connection sees a room only while one of its users may read there', as
 })
 
 test('a connection has at most 4,096 logins, and those that were refused or closed make room', async () => {
-  expect(await codeOf(shared.logIn({ token: 'invented' }, () => undefined).show())).toBe('InvalidAuthToken')
+  expect(await call('auth.enter', { login: 9_999, token: 'invented' })).toBe('InvalidAuthToken')
   const logins = await Promise.all(Array.from({ length: 4096 }, () => logIn('nobody')))
   expect(await codeOf(logIn('ann'))).toBe('LimitExceeded')
   logins[0]?.close()
@@ -114,4 +114,34 @@ test('two users have room for more cursors than one client', async () => {
   await until(node, () => onlooker.others().size >= 500)
   await shared.review()
   expect([...onlooker.others().values()].filter((value) => value === large).length).toBe(500)
+})
+
+test('wrong tokens take no place, and a known login does not wait for them', async () => {
+  await shared.close()
+  shared = new SharedClient({ endpoints: () => [node.address], identity, loginsMax: 2 })
+  const ann = await logIn('ann')
+  const wrong = Array.from({ length: 200 }, (_, at) =>
+    codeOf(shared.logIn({ token: `wrong${at}` }, () => undefined).show()),
+  )
+  const late = [codeOf(logIn('ben')), codeOf(logIn('ben'))]
+  expect(await Promise.race([ann.show().then(() => 'ann'), wrong.at(-1)])).toBe('ann')
+  expect(await Promise.all(late)).toEqual(['ok', 'Overloaded'])
+})
+
+test('large answers are asked for two at a time', async () => {
+  const log = (await logIn('ben')).updates('ben')
+  await log.append(new Uint8Array(300_000))
+  const underWay = await Promise.all(
+    Array.from({ length: 20 }, () => log.read().then(() => shared['channel'].queries.pending)),
+  )
+  expect(Math.max(...underWay)).toBeLessThanOrEqual(2)
+})
+
+test('a write outlasts many changes of roles that each come between its login and itself', async () => {
+  const ann = await logIn('ann')
+  const show = ann.show.bind(ann)
+  let changes = 0
+  ann.show = () => show().then(() => (changes < 20 ? node.auth.roleAdd(`role${changes++}`) : undefined))
+  await ann.show()
+  expect([await codeOf(ann.updates('ann').append(utf8('x'))), changes]).toEqual(['ok', 20])
 })

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { NitroError } from '../../../base/index.ts'
 import { clientOfEditors, mustHaveYjs } from '../../../src/cli/gateway/yjs.ts'
+import { SharedClient } from '../../../src/client/shared/shared-client.ts'
 import { documentLimits } from '../../../execution/index.ts'
 import { encodeCursors, encodeMessage } from '../../../src/gateway/yjs/messages.ts'
 import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
@@ -153,7 +154,8 @@ test('who reads nothing, or answers no ping, is cut off', async () => {
 })
 
 test('logins, open documents and messages are bounded', async () => {
-  const gateway = await world.gateway({ limits: { loginsMax: 2, documentsBytesMax: 1, messageBytesMax: 100 } })
+  const cluster = new SharedClient({ endpoints: () => world.reached.endpoints, loginsMax: 2 })
+  const gateway = await world.gateway({ cluster, limits: { documentsBytesMax: 1, messageBytesMax: 100 } })
   const [ann, ben] = [await world.page(gateway, 'a', 'one'), await world.page(gateway, 'a', 'two')]
   ann.type('x')
   await world.until(() => ben.text === 'x')
