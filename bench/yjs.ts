@@ -27,9 +27,14 @@ import { scriptArgs } from './harness/usage.ts'
 import { makeUsers } from './yjs/users.ts'
 import type { Users } from './yjs/users.ts'
 
+interface Figures {
+  readonly ratios: number[]
+  readonly kilobytes: number
+}
+
 const mainPath = 'dist/src/cli/main.js'
 const { values } = scriptArgs('bench/yjs.ts', {
-  options: { editors: { type: 'string', default: '1000' }, rounds: { type: 'string', default: '5' } },
+  options: { editors: { type: 'string', default: '1000' }, rounds: { type: 'string', default: '11' } },
 })
 const [editors, rounds] = [Number(values.editors), Number(values.rounds)]
 if (!(editors >= 1 && rounds >= 1)) throw new Error('--editors and --rounds are numbers from 1 on')
@@ -50,14 +55,18 @@ await withDirectory(async (directory) => {
   const cluster = await startNitrostate({ directory: join(directory, 'nitrostate'), mainPath, isEncrypted: true })
   try {
     const users = await makeUsers(cluster, directory, editors + 2)
-    for (const shape of shapes) await measure(cluster, users, shape)
+    const all: Figures[] = []
+    for (const shape of shapes) all.push(await measure(cluster, users, shape))
+    const [slowest = []] = all.map(({ ratios }) => ratios).toSorted((a, b) => median(b) - median(a))
+    const largest = Math.max(...all.map(({ kilobytes }) => kilobytes))
+    print(`the worst of these: delay ${record(budgets.delay, slowest)}; memory ${record(budgets.memory, [largest])}`)
   } finally {
     await cluster.stop()
   }
 })
 process.exit(0)
 
-async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<void> {
+async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<Figures> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const probe = [...yjsFlags, '--expose-gc', '--import', new URL('yjs/probe.js', import.meta.url).href]
   const gateway = new ServerProcess('gateway', process.execPath, [
@@ -102,8 +111,7 @@ async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof s
     print(`${editors} editors, ${shape.title}`)
     print(`- an edit ${spread(edits, ' ms')}, a put ${spread(puts, ' ms')}: ${spread(ratios, 'x')}`)
     print(`- each connection: ${significant(kept)} kB of heap and buffers, ${significant(resident)} kB resident`)
-    if (shape === shapes.at(-1))
-      print(`- delay: ${record(budgets.delay, ratios)}; memory: ${record(budgets.memory, [Math.max(kept, resident)])}`)
+    return { ratios, kilobytes: Math.max(kept, resident) }
   } finally {
     for (const provider of providers) for (const one of [provider, provider.doc]) one.destroy()
     await gateway.stop()

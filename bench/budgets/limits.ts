@@ -44,7 +44,7 @@ export const sizes = {
 
 export const yjs = {
   delay: atMost(2, 'x', 'until another editor of Yjs has an edit', 'a put until its event'),
-  memory: atMost(30, 'kB', 'resident memory of a gateway for each of 1,000 editors'),
+  memory: atMost(30, 'kB', 'memory of a gateway for each of 1,000 editors'),
 }
 
 export const encryption = {
