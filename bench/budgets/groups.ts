@@ -63,7 +63,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
   ],
   draws: [bench('draws --rounds 6 --seconds 1', ...Object.values(limits.draws), ...limits.putsBesideDraws.values())],
   modules: [bench('modules', ...Object.values(limits.modules))],
-  yjs: [bench('yjs --rounds 3', ...Object.values(limits.yjs))],
+  yjs: [bench('yjs', ...Object.values(limits.yjs))],
   documents: [
     bench(
       'documents --only rate,delay --peers= --rounds 3 --seconds 0.5 --warmup 3',
