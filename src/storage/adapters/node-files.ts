@@ -39,6 +39,7 @@ function call<T>(operation: string, path: string, start: (settle: Settle<T>) => 
 
 class NodeFileHandle implements FileHandle {
   private readonly descriptor: number
+  private isClosed = false
   private readonly path: string
   /** Whether the system syncs each write itself: that takes one trip to the thread pool instead of two. */
   private readonly writesAreDurable: boolean
@@ -72,6 +73,8 @@ class NodeFileHandle implements FileHandle {
     const bytes = new Uint8Array(length)
     let done = 0
     try {
+      // The descriptor may be that of another file by then.
+      if (this.isClosed) throw Object.assign(new Error('the file is closed'), { code: 'EBADF' })
       while (done < length) {
         const count = fs.readSync(this.descriptor, bytes, done, length - done, offset + done)
         if (count === 0) break
@@ -124,6 +127,7 @@ class NodeFileHandle implements FileHandle {
   }
 
   close(): Promise<void> {
+    this.isClosed = true
     return call('close', this.path, (settle: Settle<void>) =>
       fs.close(this.descriptor, (error) => settle(error ?? null)),
     )

@@ -29,7 +29,7 @@ export const lies: Readonly<Record<string, readonly Patch[] | undefined>> = {
   ],
   [answersFalsely]: [
     {
-      file: 'src/node/client-port.js',
+      file: 'src/node/client-results.js',
       find: 'this.batch.addAnswer(tag, answer);',
       replace:
         "const isLong = typeof answer !== 'number' && answer.length > 16;\n" +
