@@ -1,18 +1,14 @@
-/** The conformance suite h2spec where it is present. */
-import { execFile } from 'node:child_process'
+/** The conformance suite h2spec, where `PATH` has it. */
+import { execFile, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { systemClock, systemScheduler } from '../../../base/index.ts'
 import { Http2Server, headerBlock } from '../../../net/http2/index.ts'
 import type { Http2Stream, StreamListener } from '../../../net/http2/index.ts'
 
-const data = process.env['NITROSTATE_TEST_DATA']
-const suite = data === undefined ? undefined : join(data, 'h2spec', 'h2spec')
-const isPresent = suite !== undefined && existsSync(suite)
+const isPresent = spawnSync('h2spec', ['--version']).error === undefined
 const ok = headerBlock([[':status', '200']])
 const body = Buffer.from('hello')
 
@@ -39,7 +35,7 @@ test.skipIf(!isPresent)('h2spec passes', async () => {
   const number = String((port.address() as AddressInfo).port)
   const report = await new Promise<string>((resolve) => {
     // It ends with an error when a test fails.
-    execFile(suite as string, ['-h', '127.0.0.1', '-p', number, '-o', '1'], (_error, out) => resolve(out))
+    execFile('h2spec', ['-h', '127.0.0.1', '-p', number, '-o', '1'], (_error, out) => resolve(out))
   })
   server.close()
   port.close()
