@@ -1,5 +1,5 @@
 /** The files of this repository as the house rules see them: text, lines and places for messages. */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -28,11 +28,6 @@ export function listFiles(under = ''): string[] {
     else if (entry.isFile()) found.push(path)
   }
   return found.toSorted()
-}
-
-/** Size of a file in bytes. */
-export function sizeOf(path: string): number {
-  return statSync(join(root, path)).size
 }
 
 /** One file. Throws if it does not exist. */

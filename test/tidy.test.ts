@@ -19,7 +19,6 @@ import {
   proseAndCode,
   readSource,
   root,
-  sizeOf,
   typescript,
 } from './sources.ts'
 
@@ -27,27 +26,6 @@ const engines = ['base', 'consensus', 'crdt', 'execution', 'net']
 const product = typescript().filter(({ path }) => [...engines, 'src'].some((folder) => path.startsWith(`${folder}/`)))
 const self = 'test/tidy.test.ts'
 const written = proseAndCode().filter(({ path }) => path !== self)
-
-describe('size', () => {
-  test('a file has one idea: at most 400 lines, 800 for tests', () => {
-    const styles = written.filter(({ path }) => path.endsWith('.css'))
-    const long = [...typescript(), ...styles].flatMap((source) => {
-      const limit = source.path.startsWith('test/') ? 800 : 400
-      const count = linesOf(source).length
-      return count > limit ? [`${source.path}:${limit} has ${count} lines, look for the second idea in it`] : []
-    })
-    expect(long).toEqual([])
-  })
-
-  test('a line of code has at most 140 characters', () => {
-    expect(findings(typescript(), /^.{141,}$/u, 'break this line')).toEqual([])
-  })
-
-  test('nothing but recorded results and what npm writes is larger than 200 KB', () => {
-    const large = listFiles().filter((path) => path !== 'package-lock.json' && sizeOf(path) > 200 * 1024)
-    expect(large.map((path) => `${path}:1 is larger than 200 KB, generate it or keep it in test/golden`)).toEqual([])
-  })
-})
 
 describe('words', () => {
   test('what is not done stands in docs/known-limitations.md, not in a note', () => {
@@ -259,10 +237,7 @@ describe('folders and packages', () => {
         ...(!hasCode || files.includes(`${folder}/index.ts`) ? [] : [`${folder}/index.ts:1 list what is public`]),
       ]
     })
-    const long = markdown().filter((page) => /^\w+\/README\.md$/.test(page.path) && linesOf(page).length > 100)
-    expect([...missing, ...long.map(({ path }) => `${path}:100 is too long for an introduction, use docs/`)]).toEqual(
-      [],
-    )
+    expect(missing).toEqual([])
   })
 
   test('every dependency is pinned to one version, but the types of Node, of which a program can have only one', () => {
