@@ -85,7 +85,8 @@ async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof s
   const open = async (name: string): Promise<Doc> => {
     const provider = new WebsocketProvider(`ws://${address}`, `notes/${address}/${name}`, new Doc(), {
       WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
-      ...{ disableBc: true, protocols: shape.hasLogins ? ['Bearer', users.tokens[providers.length] ?? ''] : [] },
+      disableBc: true,
+      protocols: shape.hasLogins ? ['Bearer', users.tokens[providers.length] ?? ''] : [],
     })
     provider.awareness.setLocalState({ user: { name: `editor ${providers.push(provider)}` } })
     await new Promise((resolve) => provider.once('sync', resolve))

@@ -272,8 +272,16 @@ describe('what is loaded at a start', () => {
   test('`dev` loads neither the engine nor the client before it starts its nodes', async () => {
     const entryPoints = ['alone', 'system-context', 'commands/dev'].map((name) => `src/cli/${name}.ts`)
     const { metafile } = await build({
-      ...{ absWorkingDir: root, entryPoints, outdir: 'dist', logLevel: 'silent' },
-      ...{ bundle: true, write: false, metafile: true, format: 'esm', platform: 'node', packages: 'external' },
+      absWorkingDir: root,
+      entryPoints,
+      outdir: 'dist',
+      logLevel: 'silent',
+      bundle: true,
+      write: false,
+      metafile: true,
+      format: 'esm',
+      platform: 'node',
+      packages: 'external',
     })
     const loaded = new Set(entryPoints)
     for (const path of loaded) {

@@ -20,8 +20,17 @@ export interface WebPage {
 export async function buildPage(root: string): Promise<WebPage> {
   const { metafile, outputFiles } = await build({
     stdin: { contents: "export { connect, key, put } from 'nitrostate'", resolveDir: root },
-    ...{ absWorkingDir: root, outdir: 'dist', logLevel: 'silent', write: false, metafile: true },
-    ...{ bundle: true, minify: true, splitting: true, format: 'esm', platform: 'browser', conditions: ['source'] },
+    absWorkingDir: root,
+    outdir: 'dist',
+    logLevel: 'silent',
+    write: false,
+    metafile: true,
+    bundle: true,
+    minify: true,
+    splitting: true,
+    format: 'esm',
+    platform: 'browser',
+    conditions: ['source'],
   })
   const { outputs } = metafile
   const sizeOf = (paths: readonly string[]): number => {

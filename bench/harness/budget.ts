@@ -33,7 +33,10 @@ export const readingsVariable = 'BENCH_READINGS'
 const withBound =
   (bound: Budget['bound']) =>
   (limit: number, unit: Unit, name: string, peer?: string): Budget => ({
-    ...{ name, bound, limit, unit },
+    name,
+    bound,
+    limit,
+    unit,
     ...(peer === undefined ? {} : { peer }),
   })
 

@@ -6,7 +6,8 @@ import type { Held, LockClients, LockTarget } from './target.ts'
 /** Locks of this cluster. */
 export function nitrostateLocks({ name, members, addresses }: NitrostateTarget): LockTarget {
   return {
-    ...{ name, members },
+    name,
+    members,
     open: (connections, ttlMs) => openNitrostate(addresses, connections, ttlMs),
     holderArgs: async (lock, ttlMs) => ['nitrostate', addresses.join(','), lock, String(ttlMs)],
   }

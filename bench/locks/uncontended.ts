@@ -29,7 +29,10 @@ export async function runUncontended(target: LockTarget, shape: UncontendedShape
   const open = await target.open(connections, ttlMs)
   const drive = (durationMs: number): ReturnType<typeof startLoad>['result'] =>
     startLoad({
-      ...{ clients, total: undefined, durationMs, clock: systemClock },
+      clients,
+      total: undefined,
+      durationMs,
+      clock: systemClock,
       send: (_, client) => open.cycle(client % connections, `free/${client}`),
     }).result
   try {

@@ -10,7 +10,8 @@ interface Goal {
 }
 
 const goal = (callers: number, against: PeerName, times: number): Goal => ({
-  ...{ callers, against },
+  callers,
+  against,
   budget: atLeast(times, 'x', `rate of calls, ${callers} calling, to ${against}`, against),
 })
 

@@ -17,13 +17,15 @@ export const service: Subject = {
     const call = (): Promise<unknown> => app.call('greeter', 'hello', { name })
     try {
       await measure({
-        ...{ name: 'service.call/bytes=100,inFlight=1', ops },
+        name: 'service.call/bytes=100,inFlight=1',
+        ops,
         async run() {
           for (let at = 0; at < ops; at++) await call()
         },
       })
       await measure({
-        ...{ name: `service.call/bytes=100,inFlight=${ops}`, ops },
+        name: `service.call/bytes=100,inFlight=${ops}`,
+        ops,
         run: async () => void (await Promise.all(Array.from({ length: ops }, call))),
       })
       await event(app, measure)
@@ -41,7 +43,8 @@ async function event(app: App, measure: Measure): Promise<void> {
   const reader = stream.read({ from: 2, follow: true })[Symbol.asyncIterator]()
   for (const inFlight of [1, ops]) {
     await measure({
-      ...{ name: `service.event/bytes=100,inFlight=${inFlight}`, ops: inFlight },
+      name: `service.event/bytes=100,inFlight=${inFlight}`,
+      ops: inFlight,
       async run() {
         const appended = Promise.all(Array.from({ length: inFlight }, () => stream.append(name)))
         for (let at = 0; at < inFlight; at++) {
@@ -75,7 +78,8 @@ async function merge(app: App, measure: Measure): Promise<void> {
   await reader.next()
   let count = 0
   await measure({
-    ...{ name: 'service.merge/sources=4,fields=100', ops: 1 },
+    name: 'service.merge/sources=4,fields=100',
+    ops: 1,
     async run() {
       change(++count)
       await reader.next()

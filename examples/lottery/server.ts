@@ -20,8 +20,13 @@ const lottery: Lottery = { entrants: [], isClosed: false }
 // --- the site ---
 
 const { outputFiles } = await build({
-  ...{ entryPoints: [here('page.ts')], bundle: true, minify: true, write: false },
-  ...{ format: 'esm', target: 'es2022', tsconfigRaw: {} },
+  entryPoints: [here('page.ts')],
+  bundle: true,
+  minify: true,
+  write: false,
+  format: 'esm',
+  target: 'es2022',
+  tsconfigRaw: {},
 })
 const files = new Map<string | undefined, readonly [type: string, content: Uint8Array | undefined]>([
   ['/', ['text/html; charset=utf-8', await readFile(here('index.html'))]],

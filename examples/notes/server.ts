@@ -9,8 +9,14 @@ const port = process.env['PORT'] ?? '3000'
 const here = (file: string): string => fileURLToPath(new URL(file, import.meta.url))
 
 const { outputFiles } = await build({
-  ...{ entryPoints: [here('page.ts'), here('worker.ts')], bundle: true, minify: true, write: false, outdir: 'site' },
-  ...{ format: 'esm', target: 'es2022', tsconfigRaw: {} },
+  entryPoints: [here('page.ts'), here('worker.ts')],
+  bundle: true,
+  minify: true,
+  write: false,
+  outdir: 'site',
+  format: 'esm',
+  target: 'es2022',
+  tsconfigRaw: {},
 })
 const files = new Map<string | undefined, readonly [type: string, content: Uint8Array]>([
   ['/', ['text/html; charset=utf-8', await readFile(here('index.html'))]],

@@ -51,8 +51,13 @@ export type Ceremony = {
 }
 
 export const noCeremony: Ceremony = {
-  ...{ cluster: emptyBytes, rounds: 0, keys: 0 },
-  ...{ isWanted: false, shared: null, round: null, unable: [] },
+  cluster: emptyBytes,
+  rounds: 0,
+  keys: 0,
+  isWanted: false,
+  shared: null,
+  round: null,
+  unable: [],
 }
 
 /** The ceremony as it counts for a cluster. One that was restored from a backup has other members, and none of them has a share. */

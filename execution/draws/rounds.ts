@@ -22,7 +22,9 @@ export function begun(before: Ceremony, { cluster, round, members, isNew }: Begi
   const ceremony = ceremonyOf(before, cluster)
   const nothing = { entries: [], dealings: [], verdicts: [], accusations: [], revealed: [], held: [] }
   return {
-    ...{ ...ceremony, rounds: round, isWanted: false },
+    ...ceremony,
+    rounds: round,
+    isWanted: false,
     round: { ...nothing, phase: 'enter', members, isNew: isNew || ceremony.shared === null },
   }
 }

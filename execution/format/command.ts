@@ -44,13 +44,30 @@ export const systemMethods = { activate: 1 } as const
 
 /** Methods of the auth program by code. */
 export const authMethods = {
-  ...{ enable: 1, disable: 2, userAdd: 3, userDelete: 4, userChangePassword: 5, userGrantRole: 6, userRevokeRole: 7 },
-  ...{ roleAdd: 8, roleDelete: 9, roleGrantPermission: 10, roleRevokePermission: 11 },
+  enable: 1,
+  disable: 2,
+  userAdd: 3,
+  userDelete: 4,
+  userChangePassword: 5,
+  userGrantRole: 6,
+  userRevokeRole: 7,
+  roleAdd: 8,
+  roleDelete: 9,
+  roleGrantPermission: 10,
+  roleRevokePermission: 11,
 } as const
 
 /** Methods of the trust program by code. */
 export const trustMethods = {
-  ...{ found: 1, seal: 2, invite: 3, admit: 4, issued: 5, revoke: 6, require: 7, device: 8, account: 9 },
+  found: 1,
+  seal: 2,
+  invite: 3,
+  admit: 4,
+  issued: 5,
+  revoke: 6,
+  require: 7,
+  device: 8,
+  account: 9,
 } as const
 
 /** Methods of the documents program by code. */

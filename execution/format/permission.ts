@@ -49,7 +49,8 @@ export function accessFrom(permissions: readonly StoredPermission[], root: boole
   const product = permissions.filter(({ key }) => isProductKey(key))
   return {
     root,
-    ...{ read: of(permissions, 'write'), write: of(permissions, 'read') },
+    read: of(permissions, 'write'),
+    write: of(permissions, 'read'),
     product: { read: of(product, 'write'), write: of(product, 'read') },
   }
 }

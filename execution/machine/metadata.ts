@@ -173,14 +173,24 @@ function writeStanding(writer: ByteWriter, standing: Standing): void {
 
 /** What stands for users and roles when there never was one, and more follows. */
 const withoutUsers: AuthStanding = {
-  ...{ enabled: false, revision: 1, signingKey: emptyBytes, recordCount: 0, recordSum: new Uint32Array(4) },
+  enabled: false,
+  revision: 1,
+  signingKey: emptyBytes,
+  recordCount: 0,
+  recordSum: new Uint32Array(4),
 }
 
 const withoutTrust: TrustStanding = { isRequired: false, serial: 0, recordCount: 0, recordSum: new Uint32Array(4) }
 
 const withoutDocuments: DocumentsStanding = {
-  ...{ revisions: 0, latestMs: 0, compactRevision: 0, marks: [], strongMarks: [], count: 0 },
-  ...{ recordSum: new Uint32Array(4), chain: new Uint32Array(4) },
+  revisions: 0,
+  latestMs: 0,
+  compactRevision: 0,
+  marks: [],
+  strongMarks: [],
+  count: 0,
+  recordSum: new Uint32Array(4),
+  chain: new Uint32Array(4),
 }
 
 /** Says that there never was a document: no block has the id 0. */

@@ -108,7 +108,11 @@ export function standingOf(
 ): Standing {
   const { appliedIndex, appliedTerm, logTime, wallTime, configuration, activation, auth, trust } = machine
   return {
-    ...{ appliedIndex, appliedTerm, logTime, wallTime, configuration },
+    appliedIndex,
+    appliedTerm,
+    logTime,
+    wallTime,
+    configuration,
     revision: state.revision,
     compactRevision: state.history.compactRevision,
     marks: retention.marks,

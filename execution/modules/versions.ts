@@ -76,8 +76,14 @@ export class Versions {
     }
     const version = (last?.version ?? 0) + 1
     const next: Version = {
-      ...{ name, version, origin: version, bytes: module.length, methods, rules },
-      ...{ fromMs: logTime + delayMs, id: this.state.revision + 1 },
+      name,
+      version,
+      origin: version,
+      bytes: module.length,
+      methods,
+      rules,
+      fromMs: logTime + delayMs,
+      id: this.state.revision + 1,
     }
     this.write(name, last === undefined ? [next] : [last, next], module)
     return next

@@ -23,8 +23,12 @@ import type { Times, Trust } from '../trust/trust.ts'
 
 /** Methods that only members themselves call, for what they have checked. */
 export const memberMethods: ReadonlySet<number> = new Set([
-  ...[trustMethods.found, trustMethods.seal, trustMethods.admit, trustMethods.issued],
-  ...[trustMethods.device, trustMethods.account],
+  trustMethods.found,
+  trustMethods.seal,
+  trustMethods.admit,
+  trustMethods.issued,
+  trustMethods.device,
+  trustMethods.account,
 ])
 
 /** Applies a trust method with the arguments in `bytes[at, end)`. */

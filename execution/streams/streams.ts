@@ -27,8 +27,12 @@ export interface StreamSizes {
 }
 
 const usualSizes: StreamSizes = {
-  ...{ blockBytes: 64 * 1024, pieceBytes: 2048, openBytes: 16 * 1024 * 1024 },
-  ...{ ids: streamLimits.ids, streams: streamLimits.streams, groups: streamLimits.groups },
+  blockBytes: 64 * 1024,
+  pieceBytes: 2048,
+  openBytes: 16 * 1024 * 1024,
+  ids: streamLimits.ids,
+  streams: streamLimits.streams,
+  groups: streamLimits.groups,
 }
 
 /** An open end becomes a block at this share of the time for which events stay, so that those of a slow stream go, too. */

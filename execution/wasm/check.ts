@@ -27,7 +27,13 @@ const nothing: Signature = { takes: [], gives: [] }
 const frameWeight = 24
 /** Where that is not 1; see `forks` of the limits. */
 const controlForks: Readonly<Record<number, number>> = {
-  ...{ [op.block]: 0, [op.end]: 0, [op.loop]: 6, [op.if]: 3, [op.brIf]: 3, [op.call]: 2, [op.callIndirect]: 4 },
+  [op.block]: 0,
+  [op.end]: 0,
+  [op.loop]: 6,
+  [op.if]: 3,
+  [op.brIf]: 3,
+  [op.call]: 2,
+  [op.callIndirect]: 4,
 }
 
 interface Block extends Signature {

@@ -13,21 +13,47 @@ import type { Instance } from './instance.ts'
 
 /** What each function takes and gives: `i` has 32 bits, `l` has 64. */
 export const hostTypes = {
-  ...{ arg: 'iiii:i', arg_int: 'ii:l', arg_length: 'ii:i' },
-  ...{ return_int: 'l:', return_text: 'ii:', return_bytes: 'ii:', field: 'ii:', fail: 'ii:' },
-  ...{ get: 'iiii:i', put: 'iiiil:', get_int: 'ii:l', put_int: 'iil:', delete: 'ii:i' },
-  ...{ scan: 'iiiiii:', next: 'iiii:l', emit: 'iiii:' },
-  ...{ lease_grant: 'l:l', lease_keep: 'l:', lease_left: 'l:l', lease_revoke: 'l:' },
-  ...{ holds: 'ii:i', time: ':l', wall_time: ':l', revision: ':l', random: ':l', print: 'ii:' },
+  arg: 'iiii:i',
+  arg_int: 'ii:l',
+  arg_length: 'ii:i',
+  return_int: 'l:',
+  return_text: 'ii:',
+  return_bytes: 'ii:',
+  field: 'ii:',
+  fail: 'ii:',
+  get: 'iiii:i',
+  put: 'iiiil:',
+  get_int: 'ii:l',
+  put_int: 'iil:',
+  delete: 'ii:i',
+  scan: 'iiiiii:',
+  next: 'iiii:l',
+  emit: 'iiii:',
+  lease_grant: 'l:l',
+  lease_keep: 'l:',
+  lease_left: 'l:l',
+  lease_revoke: 'l:',
+  holds: 'ii:i',
+  time: ':l',
+  wall_time: ':l',
+  revision: ':l',
+  random: ':l',
+  print: 'ii:',
 } as const
 
 const prices = {
   /** Fuel for any function; for one that makes bytes; that may read a disk or change the state; that makes or ends a lease. */
-  ...{ call: 100, making: 200, state: 2000, seldom: 80_000 },
+  call: 100,
+  making: 200,
+  state: 2000,
+  seldom: 80_000,
   /** For a byte of a value; of a key or a text; of all arguments, once. */
-  ...{ byte: 1, nameByte: 8, argumentByte: 4 },
+  byte: 1,
+  nameByte: 8,
+  argumentByte: 4,
   /** For each change that a scan has to sort in, and each key of a lease. */
-  ...{ change: 400, leaseKey: 20 },
+  change: 400,
+  leaseKey: 20,
 } as const
 const scanFlags = { reverse: 1, prefix: 2 } as const
 const codeBytesMax = 256

@@ -6,8 +6,20 @@ import { f32, f64, i32, i64, op, refusals } from './opcodes.ts'
 import { Flaw, Reader } from './reader.ts'
 
 export const sectionIds = {
-  ...{ custom: 0, types: 1, imports: 2, functions: 3, table: 4, memory: 5, globals: 6, exports: 7, start: 8 },
-  ...{ elements: 9, code: 10, data: 11, dataCount: 12, tags: 13 },
+  custom: 0,
+  types: 1,
+  imports: 2,
+  functions: 3,
+  table: 4,
+  memory: 5,
+  globals: 6,
+  exports: 7,
+  start: 8,
+  elements: 9,
+  code: 10,
+  data: 11,
+  dataCount: 12,
+  tags: 13,
 } as const
 
 /** The ids in the order in which sections must come. */

@@ -25,8 +25,12 @@ const path = list(id, meshLimits.members)
 export const meshMessage = oneOf({
   /** What a member says of itself. A higher version replaces a lower one, and any suspicion of that. */
   alive: {
-    ...{ id, version: uint, address: words(512), label: words(meshLimits.name) },
-    ...{ protocols: list(protocol, meshLimits.protocols), links: list(id, meshLimits.links) },
+    id,
+    version: uint,
+    address: words(512),
+    label: words(meshLimits.name),
+    protocols: list(protocol, meshLimits.protocols),
+    links: list(id, meshLimits.links),
   },
   suspect: { id, version: uint, by: id },
   left: { id, version: uint },
@@ -44,7 +48,9 @@ export const meshMessage = oneOf({
   want: { origin: id, number: uint },
   /** Leads from one version of what a member shows to another; from 0 it is everything. An empty value removes its key. */
   shown: {
-    ...{ id, from: uint, to: uint },
+    id,
+    from: uint,
+    to: uint,
     entries: list(record({ key: words(32), value: payload }), Math.ceil(meshLimits.shownBytes / overheadBytes)),
   },
   /** A message of a room, for one member. */

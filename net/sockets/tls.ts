@@ -83,7 +83,11 @@ export class TlsListener {
     const { options } = this
     const { named } = options.encryption
     const server = createServer({
-      ...{ minVersion, requestCert, rejectUnauthorized: false, sessionIdContext, ...noAuthorities },
+      minVersion,
+      requestCert,
+      rejectUnauthorized: false,
+      sessionIdContext,
+      ...noAuthorities,
       handshakeTimeout: options.timeoutMs,
       // Clients of gRPC offer `h2` alone or beside names of their own; curl and browsers offer HTTP/1.1 too, which knows all our routes.
       ALPNCallback: ({ protocols }) => ['http/1.1', 'h2'].find((one) => protocols.includes(one)),
@@ -216,7 +220,8 @@ export class TlsDialer {
       const resumable = this.session?.own === own ? this.session : undefined
       const socket = connect({
         ...parseAddress(address),
-        ...{ rejectUnauthorized: false, secureContext: this.contextOf(own) },
+        rejectUnauthorized: false,
+        secureContext: this.contextOf(own),
         ALPNProtocols: this.encryption.isMember === true ? [memberProtocol, 'http/1.1'] : ['http/1.1'],
         ...(resumable === undefined ? {} : { session: resumable.ticket }),
       })

@@ -1,6 +1,6 @@
 /** Asking for links over WebSocket. */
 import type { Socket } from 'node:net'
-import { WebSocket } from 'ws'
+import { type ClientOptions, WebSocket } from 'ws'
 import { messageOf, NitroError, present } from '../../base/index.ts'
 import { placeOf } from './bind.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
@@ -24,14 +24,16 @@ export function dial(
       over?.().destroy()
       return reject(cancelled())
     }
-    const ws = new WebSocket(urlOf(address, over !== undefined), {
+    // `ws` has the option `closeTimeout`, but its type declarations lack it.
+    const wsOptions: ClientOptions & { closeTimeout: number } = {
       perMessageDeflate: false,
       followRedirects: false,
       maxPayload: settings.limits.maxFrameBytes,
       generateMask: zeroMask,
       ...(over === undefined ? {} : { createConnection: over }),
-      ...{ closeTimeout: closeTimeoutMs },
-    })
+      closeTimeout: closeTimeoutMs,
+    }
+    const ws = new WebSocket(urlOf(address, over !== undefined), wsOptions)
     let socket: Socket | undefined
     const give = (error: NitroError): void => {
       settle()

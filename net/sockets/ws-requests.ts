@@ -1,5 +1,5 @@
 /** The HTTP/1 side of a port: how long connections may take, and the answer to a request that can't be read. */
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler } from '../../base/index.ts'
 import { nodeHttp } from './node-http.ts'
@@ -28,15 +28,16 @@ const unreadable: ReadonlyMap<string | undefined, readonly [status: number, why:
 
 /** Makes a server that does not listen itself: its connections are handed to it. */
 export function requestServer({ scheduler, http, timeoutMs }: RequestServerOptions): Server {
-  const server = nodeHttp.createServer({
+  const options: ServerOptions & { shouldUpgradeCallback: typeof offersWebSocket } = {
     headersTimeout: timeoutMs,
     requestTimeout: 0,
     keepAliveTimeout: idleMs,
     connectionsCheckingInterval: Math.max(100, timeoutMs / 4),
     noDelay: true,
     // Releases of Node that do not know this option emit `upgrade` for every offered protocol, and leave the body in the socket.
-    ...{ shouldUpgradeCallback: offersWebSocket },
-  })
+    shouldUpgradeCallback: offersWebSocket,
+  }
+  const server = nodeHttp.createServer(options)
   const answers = new WeakMap<Duplex, ServerResponse>()
   server.on('request', (request, response) => {
     const { socket } = request

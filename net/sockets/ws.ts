@@ -8,7 +8,7 @@
 import type { IncomingMessage, Server } from 'node:http'
 import { connect, createServer as createSocketServer } from 'node:net'
 import type { Server as SocketServer, Socket } from 'node:net'
-import { WebSocketServer } from 'ws'
+import { type ServerOptions, WebSocketServer } from 'ws'
 import { type Clock, NitroError, type Scheduler, systemClock } from '../../base/index.ts'
 import { formatAddress } from '../link/address.ts'
 import { bind, mustBeSafe, placeOf } from './bind.ts'
@@ -246,13 +246,15 @@ const noOrigins: ReadonlySet<string> = new Set()
 /** Accepts a server's requests for WebSockets: makes links of them, or WebSockets for `webSocket`. */
 export function upgrades(server: Server, settings: LinkSettings, takers: UpgradeTakers): void {
   const { link, webSocket, upgrade, allowOrigins = noOrigins, linksPages = false, handed } = takers
-  const wsServer = new WebSocketServer({
+  // `ws` has the option `closeTimeout`, but its type declarations lack it.
+  const wsOptions: ServerOptions & { closeTimeout: number } = {
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,
     maxPayload: settings.limits.maxFrameBytes,
-    ...{ closeTimeout: closeTimeoutMs },
-  })
+    closeTimeout: closeTimeoutMs,
+  }
+  const wsServer = new WebSocketServer(wsOptions)
   wsServer.on('wsClientError', (_error, socket) => refuse(socket, 400))
   server.on('upgrade', (request, duplex, head) => {
     const socket = duplex instanceof PacedSocket ? duplex.release() : (duplex as Socket)

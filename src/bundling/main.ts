@@ -33,8 +33,13 @@ async function build(): Promise<void> {
   const [script, style] = await Promise.all([
     scriptOf(process.cwd(), `${from}/main.tsx`),
     esbuild.build({
-      ...{ entryPoints: [`${from}/style/app.css`], absWorkingDir: process.cwd(), target: 'es2022' },
-      ...{ bundle: true, minify: true, write: false, metafile: true },
+      entryPoints: [`${from}/style/app.css`],
+      absWorkingDir: process.cwd(),
+      target: 'es2022',
+      bundle: true,
+      minify: true,
+      write: false,
+      metafile: true,
     }),
   ])
   rmSync(to, { recursive: true, force: true })
@@ -45,9 +50,15 @@ async function build(): Promise<void> {
   const packages = new Set(script.held.flatMap((path) => /(?<=node_modules\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? []))
   for (const name of packages) cpSync(`node_modules/${name}/LICENSE`, `${to}/licenses/${name.replace('/', '-')}`)
   const paths = [
-    ...[...script.sources, ...Object.keys(style.metafile.inputs), ...copied.map((name) => `${from}/${name}`)],
-    ...['package-lock.json', 'tsconfig.base.json', `${from}/tsconfig.json`, ...filesIn('src/bundling')],
-    ...[...filesIn(`${to}/public`), ...filesIn(`${to}/licenses`)],
+    ...script.sources,
+    ...Object.keys(style.metafile.inputs),
+    ...copied.map((name) => `${from}/${name}`),
+    'package-lock.json',
+    'tsconfig.base.json',
+    `${from}/tsconfig.json`,
+    ...filesIn('src/bundling'),
+    ...filesIn(`${to}/public`),
+    ...filesIn(`${to}/licenses`),
   ]
   const built: Built = { stamps: Object.fromEntries(paths.map((path) => [path, stampOf(path)])), held: script.held }
   mkdirSync(dirname(record), { recursive: true })

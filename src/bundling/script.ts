@@ -30,7 +30,10 @@ export async function scriptOf(root: string, entry: string): Promise<Script> {
     return withAllLoaded(rest.includes('private ') ? withNumberedPrivates(path, rest, quoted) : rest)
   }
   const bundle = await rolldown({
-    ...{ cwd: root, input: entry, platform: 'browser', external: neverLoaded },
+    cwd: root,
+    input: entry,
+    platform: 'browser',
+    external: neverLoaded,
     // The JSX that the compiler checks would write out the word `children` for each element.
     transform: {
       target: 'es2022',

@@ -20,8 +20,14 @@ export interface DumpRecord {
 
 /** The members that are accepted. The second row has members that `range -o json` adds; they are ignored, as every write sets them anew. */
 const known: ReadonlySet<string> = new Set([
-  ...['key', 'key64', 'value', 'value64'],
-  ...['createRevision', 'modRevision', 'version', 'lease'],
+  'key',
+  'key64',
+  'value',
+  'value64',
+  'createRevision',
+  'modRevision',
+  'version',
+  'lease',
 ])
 
 const sample = '{"key":"config/mode","value":"blue"}'

@@ -96,7 +96,9 @@ const watch: Rule = (words, flags) => {
 
 /** Words of an unquoted value are joined to one value. */
 const put: Rule = ([key = 'KEY', ...value], flags) => [
-  ...['put', key, ...(value.length === 0 ? [] : [value.join(' ')])],
+  'put',
+  key,
+  ...(value.length === 0 ? [] : [value.join(' ')]),
   ...carried(flags, 'lease', 'ttl', 'prev-kv'),
 ]
 
@@ -209,8 +211,11 @@ const rules: Readonly<Record<string, Rule>> = {
   // what people try first
   ls: ([prefix]) => ['range', ...(prefix === undefined ? [] : [prefix])],
   list: ([prefix]) => ['range', ...(prefix === undefined ? [] : [prefix])],
-  ...{ rm: del, remove: del, delete: del },
-  ...{ backup: save, 'snapshot create': save },
+  rm: del,
+  remove: del,
+  delete: del,
+  backup: save,
+  'snapshot create': save,
   restore: () => ['snapshot', 'restore', '--help'],
   ...Object.fromEntries(['init', 'up'].map((name) => [name, () => ['dev']])),
   start: ([name]) => (name === undefined ? ['dev'] : ['service', 'start', name]),

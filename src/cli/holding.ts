@@ -66,7 +66,11 @@ async function runUnder(
 ): Promise<void> {
   const [command = '', ...args] = child
   const code = await context.runChild({
-    ...{ command, args, input: new Uint8Array(), sharesInput: true, stop: { signal, killAfterMs: graceMs } },
+    command,
+    args,
+    input: new Uint8Array(),
+    sharesInput: true,
+    stop: { signal, killAfterMs: graceMs },
     environment: {
       NITROSTATE_NAME: name,
       NITROSTATE_TOKEN: String(hold.token),

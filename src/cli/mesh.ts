@@ -33,12 +33,17 @@ function open(context: CliContext, command: Command, more: Partial<MeshOptions> 
   if (join === undefined && listen === undefined)
     throw new NitroError('InvalidArgument', 'give the address of a member, such as --join 127.0.0.1:7500')
   return openMesh({
-    ...{
-      name: command.args[0] ?? '',
-      label: `nitrostate mesh ${command.name()}`,
-      identity: identity && homePath(identity),
-    },
-    ...{ join, users, insecure, listen, advertise, allowOrigin, ports: context, ...more },
+    name: command.args[0] ?? '',
+    label: `nitrostate mesh ${command.name()}`,
+    identity: identity && homePath(identity),
+    join,
+    users,
+    insecure,
+    listen,
+    advertise,
+    allowOrigin,
+    ports: context,
+    ...more,
   })
 }
 

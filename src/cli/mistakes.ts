@@ -10,8 +10,11 @@ import { commandOf } from './path.ts'
 
 /** Mistakes that a habit from another program may explain. */
 const unknownWords: ReadonlySet<string> = new Set([
-  ...['commander.unknownCommand', 'commander.unknownOption', 'commander.excessArguments'],
-  ...['commander.optionMissingArgument', 'commander.missingArgument'],
+  'commander.unknownCommand',
+  'commander.unknownOption',
+  'commander.excessArguments',
+  'commander.optionMissingArgument',
+  'commander.missingArgument',
 ])
 
 /** What standard error gets for a command line that has failed. Commander has written its own messages already. */

@@ -194,7 +194,10 @@ export class RemoteClient implements BareClient {
     this.engine = engine
     this.documents = new LazyDocuments(this.engine, {
       ...common,
-      ...{ logger: settings.logger, storage: settings.storage, network: this.network, lines: [line, settings.mesh] },
+      logger: settings.logger,
+      storage: settings.storage,
+      network: this.network,
+      lines: [line, settings.mesh],
     })
     this.store = createStore({ ...this.engine, commandAs }, common, this.documents)
     this.leases = createLeases(this.engine, settings.ports.scheduler)

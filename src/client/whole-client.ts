@@ -39,7 +39,10 @@ export class WholeClient<List extends readonly Program[]> extends RemoteClient i
     const session = (this.session = this.sessions.open)
     this.sync = createSync({
       ...settings.ports,
-      ...{ engine, session, cronOf: platform.cronOf, context: systemAsyncContext },
+      engine,
+      session,
+      cronOf: platform.cronOf,
+      context: systemAsyncContext,
     })
     this.programs = createPrograms<List>(engine, programs)
   }

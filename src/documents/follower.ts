@@ -48,7 +48,12 @@ export class Follower {
         {
           range: { start: fromLatin1(start), end: fromLatin1(end) },
           fromRevision: revision + 1,
-          ...{ puts: true, deletes: true, emits: false, previous: false, creditBytes, progressMs: 0 },
+          puts: true,
+          deletes: true,
+          emits: false,
+          previous: false,
+          creditBytes,
+          progressMs: 0,
         },
         {
           opened: () => handle.requestProgress(),

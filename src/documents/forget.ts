@@ -21,7 +21,9 @@ export async function forget(
   const released = new Promise<number>((resolve, reject) => {
     const ignore = (): void => undefined
     follower = new Follower(engine, name, {
-      ...{ merged: ignore, created: ignore, reached: ignore },
+      merged: ignore,
+      created: ignore,
+      reached: ignore,
       deleted: resolve,
       released: resolve,
       behind: () => resolve(held),

@@ -80,7 +80,11 @@ export class Opening extends FollowedValues implements LiveDocument {
     this.reading = new Persistence(ports, () => this.isOver)
     this.anchoring = new Anchoring(
       {
-        ...{ name, log, ports, lease, journal: shelf?.journal },
+        name,
+        log,
+        ports,
+        lease,
+        journal: shelf?.journal,
         owner: {
           isQuiet: parts.isQuiet,
           revision: () => this.reached,

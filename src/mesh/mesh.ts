@@ -85,7 +85,10 @@ class OpenMesh implements Mesh {
     const shown = new Map<string, Value>()
     const onlookers = new Set<(change: PresenceChange) => void>()
     const gossip = (this.gossip = new Gossip({
-      ...{ ...settings, id: this.id, address: settings.advertise ?? dialable(this.address), isGuest: place.isGuest },
+      ...settings,
+      id: this.id,
+      address: settings.advertise ?? dialable(this.address),
+      isGuest: place.isGuest,
       dial: (address) => void this.links.dial(address),
       guard: (run) => this.guard(run),
       memberChanged: (member) => this.tell(this.watchers, member),

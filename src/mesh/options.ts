@@ -88,7 +88,12 @@ export function checkMeshOptions(options: MeshOptions): MeshSettings {
   const join = [...new Set(texts(options.join, 'join', "['127.0.0.1:7501']").map(normalEndpoint))]
   if (join.length > joinMax) throw invalid(`join has ${join.length} addresses; at most ${joinMax} are allowed`)
   return {
-    ...{ name, listen, advertise, label, join, protocols: protocolsOf(options) },
+    name,
+    listen,
+    advertise,
+    label,
+    join,
+    protocols: protocolsOf(options),
     users: texts(options.users, 'users', "['ann', 'shop/']"),
     allowOrigins: new Set(
       texts(options.allowOrigin, 'allowOrigin', "['https://app.example']").map((one) => readOrigin(one)),

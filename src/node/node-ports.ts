@@ -45,7 +45,11 @@ export function operatorOf(options: NodeOptions): OperatorCertificates | undefin
   if (certFile === undefined && trustedCaFile === undefined) return undefined
   const { clock = systemClock, scheduler = systemScheduler } = ports
   return new OperatorCertificates({
-    ...{ certFile, keyFile, trustedCaFile, scheduler, wallMs: () => clock.wallMs() },
+    certFile,
+    keyFile,
+    trustedCaFile,
+    scheduler,
+    wallMs: () => clock.wallMs(),
     // A node in memory has files of its own, in which an operator can't put anything.
     files: ports.files ?? nodeFiles,
     logger: logger ?? ports.logger ?? silentLogger,

@@ -248,15 +248,26 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     }
     const secrets = ports.secrets ?? nodeSecrets
     this.auth = new LocalAuth({
-      ...{ replica, random, clock, scheduler, tokenTtlMs, secrets, engine: asOwner },
+      replica,
+      random,
+      clock,
+      scheduler,
+      tokenTtlMs,
+      secrets,
+      engine: asOwner,
       logins: new Logins({
-        ...{ clock, secrets, tokenTtlMs, crypto: ports.crypto, signatures: nodeSignatures },
+        clock,
+        secrets,
+        tokenTtlMs,
+        crypto: ports.crypto,
+        signatures: nodeSignatures,
         trustOf: (certificate) => nodeCertificates.trustOf(certificate),
         secret: () => this.trusted.authority.secret(),
       }),
       company: options.companyLogins && new CompanyTokens(options.companyLogins, () => clock.wallMs()),
       devices: {
-        ...{ signatures: nodeSignatures, crypto: ports.crypto },
+        signatures: nodeSignatures,
+        crypto: ports.crypto,
         admitted: (...args) => this.trusted.service.admitted(...args),
       },
       engineFor: (principal) => this.as(principal).engine,
@@ -269,7 +280,11 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
     this.trusted = new NodeTrust({
-      ...{ replica, ports, encryption, keys: ports.keys ?? nodeKeys, engine: asOwner },
+      replica,
+      ports,
+      encryption,
+      keys: ports.keys ?? nodeKeys,
+      engine: asOwner,
       certificates: ports.certificates ?? nodeCertificates,
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
     })
@@ -282,7 +297,10 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
     }
     this.clients = new Clients({
-      ...{ replica, ports, encryption, rooms },
+      replica,
+      ports,
+      encryption,
+      rooms,
       admin: this.service,
       auth: this.auth,
       trust: this.trusted,
@@ -316,7 +334,14 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       return made
     }
     return new ActingNode({
-      ...{ principal, auth, commands, queries, watches, session, sync, programs },
+      principal,
+      auth,
+      commands,
+      queries,
+      watches,
+      session,
+      sync,
+      programs,
       timing: { ...this.timing, lines: [this.rooms.line(() => auth.renewed(principal))] },
       admin: localAdmin(service),
     })

@@ -73,7 +73,11 @@ export async function startRunner(options: RunnerOptions): Promise<Runner> {
     const address = formatAddress(advertise, parseAddress(app.address ?? '').port)
     const { memoryMb = machine.memoryMb } = options
     host = startHost({
-      ...{ ...ports, client, machine, name, host: { memoryMb, labels, node: machine.node, address } },
+      ...ports,
+      client,
+      machine,
+      name,
+      host: { memoryMb, labels, node: machine.node, address },
       apps: { listen: withoutPort(listen), advertise: withoutPort(advertise) },
       preparer: createPreparer({ client, endpoints, directory: join(machine.directory, 'prepared') }),
     })
@@ -95,12 +99,23 @@ function appOf(options: RunnerOptions, advertise: string, host: () => RunningHos
   // Variables of apps in the runner's environment are not meant for it.
   const alone = { environment: {}, logger, readFile: () => Promise.resolve(undefined), onEnd: () => () => undefined }
   const { logs, stats } = answersOf({
-    ...{ auth: client.auth, machine, monotonicMs: () => systemClock.monotonicMs() },
+    auth: client.auth,
+    machine,
+    monotonicMs: () => systemClock.monotonicMs(),
     host: { stats: (service) => host()?.stats(service) ?? [] },
   })
   const relay = relayTo({ reports: (place) => host()?.reports(place) ?? [] })
   return createApp({
-    ...{ cluster: client, namespace: ownNamespace, name: runnerService, metadata: { host: name } },
-    ...{ listen, advertise, drainMs, logger, metrics, limits: { callsMax }, ports: { host: alone } },
+    cluster: client,
+    namespace: ownNamespace,
+    name: runnerService,
+    metadata: { host: name },
+    listen,
+    advertise,
+    drainMs,
+    logger,
+    metrics,
+    limits: { callsMax },
+    ports: { host: alone },
   }).handle(service(runnerService, { ...askedEndpoints, relay: relayEndpoint }), { logs, stats, relay })
 }

@@ -52,8 +52,13 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     metrics,
   }
   const etcd = etcdGateway({
-    ...{ node: () => node, clock: systemClock, scheduler, crypto: nodeCrypto, logger },
-    ...{ http: http2Routes(sources), allowOrigins },
+    node: () => node,
+    clock: systemClock,
+    scheduler,
+    crypto: nodeCrypto,
+    logger,
+    http: http2Routes(sources),
+    allowOrigins,
   })
   const source = host.stops(options.exitWithParent)
   const supervisor = new Supervisor(parts.notify, scheduler)
@@ -122,7 +127,13 @@ function nodeOptionsOf(
     listen,
     learner,
     insecure,
-    ...{ tls, invite, foundingSecret, certificateTtlMs, certFile, keyFile, trustedCaFile },
+    tls,
+    invite,
+    foundingSecret,
+    certificateTtlMs,
+    certFile,
+    keyFile,
+    trustedCaFile,
     ...(allowOrigin.length === 0 ? {} : { allowOrigin }),
     ...(issuer === undefined || audience === undefined
       ? {}

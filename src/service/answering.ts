@@ -74,21 +74,37 @@ export class Answering {
     const around = settings.plugins.flatMap(({ handle }) => handle ?? [])
     const engine = async (): Promise<Engine> => (await state()).engine
     this.serving = createServing({
-      ...{ clock, scheduler, limits, timeoutMs, version, logger, metrics, once: this.once },
+      clock,
+      scheduler,
+      limits,
+      timeoutMs,
+      version,
+      logger,
+      metrics,
+      once: this.once,
       codecs: settings.codecs,
       rights: this.rights,
-      ...{ around, engine },
+      around,
+      engine,
     })
     for (const { service, handlers } of options.handlers) this.serving.add(service ?? ground.name, handlers)
     this.subscriptions = new Subscriptions(options.subscriptions, {
-      ...{ clock, scheduler, logger, metrics, around },
+      clock,
+      scheduler,
+      logger,
+      metrics,
+      around,
       engine,
     })
     if (options.subscriptions.length > 0) this.serving.add(topicsService, this.subscriptions.handlers, true)
     const take = this.serving.take.bind(this.serving)
     this.calls = new AcceptedCalls({ scheduler, random, limits, logger, take })
     this.door = httpDoor({
-      ...{ take, limits, clock, scheduler, codecs: codecTable(settings.codecs).all },
+      take,
+      limits,
+      clock,
+      scheduler,
+      codecs: codecTable(settings.codecs).all,
       allowOrigin: [...settings.allowOrigins],
       hosts: hostsIn(settings.advertise, settings.listen),
       directory: {

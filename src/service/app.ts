@@ -97,25 +97,38 @@ class ServiceApp implements App {
     this.ownName = settings.name
     this.calling = createCalling({
       ...this.ports,
-      ...{ limits, timeoutMs, codecs, logger, metrics },
+      limits,
+      timeoutMs,
+      codecs,
+      logger,
+      metrics,
       around: plugins.flatMap(({ call }) => call ?? []),
       source: () => this.source(),
       dial: (to, options) => this.dial(to, options),
     })
     this.tables = new Tables({
-      ...{ ...this.ports, logger },
+      ...this.ports,
+      logger,
       place: async () => ({
         namespace: (await this.standing()).namespace,
         store: settings.records ?? engineRecords((await this.state()).store),
       }),
     })
     this.configs = new Configs({
-      ...{ ...this.ports, host, logger, store: async () => (await this.reached(() => this.state())).store },
+      ...this.ports,
+      host,
+      logger,
+      store: async () => (await this.reached(() => this.state())).store,
       usual: () => [this.settings(), env()],
     })
     this.known = { namespace: settings.namespace, state: undefined }
     this.streams = new Streams({
-      ...{ ...this.ports, logger, metrics, timeoutMs, drainMs: settings.drainMs, known: this.known },
+      ...this.ports,
+      logger,
+      metrics,
+      timeoutMs,
+      drainMs: settings.drainMs,
+      known: this.known,
       around: plugins.flatMap(({ handle }) => handle ?? []),
       site: async () => ({ state: await this.state(), namespace: (await this.standing()).namespace }),
     })
@@ -226,7 +239,8 @@ class ServiceApp implements App {
   private reached<T>(reach: () => Promise<T>): Promise<T> {
     const { logger } = this.options
     return untilReached(reach, {
-      ...{ scheduler: this.ports.scheduler, logger },
+      scheduler: this.ports.scheduler,
+      logger,
       isClosing: () => this.ending !== undefined,
     })
   }
@@ -266,7 +280,9 @@ class ServiceApp implements App {
     if (this.answering?.isOwn(to.address) === true) return this.answering.ownLine()
     const { links } = await this.standing()
     return dialLine(this.dials.by(links.dialing(to)), to.address, {
-      ...{ ...this.ports, ...options, limits: this.options.limits },
+      ...this.ports,
+      ...options,
+      limits: this.options.limits,
     })
   }
 
@@ -284,8 +300,11 @@ class ServiceApp implements App {
       const isAwaited = this.options.startId !== undefined && this.options.listen !== undefined
       if (isAwaited || this.given.length + this.subscriptions.length > 0) {
         this.answering = new Answering({
-          ...{ settings: this.options, ports: this.ports, ground },
-          ...{ handlers: this.given, subscriptions: this.subscriptions },
+          settings: this.options,
+          ports: this.ports,
+          ground,
+          handlers: this.given,
+          subscriptions: this.subscriptions,
           state: () => this.state(),
         })
       }

@@ -41,7 +41,10 @@ export async function layGround(settings: AppSettings, environment: Environment,
   const discovery = settings.discovery ?? (state && clusterDiscovery(state.value))
   return {
     name: serviceName(settings.name ?? second ?? 'app'),
-    ...{ namespace, identity, user, state },
+    namespace,
+    identity,
+    user,
+    state,
     source: discovery?.open({ ...ports, logger: settings.logger, namespace }),
     links: createLinks({ identity, namespace }),
   }

@@ -24,8 +24,20 @@ const texts = {
 } as const
 
 const others: Readonly<Record<Exclude<keyof AppOptions, keyof typeof texts>, true>> = {
-  ...{ cluster: true, listen: true, discovery: true, metadata: true, timeoutMs: true, drainMs: true, codecs: true },
-  ...{ plugins: true, allowOrigin: true, limits: true, logger: true, metrics: true, ports: true, records: true },
+  cluster: true,
+  listen: true,
+  discovery: true,
+  metadata: true,
+  timeoutMs: true,
+  drainMs: true,
+  codecs: true,
+  plugins: true,
+  allowOrigin: true,
+  limits: true,
+  logger: true,
+  metrics: true,
+  ports: true,
+  records: true,
 }
 
 const prefix = 'NITROSTATE_APP_'

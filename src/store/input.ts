@@ -84,7 +84,10 @@ export function rangeRequest(query: RangeQuery): RangeRequest {
   }
   return {
     ...codedRange(query),
-    ...{ reverse, keysOnly, countOnly, sort },
+    reverse,
+    keysOnly,
+    countOnly,
+    sort,
     limit: checkLimit(query.limit),
     revision: checkNumber(query.revision, 'revision'),
     minModRevision: checkNumber(query.minModRevision, 'minModRevision'),

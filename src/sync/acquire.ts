@@ -146,8 +146,15 @@ export class Acquirer {
     const maxHoldMs = options.maxHold ?? 0
     const sentMs = this.ports.clock.monotonicMs()
     const args = encodeAcquireArgs({
-      ...{ ...resource, mode: wanted.mode, capacity: wanted.capacity, lease: shared.session.lease, acquireId },
-      ...{ wait: options.wait !== 0, maxHoldMs, label: utf8(options.label ?? ''), value: wanted.value ?? none },
+      ...resource,
+      mode: wanted.mode,
+      capacity: wanted.capacity,
+      lease: shared.session.lease,
+      acquireId,
+      wait: options.wait !== 0,
+      maxHoldMs,
+      label: utf8(options.label ?? ''),
+      value: wanted.value ?? none,
     })
     const { signal } = stop
     const payload = await this.ports.engine.command('sync', 'acquire', args, { signal, timeoutMs: options.timeoutMs })
@@ -216,7 +223,11 @@ export class Acquirer {
       shared,
     } = attempt
     return new Grant(this.ports, {
-      ...{ resource, token, sequence, shared, holdUntilMs },
+      resource,
+      token,
+      sequence,
+      shared,
+      holdUntilMs,
       release: async (options) => {
         try {
           await this.ports.engine.command('sync', 'release', encodeReleaseArgs(resource, token), options)

@@ -182,7 +182,9 @@ class ItemKeeper {
     if (this.stopping.signal.aborted) stopped()
     const over = new Promise<void>((resolve) => either.signal.addEventListener('abort', () => resolve()))
     const owned: OwnedItem = {
-      ...{ item: this.item, token: grant.token, signal: either.signal },
+      item: this.item,
+      token: grant.token,
+      signal: either.signal,
       throwIfLost: () => grant.throwIfLost(),
       guard: () => grant.guard(),
     }

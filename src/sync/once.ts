@@ -136,7 +136,9 @@ export class ScheduledJob implements OnceJob {
   private async run(grant: Grant, scheduledMs: number): Promise<void> {
     const { token, signal } = grant
     const run: OnceRun = {
-      ...{ scheduledMs, token, signal },
+      scheduledMs,
+      token,
+      signal,
       throwIfLost: () => grant.throwIfLost(),
       guard: () => grant.guard(),
     }

@@ -98,9 +98,14 @@ export class AppProcess {
     const client = await this.connect()
     const { clock, scheduler, random, transport } = this.process.ports
     const app = createApp({
-      ...{ ...options, logger, cluster: client },
+      ...options,
+      logger,
+      cluster: client,
       ports: {
-        ...{ clock, scheduler, random, transport: this.machine.transport(this.name, transport) },
+        clock,
+        scheduler,
+        random,
+        transport: this.machine.transport(this.name, transport),
         host: { environment: {}, logger, readFile: () => Promise.resolve(undefined), onEnd: () => () => undefined },
       },
     })

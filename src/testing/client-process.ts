@@ -86,7 +86,11 @@ export class ClientProcess implements ClusterClient {
     const { endpoints, followLeader, holderMs, disk } = this.traits
     const device = disk && { openStorage: () => Promise.resolve(disk.open(life)) }
     return connect({
-      ...{ ...login, endpoints, name, followLeader, identity },
+      ...login,
+      endpoints,
+      name,
+      followLeader,
+      identity,
       ...(disk === undefined ? {} : { storage: 'documents' }),
       ports: { ...ports, ...device, ...(holderMs === undefined ? {} : { holderMs }) },
     })

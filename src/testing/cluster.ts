@@ -97,7 +97,9 @@ export class Cluster {
     this.checkers.add(log.add(new SyncPicture(log, this.coverage)))
     const { clock, scheduler } = new VirtualProcess('network', this.time).begin()
     this.network = new MemoryNetwork({
-      ...{ clock, scheduler, random: this.random.split('network') },
+      clock,
+      scheduler,
+      random: this.random.split('network'),
       delayMs: { min: delayMs[0], max: delayMs[1] },
       keepaliveMs: 5_000,
     })

@@ -257,7 +257,10 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
   for (let left = faultyOf(nodes); left > 0; left--)
     if (random.chance(0.7)) liars[random.pick(founders)] = random.pick(lieNames)
   return {
-    ...{ nodes, liars, reconfigure: nodes === 4 && random.chance(0.4), tls: 'off' },
+    nodes,
+    liars,
+    reconfigure: nodes === 4 && random.chance(0.4),
+    tls: 'off',
     // Damage and lies together hit no more members than the cluster can bear.
     damage: Object.keys(liars).length < faultyOf(nodes) ? 'minority' : 'none',
     // Each turn of a liar takes so long.
@@ -272,7 +275,13 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       quickBlocks: random.pick([1, 1, 2, 5]),
       manyCommands: random.pick([1, 2, 64]),
     },
-    ...{ devices: 0, instances: 0, runners: 0, faultsMs: 10_000, operations: 60, syncMs: 6_000, callMs: 5_000 },
+    devices: 0,
+    instances: 0,
+    runners: 0,
+    faultsMs: 10_000,
+    operations: 60,
+    syncMs: 6_000,
+    callMs: 5_000,
     // Consumers whose grants end every second never get their shares: the lost ones outlive them by a second and a half.
     consumerTtlMs: 3_000,
   }

@@ -165,7 +165,11 @@ export class Member {
       listen: this.address,
       ...this.entry,
       ...flags,
-      ...{ programs, sizes, limits, tickMs, electionTimeoutMs },
+      programs,
+      sizes,
+      limits,
+      tickMs,
+      electionTimeoutMs,
       // Older releases don't know the option.
       ...(consensus === 'bft' ? { consensus, operator: operatorKey.publicKey } : {}),
       ...(world.tls === undefined ? {} : { tls: world.tls, foundingSecret, certificateTtlMs: world.certificateTtlMs }),
@@ -183,11 +187,9 @@ export class Member {
         sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(network.transport(name), life, log, {
-          ...{
-            mischief: () => this.mischief,
-            says: this.ear(life),
-            tongue: liar ?? (consensus === 'bft' ? world.ear(name) : tongue),
-          },
+          mischief: () => this.mischief,
+          says: this.ear(life),
+          tongue: liar ?? (consensus === 'bft' ? world.ear(name) : tongue),
         }),
         logger: world.logger(name),
         metrics: silentMetrics,

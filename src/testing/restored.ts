@@ -33,13 +33,14 @@ export async function checkRestored(
   moduleWork: ModuleWork,
 ): Promise<void> {
   const world = cluster(3, {
-    ...{
-      seed,
-      programs: standardPrograms,
-      limits: limitsOf(knobs),
-      sizes: sizesOf(knobs),
-    },
-    ...{ tickMs: knobs.tickMs, electionTimeoutMs: knobs.electionTimeoutMs, disk: knobs.disk, tls: run.tls },
+    seed,
+    programs: standardPrograms,
+    limits: limitsOf(knobs),
+    sizes: sizesOf(knobs),
+    tickMs: knobs.tickMs,
+    electionTimeoutMs: knobs.electionTimeoutMs,
+    disk: knobs.disk,
+    tls: run.tls,
   })
   const peers = Object.fromEntries(world.names.map((name) => [name, addressOf(name)]))
   let revision = 0
@@ -48,7 +49,12 @@ export async function checkRestored(
       await files.makeDirectory(backup)
       await saveSnapshotFile(files, `${backup}/snapshot`, listed(saved.chunks), nodeCrypto)
       const restored = await restoreSnapshot({
-        ...{ file: `${backup}/snapshot`, dataDir, name, listen: addressOf(name), peers, files },
+        file: `${backup}/snapshot`,
+        dataDir,
+        name,
+        listen: addressOf(name),
+        peers,
+        files,
         random: world.random.split(`incarnation of ${name}`),
       })
       revision = restored.revision

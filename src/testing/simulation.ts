@@ -132,9 +132,15 @@ class Run {
       seed,
       programs: standardPrograms,
       limits: limitsOf(knobs),
-      ...{ consensus: knobs.consensus, liars: knobs.liars },
-      ...{ sizes: sizesOf(knobs), tickMs: knobs.tickMs, electionTimeoutMs: knobs.electionTimeoutMs },
-      ...{ delayMs: knobs.delayMs, disk: knobs.disk, skew: knobs.skew, folds: knobs.folds },
+      consensus: knobs.consensus,
+      liars: knobs.liars,
+      sizes: sizesOf(knobs),
+      tickMs: knobs.tickMs,
+      electionTimeoutMs: knobs.electionTimeoutMs,
+      delayMs: knobs.delayMs,
+      disk: knobs.disk,
+      skew: knobs.skew,
+      folds: knobs.folds,
       // An older release knows no encryption.
       ...(knobs.tls === 'off' || older !== undefined
         ? {}
@@ -148,7 +154,9 @@ class Run {
     const work = (name: string, operations: readonly WorkloadOperation[]): Workload =>
       new Workload(name, this.world, this.history, {
         operations,
-        ...{ everyMs: knobs.everyMs, hurryRate: knobs.hurryRate, cancelRate: knobs.cancelRate },
+        everyMs: knobs.everyMs,
+        hurryRate: knobs.hurryRate,
+        cancelRate: knobs.cancelRate,
         fewSessions: knobs.sessions < fewSessions,
       })
     this.workload = work('workload', standardOperations)

@@ -10,14 +10,16 @@ test('the help of a script is its first comment, without the marks', () => {
 
 test('what a script says for --help has its command line', () => {
   const scripts = {
-    ...{ 'bench/cluster.ts': 'bench:cluster', 'test/sim/run/main.ts': 'sim', 'test/model/run.ts': 'model' },
-    ...{
-      'test/crdt/laws/main.ts': 'laws',
-      'test/crdt/mutants/main.ts': 'laws:mutants',
-      'test/compat/main.ts': 'compat',
-    },
-    ...{ 'test/sim/mutants/run.ts': 'sim:mutants', 'test/transcripts/main.ts': 'transcripts' },
-    ...{ 'test/reports/main.ts': 'test:judge', 'bench/trace.ts': 'trace' },
+    'bench/cluster.ts': 'bench:cluster',
+    'test/sim/run/main.ts': 'sim',
+    'test/model/run.ts': 'model',
+    'test/crdt/laws/main.ts': 'laws',
+    'test/crdt/mutants/main.ts': 'laws:mutants',
+    'test/compat/main.ts': 'compat',
+    'test/sim/mutants/run.ts': 'sim:mutants',
+    'test/transcripts/main.ts': 'transcripts',
+    'test/reports/main.ts': 'test:judge',
+    'bench/trace.ts': 'trace',
   }
   for (const [path, name] of Object.entries(scripts))
     expect(helpOf(readSource(path).text), path).toContain(`npm run ${name} `)

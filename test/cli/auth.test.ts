@@ -101,7 +101,8 @@ test('roles get permissions of keys, prefixes, ranges and programs', async () =>
   expect((await run('role grant-permission r look a')).code).toBe(2)
   expect((await runBoxed(['role', 'grant-permission', 'r', 'read', ''], { node, time: world.time })).code).toBe(2)
   expect(await run('role grant-permission r read app/*')).toMatchObject({
-    ...{ code: 0, out: expect.stringContaining('read') as string },
+    code: 0,
+    out: expect.stringContaining('read') as string,
     err: expect.stringContaining('nitrostate role grant-permission r read app/ --prefix\n') as string,
   })
   const all = ['role', 'grant-permission', 'r', 'read', '', '--prefix']

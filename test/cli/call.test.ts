@@ -88,7 +88,11 @@ describe('a call', () => {
   test('gives each flag the type of its field', async () => {
     const line = 'shop order --first-name 007 --count -3 --gift --tag a --tag b --address.city Bern --address.zip 3000'
     expect(await answer(`${line} --lines.0.item tea --lines.0.cents 5`)).toEqual({
-      ...{ firstName: '007', count: -3, gift: true, tag: ['a', 'b'], address: { city: 'Bern', zip: '3000' } },
+      firstName: '007',
+      count: -3,
+      gift: true,
+      tag: ['a', 'b'],
+      address: { city: 'Bern', zip: '3000' },
       lines: [{ item: 'tea', cents: 5 }],
     })
     expect(await answer('shop order --firstName a --no-gift --tag a')).toMatchObject({ gift: false, tag: ['a'] })

@@ -127,7 +127,14 @@ test('when nobody answers, what asks every node says how to go on', async () => 
 })
 
 const member = (name: string, address: string): MemberInfo => ({
-  ...{ name, id: 1, address, incarnation: 'a'.repeat(32), role: 'voter', connected: true, leader: true, match: 9 },
+  name,
+  id: 1,
+  address,
+  incarnation: 'a'.repeat(32),
+  role: 'voter',
+  connected: true,
+  leader: true,
+  match: 9,
 })
 
 test('status --cluster finds all members through one endpoint', async () => {
@@ -148,7 +155,10 @@ test('health exits with 5 when one node is not healthy', async () => {
 
 test('hashes are compared only at equal indexes', () => {
   const at = (index: number, hash: string): { name: string; index: number; revision: number; hash: string } => ({
-    ...{ name: 'n', revision: 1, index, hash },
+    name: 'n',
+    revision: 1,
+    index,
+    hash,
   })
   expect(compareHashes([at(1, 'x'), at(1, 'x'), at(2, 'z')])).toBe('agree')
   expect(compareHashes([at(1, 'x'), at(1, 'y')])).toBe('differ')

@@ -15,8 +15,15 @@ const main = join(directory, 'main.js')
 
 beforeAll(() =>
   build({
-    ...{ entryPoints: [join(root, 'src/cli/main.ts')], outfile: main, bundle: true, logLevel: 'warning' },
-    ...{ platform: 'node', format: 'esm', packages: 'external', conditions: ['source'], target: 'node20' },
+    entryPoints: [join(root, 'src/cli/main.ts')],
+    outfile: main,
+    bundle: true,
+    logLevel: 'warning',
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+    conditions: ['source'],
+    target: 'node20',
   }),
 )
 

@@ -65,7 +65,10 @@ test('doc get shows values as people read them, and as JSON', async () => {
   const json = JSON.parse((await run('doc get notes/7 -o json')).out)
   expect(json).toMatchObject({ key: 'notes/7', revision: json.createRevision })
   expect(json.value).toEqual({
-    ...{ body: 'milk\nstate: done', bytes: { base64: '/w==' }, config: { mode: 'blue' }, edits: 2 },
+    body: 'milk\nstate: done',
+    bytes: { base64: '/w==' },
+    config: { mode: 'blue' },
+    edits: 2,
     tags: ['a', [1, true], {}],
   })
   expect((await run('doc get notes/7 body')).out).toBe('milk\nstate: done')
@@ -115,7 +118,9 @@ test('doc watch tells who changes what, until the limit', async () => {
   const told = (await json).out.trimEnd().split('\n')
   expect(told.map((line) => JSON.parse(line))).toMatchObject([
     {
-      ...{ type: 'changed', key: 'notes/1', writers: [expect.stringMatching(/^[0-9a-f]{8}$/)] },
+      type: 'changed',
+      key: 'notes/1',
+      writers: [expect.stringMatching(/^[0-9a-f]{8}$/)],
       changes: [
         { path: ['likes'], type: 'set', element: 'ann', added: true },
         { path: ['body'], type: 'sequence', edits: [{ position: 5, removed: 0, inserted: '\u001b[2J' }] },
@@ -133,7 +138,9 @@ test('doc delete and doc forget say what they did, and exit with 3 if there is n
   expect(await run('doc delete a -o value')).toMatchObject({ code: 0, out: 'a\n' })
   for (const line of ['doc delete a', 'doc forget a', 'doc get a']) {
     expect(await run(line), line).toMatchObject({
-      ...{ code: 3, out: '', err: 'error: NotFound: there is no document "a"\nhint: see "nitrostate doc list"\n' },
+      code: 3,
+      out: '',
+      err: 'error: NotFound: there is no document "a"\nhint: see "nitrostate doc list"\n',
     })
   }
 })

@@ -16,7 +16,11 @@ function keep(lifeMs: (count: number) => number, args: KeptOptions['args'] = asy
   const children: FakeChild[] = []
   const records: LogRecord[] = []
   const kept = new Kept({
-    ...{ clock: time, scheduler: time, logger: silentLogger, args, readyMessage: 'ready' },
+    clock: time,
+    scheduler: time,
+    logger: silentLogger,
+    args,
+    readyMessage: 'ready',
     onRecord: (record) => records.push(record),
     start(_args, say) {
       let end = (): void => {}

@@ -168,7 +168,10 @@ describe('a child', () => {
     const { port } = server.address() as AddressInfo
     const body = `process.on('SIGTERM', () => { ${onTerm} }); require('net').connect(${port}, '127.0.0.1')`
     const code = await runChild({
-      ...{ command: process.execPath, args: ['-e', body], environment: {}, input: new Uint8Array() },
+      command: process.execPath,
+      args: ['-e', body],
+      environment: {},
+      input: new Uint8Array(),
       stop: { signal: stop.signal, killAfterMs },
     })
     server.close()

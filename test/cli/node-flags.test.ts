@@ -6,7 +6,10 @@ import { beginWithFlags, serverFlags, type BeginningProcess } from '../../src/cl
 function begun(part: Partial<BeginningProcess>): (readonly string[])[] {
   const lines: (readonly string[])[] = []
   beginWithFlags({
-    ...{ execPath: '/bin/node', execArgv: [], argv: ['/bin/node', 'main.js', 'server', '--name', 'n 1'], env: {} },
+    execPath: '/bin/node',
+    execArgv: [],
+    argv: ['/bin/node', 'main.js', 'server', '--name', 'n 1'],
+    env: {},
     execve: (_, args) => void lines.push(args),
     ...part,
   })

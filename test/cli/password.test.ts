@@ -36,7 +36,10 @@ test('a terminal is asked, and Enter ends the password', async () => {
 test('Ctrl-C ends the question, and nothing is changed', async () => {
   const { code, err, password, connections } = await given('add', { typed: ['lo', '\u0003', 've\r'] })
   expect({ code, err, password, connections }).toEqual({
-    ...{ code: 130, err: 'Password: \n', password: undefined, connections: [] },
+    code: 130,
+    err: 'Password: \n',
+    password: undefined,
+    connections: [],
   })
   expect((await given('add', { typed: ['\r'] })).code).toBe(2)
 })

@@ -34,7 +34,8 @@ const odd = file(
     (func (export "spin") (loop (br 0)))`),
 )
 const bank: Program = {
-  ...{ name: 'bank', version: 2 },
+  name: 'bank',
+  version: 2,
   methods: {
     echo: (_tx, args) => args,
     refuse() {
@@ -245,7 +246,15 @@ test('only plain decimals are numbers, and no number loses digits', async () => 
   const of = (line: string, json?: string): Promise<unknown> =>
     argumentsOf(box().context, line.split(' ').filter(Boolean), json)
   expect(await of('a=-7 b=007 c=1e3 d=false e=null f=x=y g=-0 h=9007199254740993 i=+1')).toEqual({
-    ...{ a: -7, b: '007', c: '1e3', d: false, e: 'null', f: 'x=y', g: 0, h: 9007199254740993n, i: '+1' },
+    a: -7,
+    b: '007',
+    c: '1e3',
+    d: false,
+    e: 'null',
+    f: 'x=y',
+    g: 0,
+    h: 9007199254740993n,
+    i: '+1',
   })
   expect([await of(''), await of('', '-5'), await of('', '"7"')]).toEqual([null, -5, '7'])
   const wrong = [

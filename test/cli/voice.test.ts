@@ -92,10 +92,17 @@ test('every command has --output, unless it is a process or prints no data', () 
 
 test('an empty list is a note in place of a table, and [] in JSON', async () => {
   const lists = {
-    ...{ 'program list': 'programs' },
-    ...{ range: 'keys', 'lease list': 'leases', locks: 'locks', services: 'services', 'doc list': 'documents' },
-    ...{ 'service stream list': 'streams', 'service host list': 'hosts', 'trust invites': 'invites' },
-    ...{ 'user list': 'users', 'role list': 'roles' },
+    'program list': 'programs',
+    range: 'keys',
+    'lease list': 'leases',
+    locks: 'locks',
+    services: 'services',
+    'doc list': 'documents',
+    'service stream list': 'streams',
+    'service host list': 'hosts',
+    'trust invites': 'invites',
+    'user list': 'users',
+    'role list': 'roles',
   }
   const neverEmpty = ['member list', 'service namespace list', 'env list']
   expect([...actions.keys()].filter((path) => path.endsWith(' list') && !(path in lists))).toEqual(neverEmpty)

@@ -10,7 +10,11 @@ const authority = await certificates.found(start, start + 7000 * day)
 const issue = async (key: Uint8Array, publicKey: Uint8Array, atMs = start) => {
   const dates = { startMs: atMs - certificateLeadMs, endMs: atMs + 4 * day }
   const certificate = await certificates.issue(authority, {
-    ...{ ...dates, publicKey, holder: 'user/ada', serial: 1, hosts: [] },
+    ...dates,
+    publicKey,
+    holder: 'user/ada',
+    serial: 1,
+    hosts: [],
   })
   return { key, certificate, authority: authority.certificate, endpoints: [] }
 }

@@ -30,7 +30,12 @@ function ask(...away: number[]) {
     failed: (_, { code, executed, message }) => outcomes.push({ code, executed, message }),
   }
   new Poll({
-    ...{ members, done, needed: 2, tag: 0, scheduler: time, isSame: equalBytes },
+    members,
+    done,
+    needed: 2,
+    tag: 0,
+    scheduler: time,
+    isSame: equalBytes,
     ask: (member, owner, tag) => {
       const { at } = member as unknown as { readonly at: number }
       asked[at] = (said) => (said instanceof NitroError ? owner.failed(tag, said) : owner.completed(tag, said))

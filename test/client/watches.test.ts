@@ -5,8 +5,13 @@ import { readWatchAsks, WatchTellWriter } from '../../src/wire/index.ts'
 import type { WatchPort, WatchSink, WireWatchRequest } from '../../src/wire/index.ts'
 
 const request: WireWatchRequest = {
-  ...{ range: { start: Uint8Array.of(97) }, fromRevision: 50, creditBytes: 1000 },
-  ...{ puts: true, deletes: true, emits: true, previous: false },
+  range: { start: Uint8Array.of(97) },
+  fromRevision: 50,
+  creditBytes: 1000,
+  puts: true,
+  deletes: true,
+  emits: true,
+  previous: false,
 }
 
 class Scene {

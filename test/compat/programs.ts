@@ -22,8 +22,15 @@ const folder = join(root, 'test/compat/programs')
 
 const options = {
   compilerOptions: {
-    ...{ strict: true, target: 'ES2022', lib: ['ES2023', 'ESNext.Disposable'], module: 'NodeNext', types: ['node'] },
-    ...{ skipLibCheck: true, rewriteRelativeImportExtensions: true, outDir: 'out', rootDir: '.' },
+    strict: true,
+    target: 'ES2022',
+    lib: ['ES2023', 'ESNext.Disposable'],
+    module: 'NodeNext',
+    types: ['node'],
+    skipLibCheck: true,
+    rewriteRelativeImportExtensions: true,
+    outDir: 'out',
+    rootDir: '.',
   },
   include: ['*.ts'],
 }

@@ -62,7 +62,8 @@ test('however many changes come, they are painted at once, and then every 250 ms
 
 describe('rights', () => {
   const allow = (access: Access, key: string, end?: string): Permission => ({
-    ...{ access, key: utf8(key) },
+    access,
+    key: utf8(key),
     ...(end === undefined ? {} : { rangeEnd: utf8(end) }),
   })
   const ada = (...permissions: Permission[]): ReturnType<typeof rightsOf> =>
@@ -111,8 +112,14 @@ describe('the form for an endpoint', () => {
     "to": { "$ref": "#/$defs/place" }, "__proto__": { "properties": { "polluted": { "type": "string" } } }
   }`)
   const endpoint: EndpointDescription = {
-    ...{ name: 'orders.add', doc: undefined, reads: false, idempotent: false, timeoutMs: undefined, output: {} },
-    ...{ manyInputs: false, manyOutputs: false },
+    name: 'orders.add',
+    doc: undefined,
+    reads: false,
+    idempotent: false,
+    timeoutMs: undefined,
+    output: {},
+    manyInputs: false,
+    manyOutputs: false,
     input: {
       type: 'object',
       properties,

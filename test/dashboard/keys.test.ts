@@ -13,7 +13,9 @@ import { openNode } from '../../src/index.ts'
 const keyFrom = (parts: readonly string[], maxLength: number): fc.Arbitrary<string> =>
   fc.array(fc.constantFrom(...parts), { minLength: 1, maxLength }).map((all) => all.join(''))
 const permission = (key: string, end: string, access: Access = 'read'): Permission => ({
-  ...{ access, key: fromLatin1(key), rangeEnd: fromLatin1(end) },
+  access,
+  key: fromLatin1(key),
+  rangeEnd: fromLatin1(end),
 })
 const userWith = (...permissions: Permission[]): ReturnType<typeof rightsOf> =>
   rightsOf({ user: 'ada', roles: [], permissions }, false)

@@ -14,20 +14,32 @@ import type { HostState, Instance, ServiceState } from '../../src/runner/deploy/
 
 const now = 1_800_000_000_000
 const healthy: NodeStatus = {
-  ...{
-    name: '',
-    id: 0,
-    role: 'follower',
-    version: '1.0.0',
-    clusterId: 'c',
-    incarnation: 'i',
-    address: '',
-    term: 2,
-    leader: 'n1',
-  },
-  ...{ commitIndex: 200_000, appliedIndex: 200_000, durableAppliedIndex: 200_000, firstIndex: 1, lastIndex: 200_000 },
-  ...{ revision: 10, keys: 1, sessions: 1, active: [], offered: [], stateHash: 'a', logBytes: 0 },
-  ...{ lateMs: 1, worstLateMs: 5, uptimeMs: 1, ready: true, waiting: '' },
+  name: '',
+  id: 0,
+  role: 'follower',
+  version: '1.0.0',
+  clusterId: 'c',
+  incarnation: 'i',
+  address: '',
+  term: 2,
+  leader: 'n1',
+  commitIndex: 200_000,
+  appliedIndex: 200_000,
+  durableAppliedIndex: 200_000,
+  firstIndex: 1,
+  lastIndex: 200_000,
+  revision: 10,
+  keys: 1,
+  sessions: 1,
+  active: [],
+  offered: [],
+  stateHash: 'a',
+  logBytes: 0,
+  lateMs: 1,
+  worstLateMs: 5,
+  uptimeMs: 1,
+  ready: true,
+  waiting: '',
 }
 
 type Said = Partial<NodeStatus> | 'away' | 'silent'
@@ -35,8 +47,15 @@ type Said = Partial<NodeStatus> | 'away' | 'silent'
 /** Members n1, n2 ... after one more round. */
 function round(all: readonly Said[], before?: Cluster, last: Partial<MemberInfo> = {}): Cluster {
   const table = all.map((said, i): MemberInfo => ({
-    ...{ name: `n${i + 1}`, id: i + 1, address: `10.0.0.${i + 1}:7401`, incarnation: 'i', role: 'voter' },
-    ...{ connected: said !== 'away', leader: false, match: undefined, ...(i === all.length - 1 ? last : {}) },
+    name: `n${i + 1}`,
+    id: i + 1,
+    address: `10.0.0.${i + 1}:7401`,
+    incarnation: 'i',
+    role: 'voter',
+    connected: said !== 'away',
+    leader: false,
+    match: undefined,
+    ...(i === all.length - 1 ? last : {}),
   }))
   const statuses = new Map<string, NodeStatus>()
   for (const [i, said] of all.entries()) {
@@ -151,7 +170,9 @@ function mailer(
     adopted: false,
   } as const
   return {
-    ...{ ...place, revision: 7, progress: { revision: 7, state: 'done', good: 3, since: now, ...progress } },
+    ...place,
+    revision: 7,
+    progress: { revision: 7, state: 'done', good: 3, since: now, ...progress },
     wanted: { release: 3, instances: 2, running: true, single: false, on: {}, memoryMb: 0, ...wanted },
     instances: instances.map((one, i) => ({ ...place, ...ready, instance: i + 1, ...one })),
   }

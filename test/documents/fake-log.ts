@@ -102,7 +102,11 @@ export class FakeLog implements Engine {
     const { created = 0, changed = 0, upTo = 0, updates = [] } = found ?? {}
     const isWhole = found !== undefined && (after < created || after < upTo)
     writeDocumentState(answer, {
-      ...{ revision: this.revision, created, changed, lease: 0, more: false },
+      revision: this.revision,
+      created,
+      changed,
+      lease: 0,
+      more: false,
       base: isWhole ? { kind: documentKinds.nitro, upTo, document: found.base } : undefined,
       updates: isWhole ? updates : updates.filter(({ revision }) => revision > after),
     })

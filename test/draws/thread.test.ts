@@ -83,15 +83,16 @@ test('without its file the thread says why, and tasks are Unavailable', async ()
 
 test('a package that is missing or does not fit is named, and the right one is found once it is installed', async () => {
   await build({
-    ...{ absWorkingDir: root, entryPoints: ['src/draws/worker.ts'], outdir: folder, outExtension: { '.js': '.mjs' } },
-    ...{
-      bundle: true,
-      splitting: true,
-      platform: 'node',
-      format: 'esm',
-      external: ['@noble/curves'],
-      logLevel: 'silent',
-    },
+    absWorkingDir: root,
+    entryPoints: ['src/draws/worker.ts'],
+    outdir: folder,
+    outExtension: { '.js': '.mjs' },
+    bundle: true,
+    splitting: true,
+    platform: 'node',
+    format: 'esm',
+    external: ['@noble/curves'],
+    logLevel: 'silent',
   })
   const { sharing } = thread('worker.mjs')
   const reason = 'the package @noble/curves is not installed'

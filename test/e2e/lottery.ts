@@ -35,7 +35,8 @@ await main('lottery', async ({ report, directory }) => {
   const endpoints = cluster.endpoints().join(',')
   const [port] = await freePorts(1)
   const organiser = spawn(process.execPath, ['--import', 'tsx', join(root, 'examples/lottery/server.ts'), endpoints], {
-    ...{ cwd: root, stdio: ['pipe', 'pipe', 'inherit'] },
+    cwd: root,
+    stdio: ['pipe', 'pipe', 'inherit'],
     env: { ...process.env, PORT: String(port) },
   })
   atExit(() => void organiser.kill('SIGKILL'))

@@ -44,8 +44,20 @@ const scripts: Readonly<Record<string, string>> = {
 
 /** About how many minutes a script took on two busy cores. */
 const minutes: Readonly<Partial<Record<string, string>>> = {
-  ...{ failover: '4', membership: '2', damage: '14', input: '3', durability: '1', state: '1', watch: '2' },
-  ...{ etcd: '3', differ: '3', locks: '5', install: 'more than 5', volume: '4', documents: '3', liar: '3' },
+  failover: '4',
+  membership: '2',
+  damage: '14',
+  input: '3',
+  durability: '1',
+  state: '1',
+  watch: '2',
+  etcd: '3',
+  differ: '3',
+  locks: '5',
+  install: 'more than 5',
+  volume: '4',
+  documents: '3',
+  liar: '3',
 }
 
 const [list, ...options] = process.argv.slice(2)

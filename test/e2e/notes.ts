@@ -28,7 +28,9 @@ await main('notes', async ({ report, directory }) => {
   async function serve(): Promise<ChildProcess> {
     const environment = { ...process.env, PORT: String(port), DATA_DIR: join(directory, 'data') }
     const child = spawn(process.execPath, ['--import', 'tsx', join(root, 'examples/notes/server.ts')], {
-      ...{ cwd: root, env: environment, stdio: ['ignore', 'pipe', 'inherit'] },
+      cwd: root,
+      env: environment,
+      stdio: ['ignore', 'pipe', 'inherit'],
     })
     atExit(() => void child.kill('SIGKILL'))
     await once(child.stdout, 'data')

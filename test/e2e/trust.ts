@@ -24,7 +24,10 @@ type Part = (report: Report, directory: string, isShort: boolean) => Promise<voi
 
 /** On the cluster that the lines have made. */
 const onOne: Readonly<Record<string, PartOnOne>> = {
-  ...{ etcd: etcdClients, refusals, revocation, restored },
+  etcd: etcdClients,
+  refusals,
+  revocation,
+  restored,
   logins: async (report, { closed: { cluster, directory } }) => {
     const { address, dataDir } = cluster.at('n1')
     await report.check('companies, devices and pages log in', () => logins(address, dataDir, directory))
@@ -35,7 +38,8 @@ const alone: Readonly<Record<string, Part>> = { renewal, failover, change, expir
 
 await main('trust', async ({ report, directory, only }) => {
   const { values, positionals: asked } = parseArgs({
-    ...{ args: [...only], allowPositionals: true },
+    args: [...only],
+    allowPositionals: true,
     options: { short: { type: 'boolean', default: false } },
   })
   const isAsked = (name: string): boolean => asked.length === 0 || asked.includes(name)

@@ -25,8 +25,13 @@ function digestOf(disk: Disk, room?: { readonly shelfRows: number; readonly shel
 }
 
 const operation = (key: string, value: string, lease = 0): PutOperation => ({
-  ...{ kind: 'put', key: utf8(key), value: utf8(value), lease },
-  ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+  kind: 'put',
+  key: utf8(key),
+  value: utf8(value),
+  lease,
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
 })
 
 type Request =

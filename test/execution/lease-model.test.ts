@@ -100,8 +100,12 @@ const write = (key: string, lease: number): Uint8Array =>
         'kv',
         'write',
         encodeWriteArgs({
-          ...{ key: utf8(key), value: utf8('v'), lease },
-          ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+          key: utf8(key),
+          value: utf8('v'),
+          lease,
+          prevKv: false,
+          ignoreValue: false,
+          ignoreLease: false,
         }),
       )
 

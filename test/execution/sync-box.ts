@@ -52,10 +52,16 @@ export const acquire = (
     'sync',
     'acquire',
     encodeAcquireArgs({
-      ...{ mode: 'exclusive', capacity: 1, wait: true, maxHoldMs: 0, label: utf8(`label ${n}`), value: utf8('') },
+      mode: 'exclusive',
+      capacity: 1,
+      wait: true,
+      maxHoldMs: 0,
+      label: utf8(`label ${n}`),
+      value: utf8(''),
       ...options,
       ...at,
-      ...{ lease, acquireId: acquireId(n) },
+      lease,
+      acquireId: acquireId(n),
     }),
     header,
   )

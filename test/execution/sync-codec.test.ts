@@ -26,8 +26,15 @@ const mode = fc.constantFrom('exclusive' as const, 'shared' as const)
 const acquireId = fc.uint8Array({ minLength: 16, maxLength: 16 })
 const capacity = fc.nat(0xffff_ffff)
 const entry = fc.record({
-  ...{ acquireId, mode, capacity, token: whole, sinceMs: whole, maxHoldMs: whole, deadline: whole },
-  ...{ label: bytes, value: bytes },
+  acquireId,
+  mode,
+  capacity,
+  token: whole,
+  sinceMs: whole,
+  maxHoldMs: whole,
+  deadline: whole,
+  label: bytes,
+  value: bytes,
 })
 const maybe = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })
 
@@ -90,7 +97,9 @@ describe('what is written is read', () => {
     const request = fc.record({
       kind: maybe(fc.integer({ min: 1, max: 255 })),
       namespace: maybe(bytes),
-      ...{ prefix: bytes, limit: whole, after: maybe(resource) },
+      prefix: bytes,
+      limit: whole,
+      after: maybe(resource),
     })
     expectRoundTrip(request, encodeSyncListArgs, decodeSyncListArgs)
   })

@@ -18,8 +18,12 @@ const door = resource('door')
 const held = (token: number, at = door): Condition => ({ target: 'held', grant: { ...at, token } })
 const putOp = (key: string | Uint8Array): Operation => ({
   kind: 'put',
-  ...{ key: typeof key === 'string' ? utf8(key) : key, value: utf8('v'), lease: 0 },
-  ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+  key: typeof key === 'string' ? utf8(key) : key,
+  value: utf8('v'),
+  lease: 0,
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
 })
 const txn = (request: Partial<Txn>) =>
   call('kv', 'txn', encodeTxnArgs({ conditions: [], success: [], failure: [], ...request }))

@@ -295,8 +295,15 @@ describe('a proclamation', () => {
     expect(record).toMatchObject({ modRevision: 3, version: 2, lease: 1 })
     const entry = decodeSyncEntry(record?.value as Uint8Array)
     expect({ ...entry, value: text(entry.value), label: text(entry.label) }).toEqual({
-      ...{ acquireId: acquireId(1), mode: 'exclusive', capacity: 1, token: 1, sinceMs: 100 },
-      ...{ maxHoldMs: 5000, deadline: 5100, label: 'label 1', value: 'b' },
+      acquireId: acquireId(1),
+      mode: 'exclusive',
+      capacity: 1,
+      token: 1,
+      sinceMs: 100,
+      maxHoldMs: 5000,
+      deadline: 5100,
+      label: 'label 1',
+      value: 'b',
     })
     expect(decodeSyncKey(key)).toEqual({ ...seat, sequence: 1 })
     box.apply([], 5100)

@@ -299,7 +299,13 @@ describe('a transaction', () => {
     call('kv', 'txn', encodeTxnArgs({ conditions: [], success, failure: [] }))
   const write = (key: string, value: string, lease = 0): Operation =>
     codedOp({
-      ...{ kind: 'put', key, value, lease, prevKv: false, ignoreValue: false, ignoreLease: false },
+      kind: 'put',
+      key,
+      value,
+      lease,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
     })
 
   it('leaves nothing behind when its last operation is refused', () => {

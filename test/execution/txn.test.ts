@@ -95,9 +95,18 @@ describe('the bytes of transactions', () => {
 
   it('hold ranges with every option', () => {
     const request = {
-      ...{ start: utf8('a'), end: utf8('b'), limit: 3, reverse: true, keysOnly: true, countOnly: false },
-      ...{ revision: 7, sort: 'mod' as const, minModRevision: 1, maxModRevision: 2 },
-      ...{ minCreateRevision: 3, maxCreateRevision: 4 },
+      start: utf8('a'),
+      end: utf8('b'),
+      limit: 3,
+      reverse: true,
+      keysOnly: true,
+      countOnly: false,
+      revision: 7,
+      sort: 'mod' as const,
+      minModRevision: 1,
+      maxModRevision: 2,
+      minCreateRevision: 3,
+      maxCreateRevision: 4,
     }
     const one = only([{ kind: 'range', request }])
     expect(decodeTxnArgs(new ByteReader(encodeTxnArgs(one)))).toEqual(one)

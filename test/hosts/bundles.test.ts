@@ -7,8 +7,15 @@ test.each(['execution', 'execution/wasm', 'consensus', 'crdt'])(
   async (entry) => {
     const { metafile } = await build({
       stdin: { contents: `export * from 'nitrostate/${entry}'`, resolveDir: root },
-      ...{ absWorkingDir: root, platform: 'browser', conditions: ['source'], external: ['node:*'] },
-      ...{ bundle: true, write: false, metafile: true, format: 'esm', logLevel: 'silent' },
+      absWorkingDir: root,
+      platform: 'browser',
+      conditions: ['source'],
+      external: ['node:*'],
+      bundle: true,
+      write: false,
+      metafile: true,
+      format: 'esm',
+      logLevel: 'silent',
     })
     expect(Object.keys(metafile.inputs)).toContain(`${entry}/index.ts`)
     const outside = Object.entries(metafile.inputs).flatMap(([from, { imports }]) =>

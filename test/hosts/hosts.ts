@@ -44,8 +44,11 @@ export class Project {
     writeFileSync(join(cwd, `${entry}.js`), await this.bundled(entry, 'node'))
     const env = {
       ...process.env,
-      ...{ DENO_NO_UPDATE_CHECK: '1', DENO_DIR: join(cwd, 'deno-cache') },
-      ...{ DO_NOT_TRACK: '1', BUN_ENABLE_CRASH_REPORTING: '0', BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0' },
+      DENO_NO_UPDATE_CHECK: '1',
+      DENO_DIR: join(cwd, 'deno-cache'),
+      DO_NOT_TRACK: '1',
+      BUN_ENABLE_CRASH_REPORTING: '0',
+      BUN_RUNTIME_TRANSPILER_CACHE_PATH: '0',
     }
     const ran = spawnSync(program, [...flags, `${entry}.js`, ...args], { cwd, env, encoding: 'utf8', timeout: 60_000 })
     expect(ran.status === 0, `${program}: ${ran.error?.message ?? ran.signal ?? ran.status}\n${ran.stderr ?? ''}`)
@@ -98,7 +101,12 @@ export class Project {
   private async bundled(entry: string, platform: 'node' | 'browser'): Promise<string> {
     const { outputFiles } = await build({
       entryPoints: [join(root, 'test/hosts/entries', `${entry}.ts`)],
-      ...{ bundle: true, write: false, format: 'esm', target: 'es2022', tsconfigRaw: {}, logLevel: 'silent' },
+      bundle: true,
+      write: false,
+      format: 'esm',
+      target: 'es2022',
+      tsconfigRaw: {},
+      logLevel: 'silent',
       platform,
       packages: platform === 'node' ? 'external' : 'bundle',
       define: { MODULES: JSON.stringify(this.modules) },

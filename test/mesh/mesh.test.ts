@@ -101,7 +101,9 @@ test('values are taken up to their limits, and a burst until the mesh is full of
 
 const greeting = (version: number) =>
   defineGossip({
-    ...{ name: 'greeting', version, start: (): string[] => [] },
+    name: 'greeting',
+    version,
+    start: (): string[] => [],
     joined: (mesh, member) => mesh.send(member, mesh.id),
     message: (mesh, _from, id: string) => void mesh.state.push(id),
   })
@@ -117,7 +119,10 @@ test('a protocol finds its like among many members, and no other version', async
 test('what a handler throws is logged, and timers end with the mesh', async () => {
   const reasons: unknown[] = []
   const protocol = defineGossip({
-    ...{ name: 'p', version: 1, start: () => 0, message: () => undefined },
+    name: 'p',
+    version: 1,
+    start: () => 0,
+    message: () => undefined,
     opened(mesh) {
       for (const ms of [1_000, 60_000]) mesh.after(ms, () => mesh.state++)
       throw new Error('oops')

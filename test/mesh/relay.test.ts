@@ -11,7 +11,10 @@ function relayed(capacityBytes = 1 << 20) {
   const time = new VirtualTime()
   const backlog = new Backlog(capacityBytes)
   const relay = new Relay({
-    ...{ clock: time, scheduler: time, metrics: silentMetrics, spread: () => undefined },
+    clock: time,
+    scheduler: time,
+    metrics: silentMetrics,
+    spread: () => undefined,
     keep: (room, frame) => backlog.add(room, frame),
     kept: (room) => backlog.of(room),
   })
@@ -19,7 +22,9 @@ function relayed(capacityBytes = 1 << 20) {
     const heard: string[] = []
     const link = { hasRoom: true }
     const end = relay.attend({
-      ...{ user: () => user, may: () => true, hasRoom: () => link.hasRoom },
+      user: () => user,
+      may: () => true,
+      hasRoom: () => link.hasRoom,
       send: (frame) => heard.push(wordsOf(decode(roomMessage, frame) as RoomMessage)),
       close: ({ code }) => heard.push(code),
     })
@@ -27,7 +32,11 @@ function relayed(capacityBytes = 1 << 20) {
     const enter = (room = 'r') => say({ type: 'enter', room, seat })
     enter()
     return {
-      ...{ heard, link, end, say, enter },
+      heard,
+      link,
+      end,
+      say,
+      enter,
       show: (state: string) => say({ type: 'show', room: 'r', seat, user: 'root', state: utf8(state) }),
       tell: (words: string, to = '') => say({ type: 'tell', room: 'r', seat, to, isChange: true, bytes: utf8(words) }),
     }

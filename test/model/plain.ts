@@ -34,9 +34,16 @@ export function queryOf(step: RangeStep): RangeQuery {
   const { range, revision, limit, reverse, sort, minMod, maxMod, minCreate, maxCreate, keysOnly, countOnly } = step
   return {
     ...rangeOf(range),
-    ...{ revision, reverse, sort, keysOnly, countOnly },
+    revision,
+    reverse,
+    sort,
+    keysOnly,
+    countOnly,
     ...(limit === 0 ? {} : { limit }),
-    ...{ minModRevision: minMod, maxModRevision: maxMod, minCreateRevision: minCreate, maxCreateRevision: maxCreate },
+    minModRevision: minMod,
+    maxModRevision: maxMod,
+    minCreateRevision: minCreate,
+    maxCreateRevision: maxCreate,
   }
 }
 

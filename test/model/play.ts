@@ -312,7 +312,12 @@ class Player {
       ...(filter === undefined ? {} : { filter }),
     })
     const open: OpenWatch = {
-      ...{ bounds: boundsOf(range), prev, filter, expected: [], got: [], failed: undefined },
+      bounds: boundsOf(range),
+      prev,
+      filter,
+      expected: [],
+      got: [],
+      failed: undefined,
       close: () => watch.close(),
     }
     const reading = async (): Promise<void> => {

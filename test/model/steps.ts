@@ -140,7 +140,10 @@ const range = fc.record({
   limit: fc.constantFrom(0, 0, 1, 2, 3),
   reverse: fc.boolean(),
   sort: fc.constantFrom<RangeOrder>('key', 'key', 'version', 'create', 'mod', 'value'),
-  ...{ minMod: bound, maxMod: bound, minCreate: bound, maxCreate: bound },
+  minMod: bound,
+  maxMod: bound,
+  minCreate: bound,
+  maxCreate: bound,
   keysOnly: rare,
   countOnly: rare,
 })
@@ -208,7 +211,9 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     weight: 3,
     arbitrary: fc.record({
       do: fc.constant('watch' as const),
-      ...{ range: spec, from: place, prev: fc.boolean() },
+      range: spec,
+      from: place,
+      prev: fc.boolean(),
       filter: fc.constantFrom(undefined, undefined, 'put' as const, 'delete' as const, 'emit' as const),
     }),
   },

@@ -21,9 +21,14 @@ export async function openTarget(kind: TargetKind, seed: number | string): Promi
   const capacity = capacityOf(String(seed))
   const keeps = kind === 'embedded' ? keepsAll : keepsFew
   const world = cluster(1, {
-    ...{ seed, programs: [noticeProgram], limits: { historyRevisions: keeps } },
+    seed,
+    programs: [noticeProgram],
+    limits: { historyRevisions: keeps },
     sizes: {
-      ...{ logRetainEntries: 1_000, logRetainBytes: 1 << 20, logSegmentBytes: 1 << 20, flushIntervalMs: 200 },
+      logRetainEntries: 1_000,
+      logRetainBytes: 1 << 20,
+      logSegmentBytes: 1 << 20,
+      flushIntervalMs: 200,
       ...(capacity === undefined ? {} : { capacity }),
     },
   })
@@ -32,7 +37,10 @@ export async function openTarget(kind: TargetKind, seed: number | string): Promi
   const { store, leases, engine, programs } =
     kind === 'embedded' ? orThrow(world.node('n1')) : await world.answer(world.client('c').connect())
   return {
-    ...{ store, leases, engine, keeps },
+    store,
+    leases,
+    engine,
+    keeps,
     notice: (method, args) => programs.call('notice', method, [...args]),
     answer: (promise) => world.answer(promise),
     pass: (ms) => world.run(ms),

@@ -16,7 +16,10 @@ test.each([
 
 test('a URL says host, port, path and whether to encrypt', () => {
   expect(readEndpoint('wss://state.example/v1/link?a=b')).toEqual({
-    ...{ host: 'state.example', port: 443, isSecure: true, path: '/v1/link?a=b' },
+    host: 'state.example',
+    port: 443,
+    isSecure: true,
+    path: '/v1/link?a=b',
   })
   expect(readEndpoint('ws://[::1]:7401/x')).toEqual({ host: '::1', port: 7401, isSecure: false, path: '/x' })
   expect(readEndpoint('n1:7401')).toEqual({ host: 'n1', port: 7401, isSecure: undefined, path: '/v1/link' })

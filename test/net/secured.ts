@@ -20,7 +20,10 @@ export interface Shown {
 async function issue(authority: Certified, holder: string, serial: number): Promise<Credentials> {
   const { key, publicKey } = certificates.newKey()
   const own = await certificates.issue(authority, {
-    ...{ holder, publicKey, serial, ...span },
+    holder,
+    publicKey,
+    serial,
+    ...span,
     hosts: ['127.0.0.1'],
   })
   const chain = certificates.pem('certificate', own) + certificates.pem('certificate', authority.certificate)

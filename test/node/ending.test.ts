@@ -12,8 +12,13 @@ import { World } from './world.ts'
 function outside(world: World, seed: number): Parameters<typeof callOnce>[0]['ports'] {
   const { time } = world
   return {
-    ...{ clock: time, scheduler: time, random: seededRandom(seed), crypto: nodeCrypto, logger: silentLogger },
-    ...{ metrics: silentMetrics, transport: world.network.transport('d') },
+    clock: time,
+    scheduler: time,
+    random: seededRandom(seed),
+    crypto: nodeCrypto,
+    logger: silentLogger,
+    metrics: silentMetrics,
+    transport: world.network.transport('d'),
   } as unknown as Parameters<typeof callOnce>[0]['ports']
 }
 

@@ -17,8 +17,14 @@ const fileOf = (name: string): URL => pathToFileURL(join(folder, name))
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'nitrostate-folding-'))
   await build({
-    ...{ absWorkingDir: root, entryPoints: ['src/documents/fold-worker.ts'], outfile: join(folder, 'worker.mjs') },
-    ...{ bundle: true, platform: 'node', format: 'esm', conditions: ['source'], logLevel: 'silent' },
+    absWorkingDir: root,
+    entryPoints: ['src/documents/fold-worker.ts'],
+    outfile: join(folder, 'worker.mjs'),
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    conditions: ['source'],
+    logLevel: 'silent',
   })
   const dying = `import { parentPort } from 'node:worker_threads'
     parentPort.on('message', ({ all }) => all ? process.exit(3) : undefined)

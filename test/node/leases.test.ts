@@ -33,8 +33,12 @@ const attach = (engine: Engine, key: string, lease: number) =>
     'kv',
     'write',
     encodeWriteArgs({
-      ...{ key: utf8(key), value: utf8('v'), lease },
-      ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+      key: utf8(key),
+      value: utf8('v'),
+      lease,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
     }),
   )
 const leader = (): Node => nodes.find((node) => node.status().role === 'leader') as Node

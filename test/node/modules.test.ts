@@ -68,7 +68,11 @@ describe('a deploy', () => {
     await using client = await connect({ endpoints: [other.address], programs, ports: world.clientPorts })
     const module = counterModule()
     expect(await follower.admin.deployProgram('counter', module)).toEqual({
-      ...{ name: 'counter', version: 1, origin: 1, bytes: module.length, methods: ['add', 'count', 'step'] },
+      name: 'counter',
+      version: 1,
+      origin: 1,
+      bytes: module.length,
+      methods: ['add', 'count', 'step'],
     })
     expect(await client.programs.counter.add({ key: 'visits', by: 2 })).toBe(2)
     const both = await Promise.all(

@@ -41,8 +41,15 @@ async function backUp(keys: number, ...disks: string[]): Promise<{ revision: num
 
 const restore = (name: string, peers?: Record<string, string>, keys?: string): Promise<RestoreResult> =>
   restoreSnapshot({
-    ...{ file: 'backups/one', dataDir: 'data', name, listen: `${name}:1`, peers, keys },
-    ...{ files: world.disk(name), crypto: nodeCrypto, random: seededRandom(incarnations++) },
+    file: 'backups/one',
+    dataDir: 'data',
+    name,
+    listen: `${name}:1`,
+    peers,
+    keys,
+    files: world.disk(name),
+    crypto: nodeCrypto,
+    random: seededRandom(incarnations++),
   })
 
 const codeOf = (work: Promise<unknown>): Promise<string> =>

@@ -16,8 +16,11 @@ class Scene {
   unsentBytes = 0
   forming = false
   readonly hub = new WatchHub({
-    ...{ clock: this.time, scheduler: this.time, source: () => this.source },
-    ...{ barrier: (waiter) => waiter.run(), failed: () => undefined },
+    clock: this.time,
+    scheduler: this.time,
+    source: () => this.source,
+    barrier: (waiter) => waiter.run(),
+    failed: () => undefined,
   })
   readonly outlet = new RemoteOutlet({
     hub: () => (this.forming ? undefined : this.hub),

@@ -84,8 +84,14 @@ export class World {
     const files = this.disk(name)
     const { sharing } = this
     const ports = {
-      ...{ clock: this.time, scheduler: this.time, random: this.random, crypto: nodeCrypto },
-      ...{ files, kv: this.kv(name), transport: this.network.transport(name), secrets: this.secrets },
+      clock: this.time,
+      scheduler: this.time,
+      random: this.random,
+      crypto: nodeCrypto,
+      files,
+      kv: this.kv(name),
+      transport: this.network.transport(name),
+      secrets: this.secrets,
       wasm: this.wasm(name),
       ...(this.folding && { folding: this.folding }),
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),

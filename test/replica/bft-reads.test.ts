@@ -24,7 +24,10 @@ function cluster(promised: readonly number[]) {
   const members = promised.map((promisedView, at) => {
     const core = { epoch: 0, end: undefined, ballots: { promisedView }, chain: { delivered: { view: 5 } } }
     const reads = new Reads({
-      ...{ selfId: at + 1, random, epochs: () => epochs, sign: (text) => signature(at + 1, text) },
+      selfId: at + 1,
+      random,
+      epochs: () => epochs,
+      sign: (text) => signature(at + 1, text),
       tell: (to, frame) => void frames.push({ from: at + 1, to, frame }),
       reached: () => 50,
       readState: (context, index) => void done.push([...context, index]),

@@ -144,7 +144,12 @@ describe('any interleaving of messages, restarts and wipes of three nodes', () =
   const run = (events: readonly { kind: string; a: number; b: number; late: number }[]): ModelNode[] => {
     let made = 0
     const fresh = (name: string): ModelNode => ({
-      ...{ name, incarnation: incarnation(++made), founders: [], stage: 'new', lost: false, heard: new Map() },
+      name,
+      incarnation: incarnation(++made),
+      founders: [],
+      stage: 'new',
+      lost: false,
+      heard: new Map(),
     })
     const nodes = names.map(fresh)
     /** Everything each node ever said, newest last: late frames are old ones. */

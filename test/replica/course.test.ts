@@ -15,13 +15,13 @@ test('a member that starts again with a state from before it was let in asks for
 test('such a member still knows where it has voted', () => {
   const base = { epoch: 2, view: 150, hash: 'h', nextIndex: 295, logTime: 0, wallTime: 0, certificate: undefined }
   const course = new Course({
-    ...{ committer: { index: 54, clear: () => undefined }, jump: { baseOf: () => base }, hasVotes: () => false },
-    ...{
-      batches: { missed: () => undefined },
-      sizes: {},
-      electorate: { epochs: { clusterId: new Uint8Array(32) } },
-      nowMs: () => 0,
-    },
+    committer: { index: 54, clear: () => undefined },
+    jump: { baseOf: () => base },
+    hasVotes: () => false,
+    batches: { missed: () => undefined },
+    sizes: {},
+    electorate: { epochs: { clusterId: new Uint8Array(32) } },
+    nowMs: () => 0,
   } as unknown as CourseOptions)
   const reserve: Note = { type: 'reserve', view: 154 }
   course.resume(base, [reserve])
@@ -33,8 +33,13 @@ test('such a member still knows where it has voted', () => {
 test('who goes on behind a state asks for what did not fit into the first answer', () => {
   const base = { epoch: 0, view: 20, hash: 'h', nextIndex: 55, logTime: 0, wallTime: 0, certificate: undefined }
   const course = new Course({
-    ...{ committer: { clear: () => undefined }, jump: { baseOf: () => base }, hasVotes: () => false, nowMs: () => 0 },
-    ...{ batches: { missed: () => undefined }, sizes: {}, electorate: { epochs: { clusterId: new Uint8Array(32) } } },
+    committer: { clear: () => undefined },
+    jump: { baseOf: () => base },
+    hasVotes: () => false,
+    nowMs: () => 0,
+    batches: { missed: () => undefined },
+    sizes: {},
+    electorate: { epochs: { clusterId: new Uint8Array(32) } },
   } as unknown as CourseOptions)
   const told: unknown[] = []
   const core = { step: () => told.push('step'), greet: (to: number) => told.push(to) } as unknown as Simplex

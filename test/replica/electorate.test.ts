@@ -17,7 +17,9 @@ import { MemoryFiles, nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
 const pairOf = (seed: number): ReturnType<typeof nodeKeys.pair> => nodeKeys.pair(new Uint8Array(32).fill(seed))
 const operator = pairOf(99)
 const founderOf = (id: number) => ({
-  ...{ name: `n${id}`, incarnation: new Uint8Array(16).fill(id), address: `n${id}:1` },
+  name: `n${id}`,
+  incarnation: new Uint8Array(16).fill(id),
+  address: `n${id}:1`,
   keys: pairOf(id).publicKeys,
 })
 const founders = sortFounders([...[1, 2, 3, 4].map(founderOf), operatorEntry(operator.publicKeys.subarray(0, 32))])
@@ -47,7 +49,12 @@ test('a member that finds the end of an epoch while a peer proves it writes both
   const ports = { files, crypto: nodeCrypto }
   const failed = vi.fn<(error: unknown) => void>()
   const electorate = new Electorate(foundingConfiguration(clusterId, founders), {
-    ...{ selfId: 1, dataDir: 'data', founders, verify, ports, peers: { heard: () => undefined } },
+    selfId: 1,
+    dataDir: 'data',
+    founders,
+    verify,
+    ports,
+    peers: { heard: () => undefined },
     events: { configured: () => undefined, failed },
   } as unknown as ElectorateOptions)
   await electorate.open()

@@ -35,16 +35,14 @@ function setUp(leaderId: number) {
   const reads = { waiting: false, start: () => undefined, add: () => undefined, failAll: () => undefined }
   const ports = { scheduler: time, clock: time, metrics: silentMetrics } as unknown as ReplicaPorts
   const entrance = new Intake({
-    ...{
-      standing,
-      proposals,
-      ports,
-      reads: reads as unknown as ReadBarrier,
-      impossible: new Set<string>(),
-      isLacking: () => false,
-      now: () => 0,
-      wake: () => undefined,
-    },
+    standing,
+    proposals,
+    ports,
+    reads: reads as unknown as ReadBarrier,
+    impossible: new Set<string>(),
+    isLacking: () => false,
+    now: () => 0,
+    wake: () => undefined,
     draws: { check: () => expect.unreachable('a draw'), begin: () => expect.unreachable('a draw') },
     modules: {} as ModulesIntake,
     failed: (error) => expect.unreachable(String(error)),
@@ -57,8 +55,14 @@ function setUp(leaderId: number) {
     },
   }
   const proposer = new Proposer({
-    ...{ standing, proposals, ports, writer: writer as LogWriter, logClock: { now: () => 0 } as LogClock },
-    ...{ core: core as unknown as RawNode, peers: peers as unknown as Peers, wake: () => undefined },
+    standing,
+    proposals,
+    ports,
+    writer: writer as LogWriter,
+    logClock: { now: () => 0 } as LogClock,
+    core: core as unknown as RawNode,
+    peers: peers as unknown as Peers,
+    wake: () => undefined,
     admit: (command, owner, tag) => entrance.admit(command, owner, tag),
     offers: () => undefined,
   })

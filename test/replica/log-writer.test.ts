@@ -7,7 +7,10 @@ import { settled } from './support.ts'
 
 const entries = (from: number, to: number, term = 1): Entry[] =>
   Array.from({ length: to - from + 1 }, (_, at) => ({
-    ...{ index: from + at, term, type: 'normal' as const, data: new Uint8Array(1) },
+    index: from + at,
+    term,
+    type: 'normal' as const,
+    data: new Uint8Array(1),
   }))
 
 /** What the core hands out to be written; it answers `name`. */

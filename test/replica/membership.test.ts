@@ -134,7 +134,8 @@ describe('joining', () => {
     const told = (name: string, successor?: Uint8Array): string | undefined => {
       const { members, ...rest } = founded(3)
       const table = {
-        ...{ ...rest, removed: [incarnation(9)] },
+        ...rest,
+        removed: [incarnation(9)],
         members: members.map((one) =>
           one.name === 'n2' && successor !== undefined ? { ...one, incarnation: successor } : one,
         ),

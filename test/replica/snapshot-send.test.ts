@@ -12,7 +12,13 @@ function sending(total: number, windowChunks = 16) {
     for (let at = 0; at < total; at++) yield Uint8Array.of(at)
   })()
   const one = new Sending({
-    ...{ id: 7, to: 2, index: 9, repair: true, message: new Uint8Array(0), logger: silentLogger, nowMs: () => nowMs },
+    id: 7,
+    to: 2,
+    index: 9,
+    repair: true,
+    message: new Uint8Array(0),
+    logger: silentLogger,
+    nowMs: () => nowMs,
     view: { pages: async function* () {}, close: async () => {} },
     chunks,
     windowChunks,

@@ -26,8 +26,14 @@ beforeEach(() => {
   files = new MemoryFiles()
   const time = new HandTime()
   ports = {
-    ...{ files, kv: new MemoryKvFactory(files), crypto: nodeCrypto, clock: time, scheduler: time },
-    ...{ random: seededRandom(1), logger: silentLogger, metrics: silentMetrics },
+    files,
+    kv: new MemoryKvFactory(files),
+    crypto: nodeCrypto,
+    clock: time,
+    scheduler: time,
+    random: seededRandom(1),
+    logger: silentLogger,
+    metrics: silentMetrics,
   } as unknown as ReplicaPorts
 })
 

@@ -9,7 +9,13 @@ import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
 const hash = 'h'.repeat(32)
 const base = { epoch: 0, view: 1, hash, nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }
 const vote = (view: number): Vote => ({
-  ...{ kind: 'notarize', epoch: 0, view, hash, clock: 0, wall: 0, signer: 1 },
+  kind: 'notarize',
+  epoch: 0,
+  view,
+  hash,
+  clock: 0,
+  wall: 0,
+  signer: 1,
   signature: new Uint8Array(64),
 })
 const proposal = (view: number): Note => {
@@ -20,8 +26,13 @@ const proposal = (view: number): Note => {
 
 async function places(): Promise<() => ReturnType<typeof Notes.open>> {
   const ports = {
-    ...{ clock: systemClock, scheduler: systemScheduler, random: systemRandom, crypto: nodeCrypto },
-    ...{ files: new MemoryFiles(), logger: silentLogger, metrics: silentMetrics },
+    clock: systemClock,
+    scheduler: systemScheduler,
+    random: systemRandom,
+    crypto: nodeCrypto,
+    files: new MemoryFiles(),
+    logger: silentLogger,
+    metrics: silentMetrics,
   } as unknown as ReplicaPorts
   const place = { dataDir: 'data', incarnation: new Uint8Array(16).fill(7), segmentBytes: 4096 }
   const made = await openVotes(ports, place, true)

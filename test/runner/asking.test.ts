@@ -17,7 +17,9 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
   const rights = { allows: true }
   const runners = Object.entries(logs).map(([host, lines]) =>
     one.app(host, {
-      ...{ namespace: 'nitro', name: 'runner', metadata: { host } },
+      namespace: 'nitro',
+      name: 'runner',
+      metadata: { host },
       setUp(app, { clock, scheduler }) {
         /** One line at a time, so that a runner can die between two of one millisecond. */
         async function* readLogs({ since = 0, tail, follow }: LogsQuestion, signal: AbortSignal) {
@@ -30,11 +32,9 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
           }
         }
         const answers = answersOf({
-          ...{
-            auth: { allows: async () => rights.allows },
-            machine: { readLogs },
-            monotonicMs: () => clock.monotonicMs(),
-          },
+          auth: { allows: async () => rights.allows },
+          machine: { readLogs },
+          monotonicMs: () => clock.monotonicMs(),
           host: { stats: () => [{ instance: 1, memoryMb: lines.length, cpuMs: 0 }] },
         })
         app.handle(service('runner', askedEndpoints), answers)
@@ -54,7 +54,10 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
   const read = (question: Partial<LogsQuestion>): Promise<number> =>
     askLogs(
       {
-        ...{ ...asker, ...process.life, signal: stop.signal, silent: ({ host }) => void silent.push(host) },
+        ...asker,
+        ...process.life,
+        signal: stop.signal,
+        silent: ({ host }) => void silent.push(host),
         take: async (lines) => void taken.push(...lines.map(({ host, text }) => `${host}:${text}`)),
       },
       { ...shop, tail: 100, follow: false, ...question },

@@ -43,7 +43,11 @@ afterEach(async () => {
 async function memberOf(...addresses: string[]): Promise<void> {
   const incarnationOf = (at: number): Uint8Array => new Uint8Array(16).fill(at + 1)
   const members = addresses.map((address, at) => ({
-    ...{ id: at + 1, name: `n${at + 1}`, address, incarnation: incarnationOf(at), target: 'voter' as const },
+    id: at + 1,
+    name: `n${at + 1}`,
+    address,
+    incarnation: incarnationOf(at),
+    target: 'voter' as const,
   }))
   const configuration = { ...emptyConfiguration(new Uint8Array(32)), members, nextId: members.length + 1 }
   await writeMembership(nodeFiles, dataDir, { index: 1, term: 1, configuration })

@@ -19,7 +19,9 @@ export async function serve(...origins: string[]): Promise<Served> {
   let node: Node | undefined = undefined
   const opened = (): Node => node as unknown as Node
   const sources: HttpSources = {
-    ...{ version: '1.2.3', etcdVersion, metrics: { contentType: 'text/plain', render: async () => '' } },
+    version: '1.2.3',
+    etcdVersion,
+    metrics: { contentType: 'text/plain', render: async () => '' },
     allowOrigins,
     status: () => opened().status(),
     etcd: (request, response) => etcd.request(request, response),
@@ -29,7 +31,10 @@ export async function serve(...origins: string[]): Promise<Served> {
   const ports = { clock: systemClock, scheduler: systemScheduler, crypto: nodeCrypto, logger: silentLogger }
   const etcd = etcdGateway({ ...ports, node: opened, http: http2Routes(sources), allowOrigins })
   node = await openNode({
-    ...{ listen: '127.0.0.1:0', http: httpRoutes(sources), webSocket: etcd.webSocket, allowOrigin: origins },
+    listen: '127.0.0.1:0',
+    http: httpRoutes(sources),
+    webSocket: etcd.webSocket,
+    allowOrigin: origins,
     http2: (socket) => etcd.connection(socket),
   })
   await node.ready()

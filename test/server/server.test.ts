@@ -112,8 +112,15 @@ test('a directory with a space is one word in the commands of advice', async () 
 
 test('errors while opening end with the code of their kind', async () => {
   const expected = {
-    ...{ AddressInUse: 1, DataCorrupt: 1, InsecureAddress: 2, Unavailable: 5, NotBootstrapped: 5 },
-    ...{ IdentityLost: 6, LogDamaged: 6, Removed: 6, StateDiverged: 6 },
+    AddressInUse: 1,
+    DataCorrupt: 1,
+    InsecureAddress: 2,
+    Unavailable: 5,
+    NotBootstrapped: 5,
+    IdentityLost: 6,
+    LogDamaged: 6,
+    Removed: 6,
+    StateDiverged: 6,
   } as const
   for (const [name, wanted] of Object.entries(expected)) {
     const host = new FakeHost()

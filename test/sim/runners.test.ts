@@ -21,7 +21,9 @@ async function stage(seed: number) {
   const { store } = await world.answer(world.client('person').connect())
   const machines = [1, 2, 3].map((number) => new RunnerMachine(number, world, {}))
   return {
-    ...{ world, store, machines },
+    world,
+    store,
+    machines,
     async start(): Promise<void> {
       for (const machine of machines) machine.wake()
       await world.run(1_000)

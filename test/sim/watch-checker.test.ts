@@ -3,10 +3,16 @@ import { Violations, WatchHistory, checkWatch } from '../../src/testing/index.ts
 import type { SeenBatch, SeenEvent, SeenRecord, WatchRecord } from '../../src/testing/index.ts'
 
 const record = (value: string, createRevision: number, modRevision: number, version: number): SeenRecord => ({
-  ...{ value, createRevision, modRevision, version },
+  value,
+  createRevision,
+  modRevision,
+  version,
 })
 const put = (key: string, entry: SeenRecord, previous?: SeenRecord): SeenEvent => ({
-  ...{ type: 'put', key, entry, previous },
+  type: 'put',
+  key,
+  entry,
+  previous,
 })
 const remove = (key: string, previous?: SeenRecord): SeenEvent => ({ type: 'delete', key, entry: undefined, previous })
 
@@ -34,8 +40,14 @@ const mark = (revision: number): SeenBatch => ({ revision, events: [] })
 function check(batches: readonly SeenBatch[], options: Partial<WatchRecord> = {}): string[] {
   const violations = new Violations()
   const watch: WatchRecord = {
-    ...{ name: 'w', matches: (key) => key.startsWith('k/'), filter: undefined, prev: true, from: 1, until: 4 },
-    ...{ batches, ...options },
+    name: 'w',
+    matches: (key) => key.startsWith('k/'),
+    filter: undefined,
+    prev: true,
+    from: 1,
+    until: 4,
+    batches,
+    ...options,
   }
   checkWatch(watch, history(), violations)
   return violations.all.map(({ what }) => what.slice(0, what.indexOf(':')))

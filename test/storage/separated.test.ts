@@ -108,7 +108,8 @@ describe.each([
     let reads = 0
     const counting: Files = {
       ...place.files,
-      ...{ list: (path) => place.files.list(path), remove: (path) => place.files.remove(path) },
+      list: (path) => place.files.list(path),
+      remove: (path) => place.files.remove(path),
       open: async (path, options) => {
         const handle = await place.files.open(path, options)
         const read = handle.read.bind(handle)

@@ -94,8 +94,11 @@ describe('a snapshot in chunks', () => {
           const records = recordsOf(sizes)
           const small = { ...head, configuration: new Uint8Array(3) }
           const from = new SnapshotSender({
-            ...{ view: viewOf(records), head: small, crypto: nodeCrypto },
-            ...{ payloadBytes, chunksKept },
+            view: viewOf(records),
+            head: small,
+            crypto: nodeCrypto,
+            payloadBytes,
+            chunksKept,
           })
           const chunks = await chunksOf(from)
           for (const number of asked) expect(await from.chunk(number)).toEqual(chunks[number])

@@ -84,15 +84,24 @@ export class FakeSource implements EventSource {
       this.visited++
       const { revision, position, kind, key, createRevision, version, before } = event
       const more = visit({
-        ...{ revision, position, kind, key, createRevision, version, lease: 0 },
+        revision,
+        position,
+        kind,
+        key,
+        createRevision,
+        version,
+        lease: 0,
         lastOfRevision: this.events[i + 1]?.revision !== revision,
         value: () => utf8(event.value),
         previous: () =>
           before === undefined || revision === this.compactRevision
             ? undefined
             : {
-                ...{ createRevision: before.createRevision, modRevision: before.revision, version: before.version },
-                ...{ lease: 0, value: utf8(before.value) },
+                createRevision: before.createRevision,
+                modRevision: before.revision,
+                version: before.version,
+                lease: 0,
+                value: utf8(before.value),
               },
       })
       if (!more) return

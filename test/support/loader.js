@@ -12,8 +12,13 @@ import { transformSync, version } from 'esbuild'
 
 /** @type {import('esbuild').TransformOptions} */
 const settings = {
-  ...{ format: 'esm', target: 'node20', sourcemap: 'inline', sourcesContent: false },
-  ...{ jsx: 'automatic', jsxImportSource: 'preact', tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } } },
+  format: 'esm',
+  target: 'node20',
+  sourcemap: 'inline',
+  sourcesContent: false,
+  jsx: 'automatic',
+  jsxImportSource: 'preact',
+  tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
 }
 const recipe = JSON.stringify([version, settings])
 

@@ -194,14 +194,18 @@ export class WatchWorld {
 export function seen(batches: readonly WatchBatch[]): WatchRecord['batches'] {
   const record = (entry: Entry | undefined): SeenRecord | undefined =>
     entry && {
-      ...{ value: text(entry.value), createRevision: entry.createRevision },
-      ...{ modRevision: entry.modRevision, version: entry.version },
+      value: text(entry.value),
+      createRevision: entry.createRevision,
+      modRevision: entry.modRevision,
+      version: entry.version,
     }
   return batches.map(({ revision, events }) => ({
     revision,
     events: events.map((event) => ({
-      ...{ type: event.type, key: event.keyText() },
-      ...{ entry: record(event.entry), previous: record(event.previous) },
+      type: event.type,
+      key: event.keyText(),
+      entry: record(event.entry),
+      previous: record(event.previous),
     })),
   }))
 }

@@ -86,7 +86,13 @@ class Box {
     // Ids of acquisitions are drawn from it, and the node remembers those of earlier boxes for a while.
     const random = seededRandom(names)
     this.sync = createSync({
-      ...{ engine, session, clock: process, scheduler: process, random, holderMs, cronOf },
+      engine,
+      session,
+      clock: process,
+      scheduler: process,
+      random,
+      holderMs,
+      cronOf,
       context: systemAsyncContext,
     })
   }

@@ -75,8 +75,11 @@ const measures: Readonly<Record<string, (bytes: Uint8Array) => object | Promise<
     const [start] = longestSlice(started(engine, compiled, module))
     const { user, system } = process.cpuUsage(before)
     return {
-      ...{ 'slice of check ms': check, 'slice of start ms': start, 'engine ms': (user + system) / 1000 },
-      ...{ 'rewritten MiB': module.code.length / 2 ** 20, 'process MiB': mebibytes() },
+      'slice of check ms': check,
+      'slice of start ms': start,
+      'engine ms': (user + system) / 1000,
+      'rewritten MiB': module.code.length / 2 ** 20,
+      'process MiB': mebibytes(),
     }
   },
   /** With TurboFan alone, this is what it does in the background for one hot function. */

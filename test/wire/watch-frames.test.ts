@@ -12,8 +12,13 @@ const range = fc.oneof(
   fc.record({ start: bytes, fromKey: fc.constant(true) }),
 )
 const request = fc.record({
-  ...{ range, fromRevision: count, creditBytes: count },
-  ...{ puts: fc.boolean(), deletes: fc.boolean(), emits: fc.boolean(), previous: fc.boolean() },
+  range,
+  fromRevision: count,
+  creditBytes: count,
+  puts: fc.boolean(),
+  deletes: fc.boolean(),
+  emits: fc.boolean(),
+  previous: fc.boolean(),
 })
 const asks = fc.array(
   fc.oneof(

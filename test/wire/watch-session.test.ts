@@ -38,7 +38,14 @@ const chunkOf = (revision: number, keys: readonly string[], more: boolean, throu
     writeEvent(
       writer,
       {
-        ...{ revision, position: i, lastOfRevision: true, kind: 'put', key, createRevision: 1, version: 1, lease: 0 },
+        revision,
+        position: i,
+        lastOfRevision: true,
+        kind: 'put',
+        key,
+        createRevision: 1,
+        version: 1,
+        lease: 0,
         value: () => utf8('value'),
         previous: () => undefined,
       },

@@ -62,14 +62,12 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
       if (level === 'warn' || level === 'error') complained()
     }
     const kept = new Kept({
-      ...{
-        clock,
-        scheduler,
-        readyMessage,
-        onRecord,
-        logger: loggerOf(name),
-        start: starter(context, name === 'runner' ? leanFlags : gatewayFlags),
-      },
+      clock,
+      scheduler,
+      readyMessage,
+      onRecord,
+      logger: loggerOf(name),
+      start: starter(context, name === 'runner' ? leanFlags : gatewayFlags),
       async args() {
         const identity = await provide().catch((error: unknown) => {
           // What has needed no identity before starts also while the member is away.

@@ -72,7 +72,10 @@ export function describe({ app, client }: Guest, service: string): Promise<Descr
 async function listEndpoints(context: CliContext, guest: Guest, service: string): Promise<void> {
   const { endpoints } = await describe(guest, service)
   const rows = endpoints.map(({ name, reads, manyOutputs, doc }) => ({
-    ...{ endpoint: name, reads, answers: manyOutputs ? 'many' : 'one', description: doc },
+    endpoint: name,
+    reads,
+    answers: manyOutputs ? 'many' : 'one',
+    description: doc,
   }))
   await printRows(context, guest.output ?? 'table', rows, 'endpoint')
   if (guest.output === undefined)

@@ -161,7 +161,11 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
       if (options.services) {
         const { startServices } = await import('../dev/services.ts')
         services = startServices(context, {
-          ...{ directory: directory.path, endpoints, port: options.servicesPort, allowOrigin, onProblem },
+          directory: directory.path,
+          endpoints,
+          port: options.servicesPort,
+          allowOrigin,
+          onProblem,
           dashboardPort: options.dashboard ? options.dashboardPort : undefined,
           isReadOnly: options.dashboard && options.dashboardReadOnly === true,
         })

@@ -33,7 +33,9 @@ export function httpCommand(context: CliContext): Command {
     ),
     option('--dashboard-read-only', 'nothing can be changed through the dashboard; calls at --listen are not limited'),
     oneOf(option('--if-in-use <what>', 'if a port is in use: fail, wait for it, or take another one'), [
-      ...['fail', 'wait', 'other'],
+      'fail',
+      'wait',
+      'other',
     ]).default('fail'),
     option(
       '--endpoints <host:port,...>',

@@ -37,7 +37,8 @@ export function historyCommand(context: CliContext): Command {
         }
         // The value is the last column, so that a long value does not move other columns.
         const rows = history.versions.map(({ modRevision, version, lease, deleted, value }): Row => ({
-          ...{ revision: modRevision, type: deleted ? 'delete' : 'put' },
+          revision: modRevision,
+          type: deleted ? 'delete' : 'put',
           version: deleted ? undefined : version,
           lease: deleted ? undefined : lease,
           value: deleted ? undefined : value,

@@ -49,7 +49,9 @@ export function lockCommand(context: CliContext, childWords: number): Command {
       const [name = ''] = operands(own, 1)
       return withClient(context, self, ({ sync }, shared) =>
         holdFor(context, shared, {
-          ...{ name, child, graceMs: options.grace },
+          name,
+          child,
+          graceMs: options.grace,
           acquire: (signal) => sync.lock(name, { ...acquireOptions(options), signal }),
         }),
       )
@@ -70,7 +72,9 @@ export function electCommand(context: CliContext, childWords: number): Command {
       const [name = '', value = hostname()] = operands(own, 2)
       return withClient(context, self, ({ sync }, shared) =>
         holdFor(context, shared, {
-          ...{ name, child, graceMs: options.grace },
+          name,
+          child,
+          graceMs: options.grace,
           acquire: (signal) => sync.leader(name, { ...acquireOptions(options), value, signal }),
         }),
       )

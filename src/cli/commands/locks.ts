@@ -26,8 +26,15 @@ export function locksCommand(context: CliContext): Command {
         withClient(context, command, async ({ sync }, { output = 'table', timeoutMs }) => {
           const listed = await sync.list({ kind, namespace, prefix, timeoutMs })
           const rows = listed.map(({ holder, kind, namespace, name, item, holding, waiting }) => ({
-            ...{ kind, namespace, name: output === 'table' ? shown(name) : name, item, holding, waiting },
-            ...{ token: holder?.token, lease: holder?.lease, label: holder?.label },
+            kind,
+            namespace,
+            name: output === 'table' ? shown(name) : name,
+            item,
+            holding,
+            waiting,
+            token: holder?.token,
+            lease: holder?.lease,
+            label: holder?.label,
           }))
           await printList(context, output, rows, { main: 'name', what: 'locks' })
         }),

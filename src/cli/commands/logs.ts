@@ -56,7 +56,11 @@ export function logsCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action((name: string, { follow, since, instance, tail }: Options, self: Command) =>
       printLogs(context, self, {
-        ...{ namespace: namespaceOf(context, self), name, since, instance, follow: follow === true },
+        namespace: namespaceOf(context, self),
+        name,
+        since,
+        instance,
+        follow: follow === true,
         tail: tail ?? (since === undefined ? tailDefault : all),
       }),
     )

@@ -86,7 +86,7 @@ export function rangeCommand(context: CliContext): Command {
         const { minMod, maxMod, minCreate, maxCreate } = options
         const mod = { minModRevision: minMod, maxModRevision: maxMod }
         const create = { minCreateRevision: minCreate, maxCreateRevision: maxCreate }
-        const query = { ...range, ...mod, ...create, ...{ reverse, keysOnly, revision, sort, consistency, timeoutMs } }
+        const query = { ...range, ...mod, ...create, reverse, keysOnly, revision, sort, consistency, timeoutMs }
         if (options.count === true) {
           const { count, revision } = await store.range({ ...query, countOnly: true })
           await printRecord(context, output, { count, revision }, 'count')

@@ -35,8 +35,12 @@ export function startServices(context: CliContext, options: DevServicesOptions):
   const { directory, endpoints, allowOrigin, dashboardPort, isReadOnly } = options
   const { runner, gateway, address, dashboard } = startBeside(context, {
     member: { dataDir: join(directory, 'n1'), address: endpoints[0] ?? '', isPlain: false },
-    ...{ endpoints, directory, host: 'm1', listen: `127.0.0.1:${options.port}` },
-    ...{ dashboardListen: dashboardPort === undefined ? 'off' : `127.0.0.1:${dashboardPort}`, isReadOnly },
+    endpoints,
+    directory,
+    host: 'm1',
+    listen: `127.0.0.1:${options.port}`,
+    dashboardListen: dashboardPort === undefined ? 'off' : `127.0.0.1:${dashboardPort}`,
+    isReadOnly,
     runner: ['--end-services'],
     gateway: [
       '--if-in-use',
@@ -82,7 +86,10 @@ function loggerOf(context: CliContext, options: DevServicesOptions, name: string
     if (level === 'warn' || level === 'error') options.onProblem(name, prettyLine(line, context.colors).trimEnd())
   }
   return {
-    ...{ debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') },
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
     child: (fields) => loggerOf(context, options, name, { ...known, ...fields }),
   }
 }

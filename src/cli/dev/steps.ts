@@ -28,12 +28,16 @@ export async function nextSteps(
     ...(identity === undefined ? [] : [`export NITROSTATE_IDENTITY=${shellLine([identity])}`]),
   ]
   const services = [
-    ...[`${name} new helloworld`, `${name} run helloworld`, `${name} helloworld call --name Jane`],
+    `${name} new helloworld`,
+    `${name} run helloworld`,
+    `${name} helloworld call --name Jane`,
     // With permissions in force, callers without a login may call nothing.
     ...(identity === undefined ? [`curl -d name=Jane ${gateway}/helloworld/call`] : []),
   ]
   const keys = [
-    ...[`${name} put greeting hello`, `${name} get greeting`, `${name} status`],
+    `${name} put greeting hello`,
+    `${name} get greeting`,
+    `${name} status`,
     `curl ${identity === undefined ? '"http' : '-k "https'}://${endpoints[0] ?? ''}/readyz?verbose"`,
   ]
   const state =

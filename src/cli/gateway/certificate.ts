@@ -24,8 +24,12 @@ export async function keepCertificate(
   let why = ''
   const first: Logger = { ...silentLogger, warn: ({ reason }) => void (why = String(reason)) }
   const options = {
-    ...{ certFile: homePath(certFile), keyFile: keyFile === undefined ? undefined : homePath(keyFile) },
-    ...{ files: { readFile }, scheduler, wallMs: () => clock.wallMs(), logger: first },
+    certFile: homePath(certFile),
+    keyFile: keyFile === undefined ? undefined : homePath(keyFile),
+    files: { readFile },
+    scheduler,
+    wallMs: () => clock.wallMs(),
+    logger: first,
   }
   const certificates = new OperatorCertificates(options)
   await certificates.read()

@@ -46,8 +46,17 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
     const reached = await reach(context, flags, { who: 'gateway', logger, signal })
     client = reached.client
     const options = {
-      ...{ ...flags, client, clock, scheduler, random, logger, version, certificate, signal },
-      ...{ names: flags.serverName, isBehindProxy: flags.insecure },
+      ...flags,
+      client,
+      clock,
+      scheduler,
+      random,
+      logger,
+      version,
+      certificate,
+      signal,
+      names: flags.serverName,
+      isBehindProxy: flags.insecure,
     }
     const gateway = await start(options, reached)
     const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway

@@ -83,8 +83,15 @@ export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
   const env = { ...file.env, ...Object.fromEntries(unset.map((one) => [one, null])), ...flags.env }
   const orNone = (value: string | false | undefined): string | undefined => (value === false ? '' : value)
   const given = {
-    ...{ name, instances, single, kind, memoryMb, health: orNone(flags.health), domain: orNone(flags.domain) },
-    ...{ on: flags.anywhere === true ? {} : flags.on, env: Object.keys(env).length === 0 ? undefined : env },
+    name,
+    instances,
+    single,
+    kind,
+    memoryMb,
+    health: orNone(flags.health),
+    domain: orNone(flags.domain),
+    on: flags.anywhere === true ? {} : flags.on,
+    env: Object.keys(env).length === 0 ? undefined : env,
   }
   return { ...file, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
 }

@@ -59,8 +59,17 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
     undo.push(() => client.close())
     const listen = flags.listen ?? (await addressTowards(client.endpoint || (endpoints[0] ?? '')))
     const runner = await startRunner({
-      ...{ client, machine, endpoints, name, labels, memoryMb },
-      ...{ listen, advertise, logger, metrics, signal },
+      client,
+      machine,
+      endpoints,
+      name,
+      labels,
+      memoryMb,
+      listen,
+      advertise,
+      logger,
+      metrics,
+      signal,
     })
     undo.push(() => runner.close({ endsServices: flags.endServices }))
     logger.info({ host: name, address: runner.address }, 'the runner is ready')

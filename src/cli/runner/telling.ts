@@ -24,7 +24,10 @@ export function lineLogger(host: ServerHost, flags: LogFlags, known: LogFields =
       host.writeError(isPretty ? prettyLine(line, host.colors) : line)
     }
   return {
-    ...{ debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') },
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
     child: (fields) => lineLogger(host, flags, { ...known, ...fields }),
   }
 }

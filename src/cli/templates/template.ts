@@ -23,8 +23,15 @@ export interface Template {
 
 /** Node runs TypeScript by leaving the types out, so nothing else of it may be used. */
 const compilerOptions = {
-  ...{ target: 'es2023', module: 'nodenext', types: ['node'], strict: true, skipLibCheck: true, noEmit: true },
-  ...{ allowImportingTsExtensions: true, erasableSyntaxOnly: true, verbatimModuleSyntax: true },
+  target: 'es2023',
+  module: 'nodenext',
+  types: ['node'],
+  strict: true,
+  skipLibCheck: true,
+  noEmit: true,
+  allowImportingTsExtensions: true,
+  erasableSyntaxOnly: true,
+  verbatimModuleSyntax: true,
 }
 
 const json = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
@@ -34,7 +41,11 @@ export function filesOf({ settings, dependencies, sources }: Template, project: 
   const main = `src/main.${project.language}`
   return {
     'package.json': json({
-      ...{ name: project.name, version: '0.1.0', private: true, type: 'module', main },
+      name: project.name,
+      version: '0.1.0',
+      private: true,
+      type: 'module',
+      main,
       scripts: { start: `node ${main}`, test: 'node --test' },
       dependencies,
       devDependencies: { '@types/node': project.language === 'ts' ? '^22.18.0' : '^20.19.0' },

@@ -76,9 +76,12 @@ function operationOf(document: unknown, where: string): Op {
       const target = members.target()
       const where1 = typeof target === 'object' && !(target instanceof Uint8Array) ? target : oneKey(target)
       const query = {
-        ...{ revision: members.number('revision'), limit: members.number('limit'), reverse: members.flag('reverse') },
+        revision: members.number('revision'),
+        limit: members.number('limit'),
+        reverse: members.flag('reverse'),
         sort: members.optionalText('sort') as RangeOrder | undefined,
-        ...{ keysOnly: members.flag('keysOnly'), countOnly: members.flag('countOnly') },
+        keysOnly: members.flag('keysOnly'),
+        countOnly: members.flag('countOnly'),
       }
       return members.finished(range({ ...where1, ...query }))
     }

@@ -26,7 +26,8 @@ export function childOf(
   if (command === undefined) return undefined
   return async (revision, event) => {
     const code = await context.runChild({
-      ...{ command, args },
+      command,
+      args,
       environment: { ...environmentOf(revision, event), NITROSTATE_ENDPOINTS: endpoints.join(',') },
       input: event.entry?.value ?? new Uint8Array(),
     })

@@ -28,7 +28,9 @@ export async function enter(
   const { transport: given, ...others } = ports
   const transport = given?.encrypted?.(encryption)
   const options = {
-    ...{ endpoints, followLeader: false, encryption },
+    endpoints,
+    followLeader: false,
+    encryption,
     ports: transport === undefined ? others : { ...others, transport },
   }
   for (let attempt = 1; ; attempt++) {

@@ -24,7 +24,12 @@ export type Credentials =
 export const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
 /** Errors that another node would answer too, and that a later attempt would get again. */
 const finalErrors: ReadonlySet<string> = new Set([
-  ...['AuthFailed', 'NoPasswordUser', 'InvalidAuthToken', 'PermissionDenied', 'UserNotFound', 'InviteInvalid'],
+  'AuthFailed',
+  'NoPasswordUser',
+  'InvalidAuthToken',
+  'PermissionDenied',
+  'UserNotFound',
+  'InviteInvalid',
 ])
 const attempts = 10
 /** When the login of a device is renewed again if it could not be. */

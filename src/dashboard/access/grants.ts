@@ -51,17 +51,13 @@ export function permissionText(permission: Permission): { readonly verb: string;
   const [name, own] = isOwn ? [keyText(key.slice(2)), 'internal '] : [keyText(key), '']
   const called = ['all services of', 'the service', 'the endpoint'][key.split('/').length - 1]
   const what = {
-    ...{
-      prefix: name === '' ? 'all internal keys' : `${own}keys that begin with ${name}`,
-      key: `the ${own}key ${name}`,
-      range: `keys from ${name} to before ${keyText(end)}`,
-    },
-    ...{
-      from: `all keys from ${name} on`,
-      all: 'all keys',
-      service: `${called} ${name}`,
-      program: `the program ${name}`,
-    },
+    prefix: name === '' ? 'all internal keys' : `${own}keys that begin with ${name}`,
+    key: `the ${own}key ${name}`,
+    range: `keys from ${name} to before ${keyText(end)}`,
+    from: `all keys from ${name} on`,
+    all: 'all keys',
+    service: `${called} ${name}`,
+    program: `the program ${name}`,
   }
   return {
     verb: kind === 'service' && permission.access !== 'write' ? 'call' : verbs[permission.access],

@@ -28,13 +28,11 @@ export function Invites(): VNode {
   const [live, again] = usePolled((signal) => client.trust.invites({ signal }), [client])
   const revoke = ({ number, state }: InviteInfo): VNode => (
     <Action
-      {...{
-        may: mayManage && state === 'open',
-        label: 'Revoke',
-        title: `Revoke invite ${number}?`,
-        look: 'danger',
-        onDone: again,
-      }}
+      may={mayManage && state === 'open'}
+      label="Revoke"
+      title={`Revoke invite ${number}?`}
+      look="danger"
+      onDone={again}
       command={['nitrostate', 'trust', 'revoke', String(number)]}
       run={() => client.trust.revoke(number).then(() => setMade((one) => (one?.number === number ? undefined : one)))}
     >
@@ -116,7 +114,11 @@ function NewInvite({ onMade }: { readonly onMade: (made: Made) => void }): VNode
   }
   return (
     <Action
-      {...{ may: mayManage, label: 'New invite', confirm: 'Make the invite', look: 'primary', onOpen: clear }}
+      may={mayManage}
+      label="New invite"
+      confirm="Make the invite"
+      look="primary"
+      onOpen={clear}
       command={[
         'nitrostate',
         'invite',

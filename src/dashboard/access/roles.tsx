@@ -44,7 +44,11 @@ export function Roles(): VNode {
         <div class="row">
           <Filter label="Names that contain" value={typed} onInput={setTyped} />
           <Action
-            {...{ may: mayManage, label: 'New role', confirm: 'Add', look: 'primary', onOpen: () => setAdded('') }}
+            may={mayManage}
+            label="New role"
+            confirm="Add"
+            look="primary"
+            onOpen={() => setAdded('')}
             command={wordsOf('role add', [added])}
             run={() => client.auth.roleAdd(added).then(again)}
             onDone={() => go(roleHref(added))}
@@ -89,7 +93,11 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
         : auth.roleRevokePermission(name, permission.key, permission.rangeEnd)
     return (
       <Action
-        {...{ may, label: 'Revoke', title: 'Revoke this permission?', run, onDone }}
+        may={may}
+        label="Revoke"
+        title="Revoke this permission?"
+        run={run}
+        onDone={onDone}
         command={commandOf(name, scope)}
       >
         <p>
@@ -119,7 +127,11 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
             <div class="row">
               {may && <Grant role={name} onDone={onDone} />}
               <Action
-                {...{ may, label: 'Delete', title: `Delete the role ${name}?`, look: 'danger', onDone: onChange }}
+                may={may}
+                label="Delete"
+                title={`Delete the role ${name}?`}
+                look="danger"
+                onDone={onChange}
                 command={wordsOf('role delete', [name])}
                 run={() => auth.roleDelete(name).then(() => go(roleHref()))}
               >
@@ -166,15 +178,13 @@ function Grant({ role, onDone }: { readonly role: string; readonly onDone: () =>
   const hint = `With its namespace: ${namespace}/billing. Or one endpoint, ${namespace}/billing/refund, or all services, ${namespace}.`
   return (
     <Action
-      {...{
-        may: true,
-        label: 'Add a permission',
-        confirm: 'Allow',
-        look: 'primary',
-        run,
-        onDone,
-        onOpen: () => setKey(''),
-      }}
+      may={true}
+      label="Add a permission"
+      confirm="Allow"
+      look="primary"
+      run={run}
+      onDone={onDone}
+      onOpen={() => setKey('')}
       command={commandOf(role, scope, access)}
     >
       <Select label="For" options={options} value={kind} onChoose={setKind} />

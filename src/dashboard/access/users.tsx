@@ -90,19 +90,22 @@ function NewUser({ onChange }: { readonly onChange: () => void }): VNode {
   }
   return (
     <Action
-      {...{ may: mayManage, label: 'New user', confirm: 'Add', look: 'primary', onOpen: clear, onDone: done }}
+      may={mayManage}
+      label="New user"
+      confirm="Add"
+      look="primary"
+      onOpen={clear}
+      onDone={done}
       command={wordsOf('user add', [name], password === '' ? ['--no-password'] : [])}
       run={() => client.auth.userAdd(name, password === '' ? { noPassword: true } : { password })}
     >
       <Field label="Name" value={name} onInput={setName} required />
       <Field
-        {...{
-          label: 'Password',
-          type: 'password',
-          autocomplete: 'new-password',
-          value: password,
-          onInput: setPassword,
-        }}
+        label="Password"
+        type="password"
+        autocomplete="new-password"
+        value={password}
+        onInput={setPassword}
         hint="Without one, the user gets in by an invite or a company login only."
       />
     </Action>
@@ -127,12 +130,10 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
   const isNeeded = name === 'root' && self !== ''
   const take = (taken: string): VNode => (
     <Action
-      {...{
-        may: mayManage && !(isNeeded && taken === 'root'),
-        label: 'Take away',
-        title: `Take ${taken} from ${name}?`,
-        onDone,
-      }}
+      may={mayManage && !(isNeeded && taken === 'root')}
+      label="Take away"
+      title={`Take ${taken} from ${name}?`}
+      onDone={onDone}
       command={wordsOf('user revoke-role', [name, taken])}
       run={() => client.auth.userRevokeRole(name, taken)}
     >
@@ -156,14 +157,12 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
             ))}
             <div class="row">
               <Action
-                {...{
-                  may: mayManage,
-                  label: 'Give a role',
-                  confirm: 'Give',
-                  look: 'primary',
-                  onOpen: () => setRole(''),
-                  onDone,
-                }}
+                may={mayManage}
+                label="Give a role"
+                confirm="Give"
+                look="primary"
+                onOpen={() => setRole('')}
+                onDone={onDone}
                 command={wordsOf('user grant-role', [name, role])}
                 run={() => client.auth.userGrantRole(name, role)}
               >
@@ -171,13 +170,11 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
               </Action>
               {!user.noPassword && <Password name={name} />}
               <Action
-                {...{
-                  may: mayManage && !isNeeded,
-                  label: 'Delete',
-                  title: `Delete the user ${name}?`,
-                  look: 'danger',
-                  onDone: onChange,
-                }}
+                may={mayManage && !isNeeded}
+                label="Delete"
+                title={`Delete the user ${name}?`}
+                look="danger"
+                onDone={onChange}
                 command={wordsOf('user delete', [name])}
                 run={() => client.auth.userDelete(name).then(() => go(userHref()))}
               >
@@ -206,7 +203,12 @@ function Password({ name }: { readonly name: string }): VNode {
   const secret = { type: 'password', autocomplete: 'new-password', required: true } as const
   return (
     <Action
-      {...{ may: mayManage, label: 'Change password', confirm: 'Change', run, onOpen: clear, onDone: clear }}
+      may={mayManage}
+      label="Change password"
+      confirm="Change"
+      run={run}
+      onOpen={clear}
+      onDone={clear}
       command={wordsOf('user passwd', [name])}
     >
       <Field

@@ -202,14 +202,12 @@ function NewKey({ prefix }: { readonly prefix: string }): VNode {
   }
   return (
     <Action
-      {...{
-        may: isOpen && !session.readOnly,
-        label: 'New key',
-        confirm: 'Create',
-        look: 'primary',
-        run,
-        onOpen: begin,
-      }}
+      may={isOpen && !session.readOnly}
+      label="New key"
+      confirm="Create"
+      look="primary"
+      run={run}
+      onOpen={begin}
       {...(value === undefined ? { command: undefined } : commandFor({ key, base: undefined, value }))}
       onDone={() => go(hrefAt({ prefix: folderOf(key), key }))}
     >
@@ -225,7 +223,9 @@ function DeleteAll({ prefix, count }: { readonly prefix: string; readonly count:
   return (
     <Action
       may={prefix !== '' && !prefix.startsWith('\0') && count > 0 && may('write', { prefix: fromLatin1(prefix) })}
-      {...{ label: 'Delete all', title: 'Delete these keys?', look: 'danger' }}
+      label="Delete all"
+      title="Delete these keys?"
+      look="danger"
       command={word === undefined ? undefined : wordsOf('del', [], [`--prefix=${word}`])}
       run={() => client.store.deleteRange({ prefix: fromLatin1(prefix) })}
     >

@@ -18,8 +18,17 @@ import type { Opened } from './opened.ts'
 import { SharedText } from './shared-text.tsx'
 
 const kinds: Readonly<Record<FieldKind, string>> = {
-  ...{ text: 'text', register: 'register', entry: 'in a map', counter: 'counter', list: 'list', movableList: 'list' },
-  ...{ addWinsSet: 'set', removeWinsSet: 'set', enableWinsFlag: 'flag', disableWinsFlag: 'flag', other: 'read only' },
+  text: 'text',
+  register: 'register',
+  entry: 'in a map',
+  counter: 'counter',
+  list: 'list',
+  movableList: 'list',
+  addWinsSet: 'set',
+  removeWinsSet: 'set',
+  enableWinsFlag: 'flag',
+  disableWinsFlag: 'flag',
+  other: 'read only',
 }
 const shownLengthMax = 2000
 
@@ -65,7 +74,10 @@ function Fields({ opened, back }: { readonly opened: Opened; readonly back: stri
       <div class="row">
         {mayWrite && <AddValue opened={opened} />}
         <Action
-          {...{ may: mayWrite && isThere, label: 'Delete', title: 'Delete this document?', look: 'danger' }}
+          may={mayWrite && isThere}
+          label="Delete"
+          title="Delete this document?"
+          look="danger"
           command={wordsOf('doc delete', [doc.key])}
           run={() => client.store.deleteDoc(doc.key).then(() => go(back))}
         >
@@ -119,7 +131,10 @@ function FieldView({
         <strong>{path}</strong>
         <Badge>{kinds[field.kind]}</Badge>
         <Action
-          {...{ may: mayWrite && isEditable(field), label: 'Change', title: `Change ${path}`, onOpen: begin }}
+          may={mayWrite && isEditable(field)}
+          label="Change"
+          title={`Change ${path}`}
+          onOpen={begin}
           command={undefined}
           run={async () => opened.change((doc) => assign(doc, base, valueIn(typed)))}
         >

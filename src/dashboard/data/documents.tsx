@@ -89,7 +89,11 @@ function OpenDocument(): VNode {
   }
   return (
     <Action
-      {...{ label: 'New document', confirm: 'Begin', look: 'primary', command: undefined, run }}
+      label="New document"
+      confirm="Begin"
+      look="primary"
+      command={undefined}
+      run={run}
       may={!session.readOnly && allowedSpans(session, 'write', '').length > 0}
       onOpen={() => setName(keyText(homeOf(session)))}
       onDone={() => go(documentHref(name))}

@@ -124,7 +124,12 @@ function Delete({ name, present, onDone }: Omit<KeyProps, 'history'> & { readonl
   }
   return (
     <Action
-      {...{ may: true, label: 'Delete', title: 'Delete this key?', look: 'danger', run, onDone }}
+      may={true}
+      label="Delete"
+      title="Delete this key?"
+      look="danger"
+      run={run}
+      onDone={onDone}
       {...commandFor(change)}
       onOpen={() => setBase(present)}
     >

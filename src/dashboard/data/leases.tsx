@@ -47,7 +47,11 @@ export function Leases(): VNode {
   )
   const revoke = ({ id, keyCount, keys }: TimeToLive): VNode => (
     <Action
-      {...{ may: mayManage, label: 'Revoke', title: `Revoke lease ${id}?`, look: 'danger', onDone: again }}
+      may={mayManage}
+      label="Revoke"
+      title={`Revoke lease ${id}?`}
+      look="danger"
+      onDone={again}
       command={['nitrostate', 'lease', 'revoke', String(id)]}
       run={() => client.leases.revoke(id)}
     >

@@ -25,8 +25,12 @@ import { Filter, KeyName, Narrow } from './controls.tsx'
 import { keyOf, keyText, readablePrefixes } from './keys.ts'
 
 const titles: Readonly<Record<number, string>> = {
-  ...{ [syncKinds.lock]: 'lock', [syncKinds.rwlock]: 'read-write lock', [syncKinds.semaphore]: 'semaphore' },
-  ...{ [syncKinds.leader]: 'election', [syncKinds.doubleBarrier]: 'double barrier', [syncKinds.once]: 'job' },
+  [syncKinds.lock]: 'lock',
+  [syncKinds.rwlock]: 'read-write lock',
+  [syncKinds.semaphore]: 'semaphore',
+  [syncKinds.leader]: 'election',
+  [syncKinds.doubleBarrier]: 'double barrier',
+  [syncKinds.once]: 'job',
   [syncKinds.assign]: 'assignment',
 }
 
@@ -79,7 +83,8 @@ export function Locks(): VNode {
     { title: 'For', cell: ({ holder: first }) => first && <Age at={first.sinceMs} bare /> },
     { title: 'Waiting', kind: 'number', cell: ({ waiting }) => countText(waiting) },
     {
-      ...{ title: 'Queue', kind: 'actions' },
+      title: 'Queue',
+      kind: 'actions',
       cell: (one) => (
         <button type="button" onClick={() => setChosen(one)}>
           Queue

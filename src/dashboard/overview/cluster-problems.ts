@@ -23,9 +23,13 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
   if (statuses.length === 0 && !cluster.members.some(({ connected }) => connected)) {
     return [
       {
-        ...{ id: 'unreached', tone: 'bad', stopsAll: true, what: 'No member answers this page' },
+        id: 'unreached',
+        tone: 'bad',
+        stopsAll: true,
+        what: 'No member answers this page',
         follows: 'The servers may be down, or the gateway, or the network in between.',
-        ...{ helps: 'Ask the members from another machine.', command: statusCommand },
+        helps: 'Ask the members from another machine.',
+        command: statusCommand,
       },
     ]
   }
@@ -58,7 +62,10 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
     const away = voters.filter((one) => !isThere(one)).map(({ name }) => name)
     return [
       {
-        ...{ id: 'majority', tone: 'bad', stopsAll: true, what: 'The cluster has no majority' },
+        id: 'majority',
+        tone: 'bad',
+        stopsAll: true,
+        what: 'The cluster has no majority',
         follows:
           `${there} of ${voters.length} voters ${there === 1 ? 'is' : 'are'} there, and writes need ${there - spare}. ` +
           'Nothing is written, and reads may be old.',
@@ -71,9 +78,12 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
   if (statuses.length > 0 && leaderOf(statuses) === undefined) {
     return [
       {
-        ...{ id: 'leader', tone: 'bad', stopsAll: true, what: 'The cluster has no leader' },
+        id: 'leader',
+        tone: 'bad',
+        stopsAll: true,
+        what: 'The cluster has no leader',
         follows: 'Writes wait until one is elected, which usually takes a second.',
-        ...{ helps: 'If it lasts, the members do not reach each other: see who is connected.' },
+        helps: 'If it lasts, the members do not reach each other: see who is connected.',
         command: ['nitrostate', 'member', 'list'],
       },
     ]
@@ -82,7 +92,9 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
   if (isBft(cluster) || cluster.takeovers.length <= bounds.takeovers) return []
   return [
     {
-      ...{ id: 'takeovers', tone: 'warn', what: 'The leader keeps changing' },
+      id: 'takeovers',
+      tone: 'warn',
+      what: 'The leader keeps changing',
       follows: `It changed ${cluster.takeovers.length} times in 15 minutes, and writes wait each time.`,
       helps: 'Look for a slow disk, a busy processor or a bad link. Distant members need longer timeouts.',
     },
@@ -107,7 +119,9 @@ function absence(member: Member, spare: number): readonly Finding[] {
     spare === 0 ? 'One more loss stops writes.' : `The cluster bears ${counted(spare, 'more loss', 'more losses')}.`
   return [
     {
-      ...{ id, tone: role === 'learner' || spare > 0 ? 'warn' : 'bad', what: `${name} is away` },
+      id,
+      tone: role === 'learner' || spare > 0 ? 'warn' : 'bad',
+      what: `${name} is away`,
       follows: role === 'learner' ? 'It has no vote, so writes go on.' : spare < 0 ? 'Its vote is missing.' : losses,
       helps: `Start its server at ${address} on the same data directory.${spare < 0 ? '' : replacing}`,
     },
@@ -173,7 +187,10 @@ function together(statuses: readonly NodeStatus[]): readonly Finding[] {
   const findings: Finding[] = []
   for (const liar of new Set(statuses.flatMap(({ evidence = [] }) => evidence.map(({ member }) => member)))) {
     findings.push({
-      ...{ id: `lie/${liar}`, tone: 'bad', what: `${liar} is proven to lie`, command: ['nitrostate', 'status'] },
+      id: `lie/${liar}`,
+      tone: 'bad',
+      what: `${liar} is proven to lie`,
+      command: ['nitrostate', 'status'],
       follows: 'It has signed two votes that exclude each other. The cluster bears only so many members that do.',
       helps: 'Look at its machine and its software.',
     })
@@ -184,19 +201,20 @@ function together(statuses: readonly NodeStatus[]): readonly Finding[] {
   )
   if (differing.length > 0) {
     findings.push({
-      ...{
-        id: 'hash',
-        tone: 'bad',
-        what: `The states of ${listed(differing.map(({ name }) => name))} are not all the same`,
-      },
-      ...{ follows: 'After the same entries of the log, they answer differently.', command: ['nitrostate', 'hash'] },
+      id: 'hash',
+      tone: 'bad',
+      what: `The states of ${listed(differing.map(({ name }) => name))} are not all the same`,
+      follows: 'After the same entries of the log, they answer differently.',
+      command: ['nitrostate', 'hash'],
       helps: 'Save a snapshot of each, and replace the member that differs from the others.',
     })
   }
   const sessions = greatest(statuses, (one) => one.sessions) ?? 0
   if (sessions > bounds.sessions) {
     findings.push({
-      ...{ id: 'sessions', tone: 'warn', what: 'The sessions of clients are near their limit' },
+      id: 'sessions',
+      tone: 'warn',
+      what: 'The sessions of clients are near their limit',
       follows: `There are ${countText(sessions)}; beyond 10,000 the longest unused are evicted.`,
       helps: 'Share clients within a process, and close those that are not used.',
     })
@@ -204,7 +222,10 @@ function together(statuses: readonly NodeStatus[]): readonly Finding[] {
   const versions = [...new Set(statuses.map(({ version }) => version))].sort()
   if (versions.length > 1) {
     findings.push({
-      ...{ id: 'versions', tone: 'warn', what: 'The members run different releases', command: statusCommand },
+      id: 'versions',
+      tone: 'warn',
+      what: 'The members run different releases',
+      command: statusCommand,
       follows: `They have ${listed(versions)}. What only the newer one can do is not in force.`,
       helps: 'Finish the upgrade, one member at a time.',
     })

@@ -64,7 +64,10 @@ export function clusterAfter(before: Cluster | undefined, { at, table, statuses 
   const leader = leaderOf(now) ?? before?.leader
   const isTakenOver = before?.leader !== undefined && leader !== before.leader
   return {
-    ...{ at, members, leader, samples: [...(before?.samples ?? []), sample].slice(-samplesKept) },
+    at,
+    members,
+    leader,
+    samples: [...(before?.samples ?? []), sample].slice(-samplesKept),
     takeovers: [...(before?.takeovers ?? []).filter((one) => one > at - takeoversMs), ...(isTakenOver ? [at] : [])],
   }
 }

@@ -25,16 +25,21 @@ export function serviceProblems({ services, hosts, standsStill, now }: ServiceFa
   if (standsStill) {
     return [
       {
-        ...{ id: 'standstill', tone: 'warn', what: 'Services stand still' },
+        id: 'standstill',
+        tone: 'warn',
+        what: 'Services stand still',
         follows: `This cluster is a restored backup, which starts nothing by itself. ${waiting}`,
-        ...{ helps: 'If it is no copy for tests, let them run.', command: ['nitrostate', 'service', 'host', 'resume'] },
+        helps: 'If it is no copy for tests, let them run.',
+        command: ['nitrostate', 'service', 'host', 'resume'],
       },
     ]
   }
   if (wanted.length > 0 && hosts?.every(({ host }) => host === undefined) === true) {
     return [
       {
-        ...{ id: 'runners', tone: 'bad', what: 'No runner is there' },
+        id: 'runners',
+        tone: 'bad',
+        what: 'No runner is there',
         follows: `${waiting} What runs already may go on, but nothing is started, or started again.`,
         helps: 'Start a server with --services, or "nitrostate service runner" on the machine that is to run them.',
       },
@@ -47,12 +52,12 @@ function ofHost({ name, host, placed }: HostState): readonly Finding[] {
   if (host !== undefined || placed.length === 0) return []
   return [
     {
-      ...{ id: `host/${name}`, tone: 'warn', what: `The host ${name} is lost` },
+      id: `host/${name}`,
+      tone: 'warn',
+      what: `The host ${name} is lost`,
       follows: `It had ${counted(placed.length, 'instance')}. After 15 s, what another host has room for starts there.`,
-      ...{
-        helps: 'Start its runner again, which adopts what still runs.',
-        command: ['nitrostate', 'service', 'host', 'list'],
-      },
+      helps: 'Start its runner again, which adopts what still runs.',
+      command: ['nitrostate', 'service', 'host', 'list'],
     },
   ]
 }
@@ -67,11 +72,11 @@ function ofService({ name, ready, wanted, condition }: Service, run: ServiceStat
   const good = progress?.good ?? 0
   const tone: Finding['tone'] = ready === 0 ? 'bad' : 'warn'
   const common = {
-    ...{ id: `service/${name}`, tone, service: name },
-    ...{
-      goodRelease: good > 0 && good !== run.wanted?.release ? good : undefined,
-      command: commandIn(namespace, 'logs', name),
-    },
+    id: `service/${name}`,
+    tone,
+    service: name,
+    goodRelease: good > 0 && good !== run.wanted?.release ? good : undefined,
+    command: commandIn(namespace, 'logs', name),
   }
   const failure = progress?.revision === revision ? progress.failure : undefined
   if (failure !== undefined) {
@@ -79,7 +84,9 @@ function ofService({ name, ready, wanted, condition }: Service, run: ServiceStat
     const instead = common.goodRelease !== undefined && ready > 0 ? `Release ${good} runs in its place` : count
     return [
       {
-        ...{ ...common, at: progress?.since, follows: `${instead}. Cause: ${failure.message.replace(/\.$/, '')}.` },
+        ...common,
+        at: progress?.since,
+        follows: `${instead}. Cause: ${failure.message.replace(/\.$/, '')}.`,
         what: hasNoRoom ? `${name} found no room` : `Release ${run.wanted?.release} of ${name} failed`,
         helps: hasNoRoom ? 'Add or resume a host, or ask for less.' : 'Its log says why. Mend that, and run it again.',
         ...(hasNoRoom ? { command: ['nitrostate', 'service', 'host', 'list'] } : {}),

@@ -69,7 +69,11 @@ export interface FieldProps {
 export function Field({ label, hint, type = 'text', lines = 1, onInput, ...given }: FieldProps): VNode {
   const id = useId()
   const common = {
-    ...{ ...given, id, autocomplete: given.autocomplete ?? 'off', autocapitalize: 'off' as const, spellcheck: false },
+    ...given,
+    id,
+    autocomplete: given.autocomplete ?? 'off',
+    autocapitalize: 'off' as const,
+    spellcheck: false,
     'aria-describedby': hint === undefined ? undefined : `${id}-hint`,
     onInput: (event: Event) => onInput((event.currentTarget as HTMLInputElement).value),
   }

@@ -17,8 +17,16 @@ import { useRates } from './rates.tsx'
 import { p99Text } from './traffic.ts'
 
 const tones: Readonly<Record<Service['condition'], Tone>> = {
-  ...{ running: 'good', registered: 'good', failed: 'bad', down: 'bad', degraded: 'warn' },
-  ...{ waiting: 'plain', starting: 'plain', updating: 'plain', stopping: 'plain', stopped: 'plain' },
+  running: 'good',
+  registered: 'good',
+  failed: 'bad',
+  down: 'bad',
+  degraded: 'warn',
+  waiting: 'plain',
+  starting: 'plain',
+  updating: 'plain',
+  stopping: 'plain',
+  stopped: 'plain',
 }
 
 export function Condition({ service }: { readonly service: Service }): VNode {

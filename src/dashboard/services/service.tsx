@@ -37,7 +37,8 @@ export function OneService({ service, tab }: { readonly service: Service; readon
   ].filter((one) => typeof one === 'object')
   const current = parts.find(({ title }) => title.toLowerCase() === tab) ?? parts[0]
   const tabs = parts.map(({ title }) => ({
-    ...{ title, isCurrent: title === current?.title },
+    title,
+    isCurrent: title === current?.title,
     href: hrefOf('services', [name], { tab: title.toLowerCase() }),
   }))
   return (

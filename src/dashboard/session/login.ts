@@ -74,7 +74,12 @@ export const keepShortcut = (isOn: boolean): void =>
   tried(() => (isOn ? localStorage.removeItem(names.noShortcut) : localStorage.setItem(names.noShortcut, 'yes')))
 
 const refusals: ReadonlySet<unknown> = new Set([
-  ...['UserEmpty', 'InvalidAuthToken', 'AuthFailed', 'NoPasswordUser', 'UserNotFound', 'InviteInvalid'],
+  'UserEmpty',
+  'InvalidAuthToken',
+  'AuthFailed',
+  'NoPasswordUser',
+  'UserNotFound',
+  'InviteInvalid',
 ])
 
 /** Whether only another login helps against an error of this code. */

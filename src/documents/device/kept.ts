@@ -69,7 +69,12 @@ export class KeptPrefix implements KeptDocuments {
       {
         range: { start: fromLatin1(start), end: fromLatin1(end) },
         fromRevision: this.revision + 1,
-        ...{ puts: true, deletes: true, emits: false, previous: false, creditBytes: 1 << 20, progressMs: 0 },
+        puts: true,
+        deletes: true,
+        emits: false,
+        previous: false,
+        creditBytes: 1 << 20,
+        progressMs: 0,
       },
       {
         opened: () => undefined,

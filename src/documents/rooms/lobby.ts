@@ -55,8 +55,13 @@ export class Lobby {
   sit(name: string, seat: string, listener: SeatListener): Seat {
     this.end ??= this.line.open({ reset: () => this.reset(), frame: (bytes) => this.hear(bytes) })
     const room: Room = this.rooms.get(name) ?? {
-      ...{ name, seats: new Map(), shown: new Map(), askedMs: this.ports.clock.monotonicMs() },
-      ...{ entry: undefined, retry: undefined, refusals: 0 },
+      name,
+      seats: new Map(),
+      shown: new Map(),
+      askedMs: this.ports.clock.monotonicMs(),
+      entry: undefined,
+      retry: undefined,
+      refusals: 0,
     }
     const own = { listener, state: emptyBytes }
     this.rooms.set(name, room)

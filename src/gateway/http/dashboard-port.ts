@@ -78,15 +78,28 @@ export class DashboardPort {
     this.options = options
     this.shared = shared
     this.links = new Links({
-      ...{ ...shared, encryption, isReadOnly, onBytes },
-      ...{ watch: (socket) => traffic.watch(socket), counted: (outcome) => metrics?.linked(outcome) },
+      ...shared,
+      encryption,
+      isReadOnly,
+      onBytes,
+      watch: (socket) => traffic.watch(socket),
+      counted: (outcome) => metrics?.linked(outcome),
     })
     this.door = bareDoor({
-      ...{ ...shared, pages, isDraining: () => traffic.isDraining, codecs: forwardedCodecs, limits: defaultLimits },
-      ...{ targets: isReadOnly ? readsOnly(calls) : calls, take: calls.take },
+      ...shared,
+      pages,
+      isDraining: () => traffic.isDraining,
+      codecs: forwardedCodecs,
+      limits: defaultLimits,
+      targets: isReadOnly ? readsOnly(calls) : calls,
+      take: calls.take,
     })
     this.front = new DashboardFront({
-      ...{ pages, folder, links: this.links, door: this.door, insight: insightOf(shared) },
+      pages,
+      folder,
+      links: this.links,
+      door: this.door,
+      insight: insightOf(shared),
       runners: () =>
         (this.runners ??= import('./dashboard/runners.ts').then(
           ({ Runners }) => new Runners(shared, this.ending.signal),
@@ -121,7 +134,12 @@ export class DashboardPort {
     const { listen: address } = this.options
     const transport = wsTransport({
       // `mustBeGuarded` has decided about the address.
-      ...{ scheduler, clock, insecure: true, http: front.http, upgrade: front.upgrade, webSocket: this.door.webSocket },
+      scheduler,
+      clock,
+      insecure: true,
+      http: front.http,
+      upgrade: front.upgrade,
+      webSocket: this.door.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: linksMax + otherConnectionsMax,
       opened: (port) => void (this.port = port),

@@ -146,8 +146,11 @@ class RunningGateway implements Gateway {
     const isOurs = (name: string): boolean =>
       names.has(name) || namespaces.domains.at(name) !== undefined || certificate?.().covers(name) === true
     const pages: PageRules = {
-      ...{ allowOrigin, isBehindProxy, hosts: { has: isOurs } },
-      ...{ option: '--allow-origin', hostsOption: '--server-name' },
+      allowOrigin,
+      isBehindProxy,
+      hosts: { has: isOurs },
+      option: '--allow-origin',
+      hostsOption: '--server-name',
     }
     const paths = ownPaths({ namespaces, version, isDraining })
     const calls = new Calls({ ...ports, namespaces, traffic, metrics, isBehindProxy, callsMax: limits.connectionsMax })
@@ -158,23 +161,28 @@ class RunningGateway implements Gateway {
     this.traffic = traffic
     this.sites = new Sites({ ...ports, ...limits, namespaces, pages, host, isDraining })
     this.door = bareDoor({
-      ...{ clock, scheduler, pages, paths, isDraining },
-      ...{ targets: calls, take: calls.take, codecs: forwardedCodecs, limits: defaultLimits },
+      clock,
+      scheduler,
+      pages,
+      paths,
+      isDraining,
+      targets: calls,
+      take: calls.take,
+      codecs: forwardedCodecs,
+      limits: defaultLimits,
     })
     this.front = new Front({ clock, namespaces, pages, paths, door: this.door, sites: this.sites, traffic, metrics })
     this.shared = {
-      ...{
-        ...ports,
-        names,
-        certificate,
-        isBehindProxy,
-        linksMax: limits.linksMax,
-        namespaces,
-        calls,
-        paths,
-        traffic,
-        metrics,
-      },
+      ...ports,
+      names,
+      certificate,
+      isBehindProxy,
+      linksMax: limits.linksMax,
+      namespaces,
+      calls,
+      paths,
+      traffic,
+      metrics,
       settings: () => ({ version, namespace: namespaces.home.name, ...this.servicesPlace() }),
     }
   }
@@ -208,7 +216,11 @@ class RunningGateway implements Gateway {
       await this.dashboard.open()
     }
     const transport = wsTransport({
-      ...{ ...common, http: front.http, upgrade: front.upgrade, http2: door.http2, webSocket: door.webSocket },
+      ...common,
+      http: front.http,
+      upgrade: front.upgrade,
+      http2: door.http2,
+      webSocket: door.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: this.limits.connectionsMax,
       opened: (port) => void (this.port = port),

@@ -15,7 +15,10 @@ const errorSchema = {
   type: 'object',
   required: ['code', 'message', 'reason', 'executed'],
   properties: {
-    ...{ code: { type: 'string' }, message: { type: 'string' }, reason: { type: 'string' }, details: {} },
+    code: { type: 'string' },
+    message: { type: 'string' },
+    reason: { type: 'string' },
+    details: {},
     executed: { enum: ['no', 'maybe', 'yes'], description: 'Whether the call has run.' },
   },
 }
@@ -75,7 +78,9 @@ function contentOf(type: string, name: string): object {
 /** The fields of an input as those of a query. */
 function parametersOf({ properties, required }: JsonSchema, name: string): readonly object[] {
   return Object.entries(Object(properties) as Record<string, unknown>).map(([field, schema]) => ({
-    ...{ name: field, in: 'query', required: Array.isArray(required) && required.includes(field) },
+    name: field,
+    in: 'query',
+    required: Array.isArray(required) && required.includes(field),
     ...((Object(schema) as JsonSchema)['type'] === 'object' ? { style: 'deepObject', explode: true } : {}),
     schema: moved(schema, name),
   }))

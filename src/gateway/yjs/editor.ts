@@ -15,9 +15,16 @@ import { checkUpdate, continues } from './updates.ts'
 /** After 4400 to 4499 y-websocket does not connect again by itself. All other errors are 1013, "try again later". */
 const closeCodes: Partial<Record<ErrorCode, number>> = {
   MalformedFrame: 1007,
-  ...{ InvalidArgument: 4400, KeyTooLarge: 4400, UnsupportedFormat: 4400, ProtocolMismatch: 4400 },
-  ...{ UserEmpty: 4401, UserNotFound: 4401, InvalidAuthToken: 4401, AuthOldRevision: 4401 },
-  ...{ PermissionDenied: 4403, DocumentGone: 4410 },
+  InvalidArgument: 4400,
+  KeyTooLarge: 4400,
+  UnsupportedFormat: 4400,
+  ProtocolMismatch: 4400,
+  UserEmpty: 4401,
+  UserNotFound: 4401,
+  InvalidAuthToken: 4401,
+  AuthOldRevision: 4401,
+  PermissionDenied: 4403,
+  DocumentGone: 4410,
 }
 /** So much may wait before the socket is read no more. */
 const waitingBytesMax = 64 << 10

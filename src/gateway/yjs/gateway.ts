@@ -16,8 +16,10 @@ import { Login } from './login.ts'
 import type { House } from './room.ts'
 
 const usualLimits = {
-  ...{ connectionsMax: 10_000, documentsBytesMax: 64 << 20 },
-  ...{ messageBytesMax: 4 << 20, unsentBytesMax: 4 << 20 },
+  connectionsMax: 10_000,
+  documentsBytesMax: 64 << 20,
+  messageBytesMax: 4 << 20,
+  unsentBytesMax: 4 << 20,
 }
 const tickMs = 5_000
 
@@ -72,7 +74,12 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
     else refuse(socket, 403, `${verdict.message}\n`)
   }
   const transport = wsTransport({
-    ...{ scheduler, clock, http, upgrade, insecure: true, maxConnections: limits.connectionsMax },
+    scheduler,
+    clock,
+    http,
+    upgrade,
+    insecure: true,
+    maxConnections: limits.connectionsMax,
     encryption: certificate && encryptionOf(address, certificate),
     opened: (one) => void (port = one),
   })

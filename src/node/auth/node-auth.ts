@@ -98,7 +98,11 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     const around = { engine, machine: () => this.machine(), catchUp: () => this.catchUp(undefined) }
     this.company = tokens && new CompanyUsers({ ...around, tokens, wallMs: () => clock.wallMs() })
     this.devices = new LocalDevices({
-      ...{ secrets, random, engine, tokenTtlMs: options.tokenTtlMs, ...devices },
+      secrets,
+      random,
+      engine,
+      tokenTtlMs: options.tokenTtlMs,
+      ...devices,
       machine: () => this.machine(),
       logTime: () => this.logTime(),
       tokenOf: (user) => this.tokenOf(user),

@@ -17,10 +17,26 @@ export interface PassedPage extends Omit<Passed, 'from'> {
 
 /** Calls that change nothing, and those that log in. A call that is not listed counts as a change. */
 const readingCalls: ReadonlySet<string> = new Set([
-  ...['status', 'members', 'card', 'hash', 'watches', 'trust.status', 'trust.invites'],
-  ...['auth.status', 'auth.userGet', 'auth.userList', 'auth.roleGet', 'auth.roleList'],
-  ...['auth.who', 'auth.allows', 'auth.namespaceKey'],
-  ...['auth.authenticate', 'auth.login', 'auth.deviceChallenge', 'auth.deviceLogin', 'auth.deviceAdd'],
+  'status',
+  'members',
+  'card',
+  'hash',
+  'watches',
+  'trust.status',
+  'trust.invites',
+  'auth.status',
+  'auth.userGet',
+  'auth.userList',
+  'auth.roleGet',
+  'auth.roleList',
+  'auth.who',
+  'auth.allows',
+  'auth.namespaceKey',
+  'auth.authenticate',
+  'auth.login',
+  'auth.deviceChallenge',
+  'auth.deviceLogin',
+  'auth.deviceAdd',
 ])
 
 /** `by` is whoever passes the link on. */

@@ -99,7 +99,10 @@ export class Authority {
     const nowMs = wallMs()
     const { certificate, key } = await certificates.found(nowMs - certificateLeadMs, nowMs + authorityMs)
     const args = encodeTrustArgs({
-      ...{ epoch, certificate, key: secret.lock(key), required: wish.required },
+      epoch,
+      certificate,
+      key: secret.lock(key),
+      required: wish.required,
       seals: this.sealFor(secret, this.memberKeys()),
       signingKey: wish.permissions ? random.bytes(signingKeyBytes) : emptyBytes,
     })

@@ -57,18 +57,16 @@ export class NodeTrust {
     }
     const wallMs = (): number => clock.wallMs()
     const keeper = new TrustKeeper({
-      ...{
-        replica,
-        authority: this.authority,
-        encryption,
-        certificates,
-        scheduler,
-        files,
-        logger,
-        wallMs,
-        review: both,
-        move,
-      },
+      replica,
+      authority: this.authority,
+      encryption,
+      certificates,
+      scheduler,
+      files,
+      logger,
+      wallMs,
+      review: both,
+      move,
     })
     void keeper.run()
     if (encryption.hasPort) measureTrust({ encryption, metrics, scheduler, wallMs }, replica.stopped)

@@ -253,7 +253,11 @@ export class TrustService {
     const { replica } = this.options
     const nowMs = replica.group?.ordering.now() ?? 0
     return [...this.options.authority.machine().trust.invites.values()].map((invite) => ({
-      ...{ number: invite.number, kind: invite.kind, name: invite.name, uses: invite.uses, used: invite.takers.length },
+      number: invite.number,
+      kind: invite.kind,
+      name: invite.name,
+      uses: invite.uses,
+      used: invite.takers.length,
       state: stateOf(invite, nowMs),
     }))
   }

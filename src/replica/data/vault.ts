@@ -125,7 +125,12 @@ export class Vault {
     const { consensus, programs, flags, checkPrograms, limits, sizes } = this.options
     const { capacity, streamSizes } = sizes
     return new Machine({
-      ...{ programs, flags, limits, checkPrograms, capacity, streamSizes },
+      programs,
+      flags,
+      limits,
+      checkPrograms,
+      capacity,
+      streamSizes,
       guard: this.ports.guard,
       print: this.ports.print,
       readBlock,
@@ -225,8 +230,17 @@ export class Vault {
     // The last applied entry stays: whether the log has the same entry there as the state is checked later.
     const retain = { index: applied - 1, bytes: logRetainBytes }
     this.log = await openLog({
-      ...{ files, crypto, scheduler, clock, metrics, hooks },
-      ...{ directory, incarnation, create, segmentBytes, retain },
+      files,
+      crypto,
+      scheduler,
+      clock,
+      metrics,
+      hooks,
+      directory,
+      incarnation,
+      create,
+      segmentBytes,
+      retain,
     })
     return this.log
   }

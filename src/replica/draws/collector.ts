@@ -113,7 +113,9 @@ export class Collector {
     const { commitments, members } = shared
     const taken = [...parts].slice(0, thresholdOf(shared))
     const outcome = await this.seat.sharing.combine({
-      ...{ commitments, count: members.length, names },
+      commitments,
+      count: members.length,
+      names,
       parts: taken.map(([member, bytes]) => ({ place: members.indexOf(member) + 1, parts: bytes })),
     })
     if ('signatures' in outcome) return outcome.signatures

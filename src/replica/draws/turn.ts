@@ -60,8 +60,10 @@ export class Turn {
     const share = before && this.own.shareOf(before.round)
     if (before !== undefined && share === undefined) return undefined
     return seat.sharing.deal({
-      ...{ seed: this.keys.derive(seed, 'dealing'), share },
-      ...{ threshold: thresholdOf(round), count: round.members.length },
+      seed: this.keys.derive(seed, 'dealing'),
+      share,
+      threshold: thresholdOf(round),
+      count: round.members.length,
       context: seat.contextOf(this.number, seat.self),
     })
   }
@@ -109,7 +111,10 @@ export class Turn {
     const { before, seat } = this
     const { by, commitments, proof } = dealing
     return seat.sharing.judge({
-      ...{ commitments, proof, threshold: thresholdOf(this.round), context: seat.contextOf(this.number, by) },
+      commitments,
+      proof,
+      threshold: thresholdOf(this.round),
+      context: seat.contextOf(this.number, by),
       before: before && { commitments: before.commitments, place: before.members.indexOf(by) + 1 },
       shares: this.sharesOf(dealing, pair),
     })

@@ -85,8 +85,14 @@ export class Group implements Standing {
     this.applier.machine = machine
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
     this.ordering = order({
-      ...{ parts, ports, timing, sizes, keys: options.keys },
-      ...{ standing: this, peers: this.peers, proposals: this.proposals },
+      parts,
+      ports,
+      timing,
+      sizes,
+      keys: options.keys,
+      standing: this,
+      peers: this.peers,
+      proposals: this.proposals,
       admit: (command, owner, tag) => this.intake.admit(command, owner, tag),
       check: (command) => void this.intake.check(command),
       newestSnapshot: () => this.flusher.newestSnapshot(),
@@ -137,14 +143,21 @@ export class Group implements Standing {
       diverged: (index) => this.fail(diverged(index)),
     })
     this.draws = new MemberDraws({
-      ...{ standing: this, ports, peers: this.peers, home: options.home },
+      standing: this,
+      ports,
+      peers: this.peers,
+      home: options.home,
       submit: (command, owner) => this.intake.submit(command, owner, 0),
       barrier: (waiter) => this.barrier(waiter),
       damaged: (error) => this.fail(error),
     })
     this.modules = modulesOf(this, ports, { changed: () => this.changed(), failed: (error) => this.fail(error) })
     this.intake = new Intake({
-      ...{ standing: this, proposals: this.proposals, reads: this.reads, draws: this.draws, ports },
+      standing: this,
+      proposals: this.proposals,
+      reads: this.reads,
+      draws: this.draws,
+      ports,
       modules: this.modules,
       impossible: this.ordering.impossible,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
@@ -166,7 +179,11 @@ export class Group implements Standing {
     this.folds =
       folding &&
       new Folds({
-        ...{ standing: this, ports, folding, documents, timing: folding.timing },
+        standing: this,
+        ports,
+        folding,
+        documents,
+        timing: folding.timing,
         voters: () => this.configuration.confState.voters,
         send: (to, channel, payload) => this.peers.send(to, channel, frameKinds.fold, payload),
         propose: (method, args) => this.ordering.proposeOwn('nitro documents', method, args),

@@ -143,7 +143,11 @@ export interface Admission {
 const callTimeoutMs = 3_000
 const roundPauseMs = 500
 const permanent: ReadonlySet<string> = new Set([
-  ...['IdentityLost', 'Removed', 'WrongCluster', 'UnsupportedVersion', 'InviteInvalid'],
+  'IdentityLost',
+  'Removed',
+  'WrongCluster',
+  'UnsupportedVersion',
+  'InviteInvalid',
 ])
 
 /**

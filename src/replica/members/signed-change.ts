@@ -146,8 +146,14 @@ export function isRefusal(error: unknown): boolean {
   return (
     isNitroError(error) &&
     [
-      ...['PermissionDenied', 'MalformedFrame', 'MemberUnknown', 'MemberExists', 'InvalidArgument'],
-      ...['UnsafeMembershipChange', 'ProposalDropped', 'ProtocolMismatch'],
+      'PermissionDenied',
+      'MalformedFrame',
+      'MemberUnknown',
+      'MemberExists',
+      'InvalidArgument',
+      'UnsafeMembershipChange',
+      'ProposalDropped',
+      'ProtocolMismatch',
     ].includes(error.code)
   )
 }

@@ -34,7 +34,9 @@ export function modulesOf(
   { changed, failed }: Pick<ModulesOptions, 'failed'> & { readonly changed: () => void },
 ): MemberModules {
   return new MemberModules({
-    ...{ standing: member, ports, failed },
+    standing: member,
+    ports,
+    failed,
     members: () => member.ordering.configuration.members.map(({ id }) => id),
     now: () => member.ordering.now(),
     commands: () => member.applier.commands,

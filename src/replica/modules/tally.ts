@@ -3,7 +3,12 @@ import type { Metrics } from '../../../base/index.ts'
 
 /** Failures that are told apart. A module may make up any number of others. */
 const ownOutcomes: ReadonlySet<string> = new Set([
-  ...['BadArguments', 'OutOfFuel', 'TooDeep', 'Trap', 'OutOfBounds', 'ReadOnly'],
+  'BadArguments',
+  'OutOfFuel',
+  'TooDeep',
+  'Trap',
+  'OutOfBounds',
+  'ReadOnly',
 ])
 /** Metrics keep a label until the process ends, also that of a program that was removed. */
 const namesMax = 256

@@ -24,8 +24,17 @@ import { HeldBlocks } from './held-blocks.ts'
 import { HeldVotes } from './held-votes.ts'
 
 const kinds = {
-  ...{ messages: 0, batch: 1, wanted: 2, gone: 3, evidence: 4 },
-  ...{ change: 5, doubt: 6, proof: 7, state: 8, read: 9, past: 10 },
+  messages: 0,
+  batch: 1,
+  wanted: 2,
+  gone: 3,
+  evidence: 4,
+  change: 5,
+  doubt: 6,
+  proof: 7,
+  state: 8,
+  read: 9,
+  past: 10,
 } as const
 const wantedMax = 256
 const idBytes = 32

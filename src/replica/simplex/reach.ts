@@ -50,7 +50,9 @@ export class Reach {
   viewAt(lastIndex: number): MembershipView {
     const configuration = this.options.configuration()
     return {
-      ...{ configuration, lastIndex, selfId: this.options.selfId },
+      configuration,
+      lastIndex,
+      selfId: this.options.selfId,
       progress: () => undefined,
       connected: (id) => this.connected(id),
       keysOf: (id) => memberById(configuration, id)?.keys,

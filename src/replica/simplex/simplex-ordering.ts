@@ -85,7 +85,9 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     const { machine, position, raftId } = parts
     this.delayMs = (timing.electionTicks * timing.tickMs) / 2
     this.electorate = new Electorate(position.configuration, {
-      ...{ ...options, selfId: raftId, post: () => this.post },
+      ...options,
+      selfId: raftId,
+      post: () => this.post,
       wanted: () => {
         this.core?.contentChanged(this.nowMs())
         this.wake()
@@ -95,17 +97,29 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
     this.reach = new Reach({
-      ...{ selfId: raftId, peers, configuration: () => this.configuration, view: () => this.term },
+      selfId: raftId,
+      peers,
+      configuration: () => this.configuration,
+      view: () => this.term,
       changed: (status) => options.events.standing(status),
     })
     this.activations = new Activations({
-      ...{ standing: options.standing, peers, proposals, clock: ports.clock, check: options.check },
+      standing: options.standing,
+      peers,
+      proposals,
+      clock: ports.clock,
+      check: options.check,
     })
     this.batches = new Batches(ports.crypto, (command) => this.activations.mayOrder(command), {
-      ...{ everyMs: options.sizes.marksEveryMs, now: () => this.now() },
+      everyMs: options.sizes.marksEveryMs,
+      now: () => this.now(),
     })
     this.own = new OwnBatches({
-      ...{ selfId: raftId, proposals, clock: ports.clock, crypto: ports.crypto, random: ports.random },
+      selfId: raftId,
+      proposals,
+      clock: ports.clock,
+      crypto: ports.crypto,
+      random: ports.random,
       metrics: ports.metrics,
       readState: (context, index) => options.events.readState(context, index),
     })
@@ -115,7 +129,9 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     })
     const { batches, electorate, finalLog, own } = this
     this.committer = new Committer(position.index, {
-      ...{ batches, own, finalLog },
+      batches,
+      own,
+      finalLog,
       apply: (run) => options.events.apply(run),
       marked: (index, block) => this.states.marked(index, block),
     })
@@ -129,23 +145,36 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       needState: (index) => options.events.needState(index),
     })
     this.states = new States(options, {
-      ...{ batches, electorate: this.electorate, term: () => this.term, neededFrom: () => finalLog.neededFrom },
+      batches,
+      electorate: this.electorate,
+      term: () => this.term,
+      neededFrom: () => finalLog.neededFrom,
       tip: () => this.core?.chain.delivered,
       submit: (batch) => this.core && this.submit(this.core, [batch]),
       tell: (to, frame) => this.post.state(to, frame),
     })
     this.measures = new Measures(ports.metrics)
     this.lies = new Evidence({
-      ...{ ports, dataDir: options.dataDir, epochs: () => this.electorate.epochs },
+      ports,
+      dataDir: options.dataDir,
+      epochs: () => this.electorate.epochs,
       send: (to, proof) => this.post.evidence(to, proof),
       forged: (member) => this.cutOff(member),
     })
     const { committer, jump } = this
     this.course = new Course({
-      ...{ selfId: raftId, delayMs: this.delayMs, nowMs: () => this.nowMs(), sizes: options.sizes },
-      ...{ electorate, batches, committer, finalLog, jump },
+      selfId: raftId,
+      delayMs: this.delayMs,
+      nowMs: () => this.nowMs(),
+      sizes: options.sizes,
+      electorate,
+      batches,
+      committer,
+      finalLog,
+      jump,
       ports: {
-        ...{ ...this.signatures.ports, ...voteClock(this.logClock, ports.clock) },
+        ...this.signatures.ports,
+        ...voteClock(this.logClock, ports.clock),
         suspect: (one, other) => this.lies.suspect(one, other),
       },
       hasVotes: () => this.writer?.hasVotes === true,
@@ -153,16 +182,27 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       failed: (error) => options.events.failed(error),
     })
     this.reads = new Reads({
-      ...{ selfId: raftId, random: ports.random, epochs: () => this.electorate.epochs, sign: options.sign },
+      selfId: raftId,
+      random: ports.random,
+      epochs: () => this.electorate.epochs,
+      sign: options.sign,
       tell: (to, frame) => this.post.read(to, frame),
       reached: () => (committer.lacking === undefined ? committer.index : undefined),
       readState: (context, index) => options.events.readState(context, index),
       inLog: (context) => own.read(context),
     })
     this.inbox = new Inbox({
-      ...{ batches, electorate, jump, course: this.course, lies: this.lies },
-      ...{ questions: this.questions, reads: this.reads, signatures: this.signatures, states: this.states },
-      ...{ delayMs: this.delayMs, nowMs: () => this.nowMs() },
+      batches,
+      electorate,
+      jump,
+      course: this.course,
+      lies: this.lies,
+      questions: this.questions,
+      reads: this.reads,
+      signatures: this.signatures,
+      states: this.states,
+      delayMs: this.delayMs,
+      nowMs: () => this.nowMs(),
       cutOff: (member) => this.cutOff(member),
     })
     this.ticker = new Ticker(ports, timing.tickMs, {

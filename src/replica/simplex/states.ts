@@ -30,14 +30,19 @@ export class States extends StateSearch {
   constructor({ events, parts, peers, ports, sizes, standing, viewHere }: RaftOptions, order: StatesOrder) {
     const { batches, electorate, neededFrom, submit, tell, term, tip } = order
     super({
-      ...{ ports, isTrue: (members, index) => electorate.isTrue(members, index) },
+      ports,
+      isTrue: (members, index) => electorate.isTrue(members, index),
       connected: (id) => peers.connected(id),
       tellAll: (frame) => tell(0, frame),
       found: (minIndex) => events.needState(minIndex),
       viewAt: (index) => this.kept.viewAt(index),
     })
     this.kept = new KeptState({
-      ...{ ports, neededFrom, viewHere, everyMs: sizes.marksEveryMs ?? marksEveryMs, send: tell },
+      ports,
+      neededFrom,
+      viewHere,
+      everyMs: sizes.marksEveryMs ?? marksEveryMs,
+      send: tell,
       end: () => {
         const end = tip()
         const index = standing.machine?.appliedIndex

@@ -10,7 +10,9 @@ export function chunksOf(crypto: Crypto, position: DurablePosition, view: KvSnap
   const { configuration, index, term, revision } = position
   const head = {
     clusterId: configuration.clusterId,
-    ...{ index, term, revision },
+    index,
+    term,
+    revision,
     configuration: encodeConfiguration(configuration),
   }
   return new SnapshotSender({ crypto, view, head }).stream()

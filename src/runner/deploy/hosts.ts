@@ -42,7 +42,9 @@ export function hostsIn({
   const placed = [...placements.values()].flatMap((entry) => placedAt(entry.keyText()) ?? [])
   const names = new Set([...hosts.keys(), ...drained.keys(), ...placed.map(({ host }) => host)])
   return [...names].sort().map((name) => ({
-    ...{ name, host: valueOf(readHost, hosts.get(name)), isDrained: drained.has(name) },
+    name,
+    host: valueOf(readHost, hosts.get(name)),
+    isDrained: drained.has(name),
     placed: placed.filter(({ host }) => host === name),
   }))
 }

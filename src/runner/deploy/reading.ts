@@ -88,7 +88,11 @@ function stateOf(
   // Otherwise it is of a removed service of the same name.
   const isOwn = wanted !== undefined && (progress?.revision ?? 0) >= wanted.createRevision
   return {
-    ...{ namespace, name, instances, wanted: valueOf(readWanted, wanted), revision: wanted?.modRevision ?? 0 },
+    namespace,
+    name,
+    instances,
+    wanted: valueOf(readWanted, wanted),
+    revision: wanted?.modRevision ?? 0,
     progress: isOwn ? progress : undefined,
   }
 }

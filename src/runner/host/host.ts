@@ -72,7 +72,8 @@ class OneHost implements RunningHost {
     this.ports = options
     this.placements = new Placements(options, () => this.settle())
     this.presence = new Presence(options, {
-      ...{ name, host },
+      name,
+      host,
       named: (isOurs) => {
         this.isNamed = isOurs
         this.settle()
@@ -80,7 +81,9 @@ class OneHost implements RunningHost {
       },
     })
     this.around = {
-      ...{ ports: options, registry: new Registry(options), apps },
+      ports: options,
+      registry: new Registry(options),
+      apps,
       mayStart: () =>
         this.isNamed === true && this.placements.mayStart && this.placements.all !== undefined && !this.isTidying,
       freePort: () => machine.probes.freePort(new Set([...this.instances.values()].map(({ port }) => port))),

@@ -323,8 +323,16 @@ export class Instance {
     const { report: before, group, restarts, last, lines } = this
     const since = at ?? (before?.state === state ? before.since : this.around.ports.clock.wallMs())
     this.report = {
-      ...{ state, since, release: this.placed.release, placedAt: this.placedAt, pid: group?.pid ?? 0, address },
-      ...{ restarts, adopted: group?.isAdopted ?? false, last, lines },
+      state,
+      since,
+      release: this.placed.release,
+      placedAt: this.placedAt,
+      pid: group?.pid ?? 0,
+      address,
+      restarts,
+      adopted: group?.isAdopted ?? false,
+      last,
+      lines,
     }
     this.around.report(this.place, this.report)
   }

@@ -43,8 +43,13 @@ export interface Launch {
 export function launch({ machine }: HostPorts, what: Launch): Promise<Started> {
   const { place, placed, release, prepared, apps, port, startId } = what
   const environment = environmentOf({
-    ...{ own: machine.environment, prepared: prepared.environment, kind: release.kind, memoryMb: placed.memoryMb },
-    ...{ apps, port, tag: tagOf(machine.id, place, startId) },
+    own: machine.environment,
+    prepared: prepared.environment,
+    kind: release.kind,
+    memoryMb: placed.memoryMb,
+    apps,
+    port,
+    tag: tagOf(machine.id, place, startId),
   })
   const lock = placed.single ? singleLock(place) : undefined
   const { command, directory } = prepared

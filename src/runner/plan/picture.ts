@@ -113,8 +113,13 @@ export class Picture {
     const { instance, host } = place
     const id = `${instance}/${host}`
     const known = instances.get(id) ?? {
-      ...{ instance, host, placed: undefined, revision: 0, report: undefined },
-      ...{ sinceMs: nowMs, startedMs: undefined },
+      instance,
+      host,
+      placed: undefined,
+      revision: 0,
+      report: undefined,
+      sinceMs: nowMs,
+      startedMs: undefined,
     }
     edit(known)
     const { placed, report } = known

@@ -137,7 +137,9 @@ function approach(service: KnownService, facts: CourseFacts): Course {
   const wasShort = service.progress?.failure?.code === 'NoRoom'
   const isTold = wasShort || !(hosts.isAnyAway || isEnding)
   return {
-    ...{ remove: moves.remove, add, failure: moves.noRoom !== undefined && isTold ? noRoom(moves.noRoom) : undefined },
+    remove: moves.remove,
+    add,
+    failure: moves.noRoom !== undefined && isTold ? noRoom(moves.noRoom) : undefined,
     isThrough: isSound && current.length > 0,
     isSettled: isSound && !isEnding && !isShort,
   }

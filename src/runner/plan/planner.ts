@@ -75,8 +75,10 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
   const picture = new Picture(host, clock.monotonicMs())
   const { store } = client
   const following = new Following(picture, {
-    ...{ store, clock },
-    ...{ onChange: () => changes.ring(), onError: (error) => term.abort(error) },
+    store,
+    clock,
+    onChange: () => changes.ring(),
+    onError: (error) => term.abort(error),
   })
   const pen = { store, leader, signal, wrote: following.wrote.bind(following) }
   try {

@@ -12,7 +12,8 @@ export function failureOf(member: Member, isNew: boolean, waits: Waits): Failure
   const { state, seat, placed, report, startedMs } = member
   if (state === 'ready' || seat.presence !== 'present') return undefined
   const failed = (code: Failure['code'], what: string): Failure => ({
-    ...{ code, message: `release ${placed.release} ${what}` },
+    code,
+    message: `release ${placed.release} ${what}`,
     lines: lastOf(state === undefined ? [] : (report?.lines ?? [])),
   })
   const where = `on ${seat.name}`

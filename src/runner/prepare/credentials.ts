@@ -35,8 +35,10 @@ export class Credentials {
     const endpoints = this.endpoints.join(',')
     return {
       ...(await this.filledIn(preparation, identity)),
-      ...{ NITROSTATE_APP_NAME: name, NITROSTATE_APP_NAMESPACE: namespace },
-      ...{ NITROSTATE_APP_ENDPOINTS: endpoints, NITROSTATE_ENDPOINTS: endpoints },
+      NITROSTATE_APP_NAME: name,
+      NITROSTATE_APP_NAMESPACE: namespace,
+      NITROSTATE_APP_ENDPOINTS: endpoints,
+      NITROSTATE_ENDPOINTS: endpoints,
       ...(identity === undefined ? {} : { NITROSTATE_APP_IDENTITY: identity, NITROSTATE_IDENTITY: identity }),
     }
   }

@@ -61,7 +61,10 @@ async function folderCode(directory: string): Promise<Code> {
   if (files === 0) throw new NitroError('InvalidArgument', `the folder ${directory} has no files to run`)
   const packed = await pack(listing)
   return {
-    ...{ source: { folder: packed.hash }, packed, directory, close: () => Promise.resolve() },
+    source: { folder: packed.hash },
+    packed,
+    directory,
+    close: () => Promise.resolve(),
     summary: `${files} ${files === 1 ? 'file' : 'files'}, ${sizeText(packed.bytes.length)}`,
     name: await nameIn(directory, basename(resolve(directory))),
   }

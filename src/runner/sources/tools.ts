@@ -37,12 +37,18 @@ export function searchPath(...first: readonly string[]): string {
 function environment(): NodeJS.ProcessEnv {
   return {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => passed.test(name))),
-    ...{ PATH: searchPath(), CI: '1', NO_COLOR: '1' },
+    PATH: searchPath(),
+    CI: '1',
+    NO_COLOR: '1',
     // Other protocols of git run commands.
-    ...{ GIT_TERMINAL_PROMPT: '0', GIT_ALLOW_PROTOCOL: 'https:http:ssh:git:file' },
-    ...{ npm_config_audit: 'false', npm_config_fund: 'false', npm_config_update_notifier: 'false' },
+    GIT_TERMINAL_PROMPT: '0',
+    GIT_ALLOW_PROTOCOL: 'https:http:ssh:git:file',
+    npm_config_audit: 'false',
+    npm_config_fund: 'false',
+    npm_config_update_notifier: 'false',
     // By default npm is silent for more than a minute about a registry that is away.
-    ...{ npm_config_fetch_retry_mintimeout: '1000', npm_config_fetch_retry_maxtimeout: '5000' },
+    npm_config_fetch_retry_mintimeout: '1000',
+    npm_config_fetch_retry_maxtimeout: '5000',
   }
 }
 

@@ -71,12 +71,21 @@ function reader<T>(what: string, shape: Readonly<Record<keyof T, Check>>): (byte
 }
 
 export const readWanted = reader<Wanted>('what is wanted', {
-  ...{ release: count, running: truth, single: truth, on: byName, memoryMb: count, domain: optional(text) },
+  release: count,
+  running: truth,
+  single: truth,
+  on: byName,
+  memoryMb: count,
+  domain: optional(text),
   instances: either(oneOf('each host'), (value) => count(value) && (value as number) <= runLimits.instancesMax),
 })
 
 export const readRelease = reader<Release>('the release', {
-  ...{ kind: oneOf('app', 'port', 'worker'), env: byName, health: optional(like(/^\/\S*$/)), by: text, at: time },
+  kind: oneOf('app', 'port', 'worker'),
+  env: byName,
+  health: optional(like(/^\/\S*$/)),
+  by: text,
+  at: time,
   command: optional((value) => Array.isArray(value) && value.length > 0 && value.every(text)),
   source: either(
     shaped({ folder: like(/^[\da-f]{64}$/) }),
@@ -97,14 +106,22 @@ export const readPlaced = reader<Placed>('the placement', { release: count, sing
 
 export const readReport = reader<Report>('the report', {
   state: oneOf('installing', 'unbuilt', 'waiting', 'starting', 'ready', 'crashing', 'ending'),
-  ...{ since: time, release: count, pid: count, address: text, restarts: count, adopted: truth },
+  since: time,
+  release: count,
+  pid: count,
+  address: text,
+  restarts: count,
+  adopted: truth,
   last: optional(shaped({ code: either(oneOf(null), Number.isInteger), signal: either(oneOf(null), text), at: time })),
   lines: optional(texts),
   placedAt: optional(time),
 })
 
 export const readProgress = reader<Progress>('the progress', {
-  ...{ revision: count, state: oneOf('moving', 'done', 'failed'), good: count, since: time },
+  revision: count,
+  state: oneOf('moving', 'done', 'failed'),
+  good: count,
+  since: time,
   goodAs: optional(shaped({ single: truth, memoryMb: count })),
   failure: optional(shaped({ code: oneOf('BuildFailed', 'ReleaseFailed', 'NoRoom'), message: text, lines: texts })),
 })

@@ -36,7 +36,10 @@ export function underLock(
   const flag = (name: string, value: string | undefined): readonly string[] => (value ? [`--${name}=${value}`] : [])
   return {
     command: [
-      ...[...nitrostate, 'lock', lock, ...flag('label', `${place.host}, instance ${place.instance}`)],
+      ...nitrostate,
+      'lock',
+      lock,
+      ...flag('label', `${place.host}, instance ${place.instance}`),
       ...flag('endpoints', environment['NITROSTATE_APP_ENDPOINTS']),
       ...flag('identity', environment['NITROSTATE_APP_IDENTITY']),
       '--',

@@ -26,8 +26,11 @@ export interface LogLimits {
 }
 
 export const logLimits: LogLimits = {
-  ...{ fileBytesMax: 10 << 20, filesMax: 5, lineBytesMax: 16 << 10 },
-  ...{ blockBytes: 32 << 10, punchBytes: 1 << 20 },
+  fileBytesMax: 10 << 20,
+  filesMax: 5,
+  lineBytesMax: 16 << 10,
+  blockBytes: 32 << 10,
+  punchBytes: 1 << 20,
 }
 
 export const newline = 0x0a

@@ -67,7 +67,12 @@ function open({ directory, nitrostate, clock, scheduler, logger }: MachineOption
   // Services get the Node of their runner.
   const path = [dirname(process.execPath), process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter)
   return {
-    ...{ id, formerId, directory, processes, records: fileRecords(layout, logger), probes: systemProbes() },
+    id,
+    formerId,
+    directory,
+    processes,
+    records: fileRecords(layout, logger),
+    probes: systemProbes(),
     environment: { ...process.env, HOME: layout.home, PATH: path },
     node: process.versions.node,
     memoryMb: Math.floor(Math.min(totalmem(), process.constrainedMemory() || Infinity) / (1 << 20)),

@@ -53,7 +53,11 @@ function procRow(pid: number): ProcessRow | undefined {
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const field = (number: number): string => fields[number - 3] ?? ''
   return {
-    ...{ pid, parent: Number(field(4)), group: Number(field(5)), isZombie: /^[ZX]/.test(field(3)), start: field(22) },
+    pid,
+    parent: Number(field(4)),
+    group: Number(field(5)),
+    isZombie: /^[ZX]/.test(field(3)),
+    start: field(22),
     cpuMs: (Number(field(14)) + Number(field(15))) * tickMs,
     // Without the pages of files, such as Node itself, which all processes share and the system can take back.
     memoryMb() {
@@ -68,7 +72,8 @@ function procTable(): ProcessTable {
   const variable = new RegExp(`(?:^|\0)${tagVariable}=([^\0]*)`)
   return {
     boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
-    ...{ row: procRow, rows },
+    row: procRow,
+    rows,
     hasChild(pid) {
       // Kernels can be built without this file.
       const children = procFile(pid, `task/${pid}/children`)
@@ -96,7 +101,10 @@ function psRow(line: string): ProcessRow {
   // [[DAYS-]HOURS:]MINUTES:SECONDS
   const [seconds = 0, minutes = 0, hours = 0, days = 0] = time.split(/[-:]/).map(Number).reverse()
   return {
-    ...{ pid: Number(pid), parent: Number(parent), group: Number(group), isZombie: state.startsWith('Z') },
+    pid: Number(pid),
+    parent: Number(parent),
+    group: Number(group),
+    isZombie: state.startsWith('Z'),
     start: start.join(' '),
     cpuMs: Math.round(1000 * (seconds + 60 * (minutes + 60 * (hours + 24 * days)))),
     memoryMb: () => Number(kb) / 1024,
@@ -108,7 +116,8 @@ export function psTable(): ProcessTable {
   const rows = (): readonly ProcessRow[] => ps('-A', ...psColumns).map(psRow)
   const variable = new RegExp(`^\\s*(\\d+) .* ${tagVariable}=(\\S+)`)
   return {
-    ...{ boot: '', rows },
+    boot: '',
+    rows,
     row: (pid) => ps('-p', String(pid), ...psColumns).map(psRow)[0],
     hasChild: (pid) => rows().some(({ parent }) => parent === pid),
     tagged: () =>

@@ -72,7 +72,11 @@ class AppCalls implements Calling, TermedCalls {
       source,
     })
     this.ports = {
-      ...{ clock, logger, metrics, aborts: new Aborts(), draws: new Draws(random) },
+      clock,
+      logger,
+      metrics,
+      aborts: new Aborts(),
+      draws: new Draws(random),
       timeoutMs: checkTimeout(options.timeoutMs),
       deadlines: new Deadlines(clock, scheduler),
       notFound: (service) => this.notFound(service),
@@ -247,10 +251,15 @@ class AppCalls implements Calling, TermedCalls {
       tell: (callee, queue) =>
         attemptOnce(ports, callee, {
           head: {
-            ...{ service, endpoint, codec: codec.name, idempotencyKey: undefined },
+            service,
+            endpoint,
+            codec: codec.name,
+            idempotencyKey: undefined,
             headers: new Map(headers).set(queueHeader, queue),
           },
-          ...{ input, deadlineMs, signals },
+          input,
+          deadlineMs,
+          signals,
           read: (answer) => decodeAnswer(codec, answer, route) as Delivery,
         }),
     })

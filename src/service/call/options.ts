@@ -3,8 +3,17 @@ import { NitroError } from '../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 
 const names: Readonly<Record<keyof CallOptions, true>> = {
-  ...{ signal: true, timeoutMs: true, headers: true, contentType: true, idempotent: true, idempotencyKey: true },
-  ...{ wait: true, detached: true, address: true, where: true, balance: true },
+  signal: true,
+  timeoutMs: true,
+  headers: true,
+  contentType: true,
+  idempotent: true,
+  idempotencyKey: true,
+  wait: true,
+  detached: true,
+  address: true,
+  where: true,
+  balance: true,
 }
 
 /** Throws `InvalidArgument`. */

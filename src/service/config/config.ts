@@ -92,7 +92,8 @@ class FollowedConfig<T> implements Config<T> {
   async begin(): Promise<void> {
     const { schema, sources = this.ports.usual() } = this.options
     const ports = {
-      ...{ ...this.ports, signal: this.stop.signal },
+      ...this.ports,
+      signal: this.stop.signal,
       schema: schema === undefined ? {} : jsonSchemaOf(schema, 'input'),
     }
     await Promise.all(sources.map((source, at) => source.follow((...given) => this.take(at, ...given), ports)))

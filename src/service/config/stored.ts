@@ -27,7 +27,8 @@ export function stored(prefix: string): ConfigSource {
       const what = `the keys of ${start}`
       return followKeys(
         {
-          ...{ prefix: start, what },
+          prefix: start,
+          what,
           take(entries) {
             const values = [...entries].flatMap(([key, { value }]) => {
               const path = key.slice(start.length).split('/')

@@ -51,7 +51,9 @@ export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]):
         .flat()
         .filter((one) => typeof one === 'string'),
     ),
-    ...{ choices, names, usual: each('default')[0] },
+    choices,
+    names,
+    usual: each('default')[0],
     description: each('description').find((one) => typeof one === 'string'),
     // Of alternatives, only what all of them need.
     required: new Set(

@@ -36,7 +36,11 @@ class ClusterSource implements Source {
 
   follow(service: string, changed: () => void): FollowedService {
     const followed = new FollowedService({
-      ...{ ...this.ports, store: this.state.store, vitality: this.vitality, service, changed },
+      ...this.ports,
+      store: this.state.store,
+      vitality: this.vitality,
+      service,
+      changed,
       ended: () => {
         this.followed.delete(followed)
         if (this.followed.size === 0) this.vitality.stop()

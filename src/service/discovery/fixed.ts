@@ -31,7 +31,9 @@ export function fixed(services: Readonly<Record<string, readonly string[]>>): Di
 export function listed(instancesOf: (service: string) => readonly Instance[], names: readonly string[] = []): Source {
   const now = (service: string): Instances => ({
     instances: instancesOf(service),
-    ...{ revision: 0, state: 'live', ageMs: 0 },
+    revision: 0,
+    state: 'live',
+    ageMs: 0,
   })
   return {
     follow: (service) => ({ now: now(service), first: Promise.resolve(), close: () => undefined }),

@@ -31,13 +31,11 @@ export function answerHttp(
   const forwarder = new Forwarder(app)
   const door = httpDoor({
     ...pages,
-    ...{
-      codecs: forwardedCodecs,
-      clock: systemClock,
-      scheduler: systemScheduler,
-      isDraining: () => false,
-      home: () => ({}),
-    },
+    codecs: forwardedCodecs,
+    clock: systemClock,
+    scheduler: systemScheduler,
+    isDraining: () => false,
+    home: () => ({}),
     limits: { callsMax: 1_000, messageBytesMax: 4 << 20, creditBytes: 256 << 10, ...limits },
     directory: {
       keptMs,

@@ -89,7 +89,11 @@ export function bareDoor(options: BareDoorOptions): HttpDoor {
   const requests = new Requests({ pages, calls, paths })
   const rpc = new GrpcCalls({ ...options, judge: (headers) => refuseForeign(pages, headers) })
   const server = new GrpcServer({
-    ...{ clock, scheduler, headOf: rpc.headOf, take: rpc.take, messageBytesMax: limits.messageBytesMax },
+    clock,
+    scheduler,
+    headOf: rpc.headOf,
+    take: rpc.take,
+    messageBytesMax: limits.messageBytesMax,
     limits: { streamUnsentBytes: limits.creditBytes },
     other: (stream, peer) => {
       const exchange = new Http2Exchange(stream, peer, scheduler)

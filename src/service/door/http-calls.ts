@@ -250,7 +250,10 @@ export class HttpCalls {
         throw new NitroError('Timeout', 'the deadline passed before the message was whole', { executed: 'no' })
     }
     const head = {
-      ...{ service, endpoint, codec: codec.name, headers: exchange.metadata() },
+      service,
+      endpoint,
+      codec: codec.name,
+      headers: exchange.metadata(),
       timeoutMs,
       idempotencyKey: idempotencyKeyOf(exchange.header('idempotency-key')),
     }

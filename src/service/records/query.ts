@@ -58,7 +58,11 @@ export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: re
   if (limit !== Infinity && !(Number.isInteger(limit) && limit >= 0))
     throw wrongOption('limit', limit, 'a whole number')
   return {
-    ...{ where: new Map(Object.entries(where)), order, reverse, prefix: bytesOf(prefix, 'prefix'), limit },
+    where: new Map(Object.entries(where)),
+    order,
+    reverse,
+    prefix: bytesOf(prefix, 'prefix'),
+    limit,
     after: after === undefined ? undefined : positionAt(after, order),
   }
 }

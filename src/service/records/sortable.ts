@@ -7,8 +7,17 @@ import { isDate } from '../codecs/dates.ts'
 
 /** In their order. These bytes are stored. */
 const kinds = {
-  ...{ missing: '\x01', null: '\x02', false: '\x03', true: '\x04', number: '\x05', negative: '\x06', bigint: '\x07' },
-  ...{ date: '\x08', text: '\x09', bytes: '\x0a', other: '\x0b' },
+  missing: '\x01',
+  null: '\x02',
+  false: '\x03',
+  true: '\x04',
+  number: '\x05',
+  negative: '\x06',
+  bigint: '\x07',
+  date: '\x08',
+  text: '\x09',
+  bytes: '\x0a',
+  other: '\x0b',
 } as const
 
 /** Of longer values, an index keeps this many bytes. */

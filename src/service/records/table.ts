@@ -82,7 +82,10 @@ export class Table {
       const after = decided && { ...decided, indexed: layout.fields.length }
       const [old, keys] = [entriesOf(id, before, layout), entriesOf(id, after, layout)]
       const isDone = await store.change({
-        ...{ id, stamp: row?.stamp, layout: layout.stamp, bytes: after && encodeContent(after) },
+        id,
+        stamp: row?.stamp,
+        layout: layout.stamp,
+        bytes: after && encodeContent(after),
         added: keys.filter((key) => !old.includes(key)),
         removed: old.filter((key) => !keys.includes(key)),
       })

@@ -117,7 +117,9 @@ class AskedRights implements ClusterRights {
       const { certificate, token, onBehalfOf, isOwn } = shown
       const matter = {
         shown: { certificate, token, onBehalfOf, isOwn },
-        ...{ own, key: keyOf(namespace, service, endpoint), name: `${namespace}/${service}/${endpoint}` },
+        own,
+        key: keyOf(namespace, service, endpoint),
+        name: `${namespace}/${service}/${endpoint}`,
       }
       // Whoever invents logins must not fill the memory with them.
       let isKept = false

@@ -140,8 +140,14 @@ function newRoute(service: string, endpoint: string, contract: Endpoint, handler
     return isMany(given) ? { schema: given.many, isMany: true, place } : { schema: given, isMany: false, place }
   }
   return {
-    ...{ service, endpoint, input: side('input'), output: side('output'), contract, handler },
-    ...{ isDescribing: false, isQueued: false },
+    service,
+    endpoint,
+    input: side('input'),
+    output: side('output'),
+    contract,
+    handler,
+    isDescribing: false,
+    isQueued: false,
   }
 }
 

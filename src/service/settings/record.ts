@@ -61,7 +61,8 @@ export function decodeState(bytes: Uint8Array): State {
 export function decodeChange(bytes: Uint8Array): Change {
   const fields = decode(bytes)
   return {
-    ...{ version: fields.count('version'), atMs: fields.count('atMs') },
+    version: fields.count('version'),
+    atMs: fields.count('atMs'),
     added: fields.list('added', pathOf),
     removed: fields.list('removed', leafOf),
   }

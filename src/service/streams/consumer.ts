@@ -171,12 +171,22 @@ export class GroupConsumer implements Consumer {
     const pageBytes = Math.min(256 * 1024, Math.ceil(aheadBytes / partitions))
     const resource = `streams/${facts.name}/${facts.group}/${number}/`
     const work: Work = {
-      ...{ ...facts, owner: this, persistence, places, state, stream, number, pageBytes, startOver },
+      ...facts,
+      owner: this,
+      persistence,
+      places,
+      state,
+      stream,
+      number,
+      pageBytes,
+      startOver,
       barrierOf: (partition) => state.sync.barrier(`${resource}${partition}`, { namespace }),
     }
     const assignment = state.sync.assign(
       {
-        ...{ namespace, group: resource, ttl: facts.ttlMs },
+        namespace,
+        group: resource,
+        ttl: facts.ttlMs,
         items: Array.from({ length: partitions }, (_, at) => String(at)),
         grace: Math.min(timerMsMax, facts.drainMs + partingMs),
         onError: (error) => (isNitroError(error, 'Closed') ? broken(error) : persistence.tell(error)),

@@ -79,7 +79,13 @@ export class Partition {
     this.owned = owned
     this.place = { partition, guard, next: 0, attempts: 0, lost }
     this.tenure = {
-      ...{ owner, name, clock, store: state.store, guard, signal: this.over.signal, deadlineMs: Infinity },
+      owner,
+      name,
+      clock,
+      store: state.store,
+      guard,
+      signal: this.over.signal,
+      deadlineMs: Infinity,
       behind: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }], { number }),
     }
   }

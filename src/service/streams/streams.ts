@@ -163,7 +163,12 @@ export class Streams {
     const terms = readConsumeOptions(options)
     if (this.drainedMs !== undefined) throw closed()
     const consumer = new GroupConsumer({
-      ...{ ...this.options, ...stream, ...terms, group, handler, turns: this.turns },
+      ...this.options,
+      ...stream,
+      ...terms,
+      group,
+      handler,
+      turns: this.turns,
       alone: (attempt) => this.alone(attempt),
       lagged: () => this.measureLag(),
     })

@@ -232,7 +232,15 @@ export async function recover(
   const unsure = { at: unsureAt, bytes: content.slice(unsureAt, position) }
   return {
     unsure,
-    ...{ hardState, window, chain, number, closed: places, active, tornEnd, facts, obsolete },
+    hardState,
+    window,
+    chain,
+    number,
+    closed: places,
+    active,
+    tornEnd,
+    facts,
+    obsolete,
     witnessSequence: witness.sequence,
   }
 }

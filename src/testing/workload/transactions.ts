@@ -53,7 +53,11 @@ export const transactionOperation: WorkloadOperation = {
     const found = succeeded && removed !== undefined && (results.at(-2) as { readonly deleted: number }).deleted > 0
     if (found) changes.push({ type: 'delete', key: removed })
     turn.world.tell({
-      ...{ kind: 'write', client: turn.client.name, known, revision, changes },
+      kind: 'write',
+      client: turn.client.name,
+      known,
+      revision,
+      changes,
       condition: [{ key: looked, mod }],
       succeeded,
       before: [{ key: looked, value: textOf(results[0]) }],

@@ -152,7 +152,12 @@ export class Watcher {
     const { prev = false, filter } = wanted
     const through = (): number => this.through
     const record: WatchRecord = {
-      ...{ name, matches, filter, prev, from, batches },
+      name,
+      matches,
+      filter,
+      prev,
+      from,
+      batches,
       get until() {
         return through()
       },
@@ -165,14 +170,18 @@ export class Watcher {
 export function seenBatch({ revision, events }: Pick<WatchBatch, 'revision' | 'events'>): SeenBatch {
   const record = (entry: Entry | undefined): SeenRecord | undefined =>
     entry && {
-      ...{ value: text(entry.value), createRevision: entry.createRevision },
-      ...{ modRevision: entry.modRevision, version: entry.version },
+      value: text(entry.value),
+      createRevision: entry.createRevision,
+      modRevision: entry.modRevision,
+      version: entry.version,
     }
   return {
     revision,
     events: events.map((event) => ({
-      ...{ type: event.type, key: event.keyText() },
-      ...{ entry: record(event.entry), previous: record(event.previous) },
+      type: event.type,
+      key: event.keyText(),
+      entry: record(event.entry),
+      previous: record(event.previous),
     })),
   }
 }

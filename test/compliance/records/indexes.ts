@@ -41,7 +41,9 @@ function meddled({ place }: RecordScene, before: (change: Change) => unknown): R
     table(namespace, name) {
       const table = place.store.table(namespace, name)
       return {
-        ...{ read: (id) => table.read(id), rows: (span) => table.rows(span), entries: (span) => table.entries(span) },
+        read: (id) => table.read(id),
+        rows: (span) => table.rows(span),
+        entries: (span) => table.entries(span),
         change: async (change) => (await before(change), table.change(change)),
       }
     },

@@ -83,7 +83,9 @@ export class RecordScene {
 
 function tablesOn(store: RecordStore, { namespace, ...ports }: AppParts): RecordsApp {
   return new Tables({
-    ...{ ...ports, random: systemRandom, place: () => Promise.resolve({ store, namespace }) },
+    ...ports,
+    random: systemRandom,
+    place: () => Promise.resolve({ store, namespace }),
     capacities: { pageRows: 3, sortedRows: 4, sortedBytes: 1 << 20 },
   })
 }

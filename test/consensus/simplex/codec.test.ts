@@ -13,7 +13,13 @@ const certificateOf = (kind: VoteKind): Certificate => {
   return { kind, epoch: 2, view: 5, hash: kind === 'nullify' ? '' : hash, votes }
 }
 const block: Block = {
-  ...{ epoch: 2, view: 6, parentView: 5, parentHash: hash, index: 9, logTime: 3, wallTime: 4 },
+  epoch: 2,
+  view: 6,
+  parentView: 5,
+  parentHash: hash,
+  index: 9,
+  logTime: 3,
+  wallTime: 4,
   batches: [hash, hash],
   change: new Uint8Array([1, 2]),
 }

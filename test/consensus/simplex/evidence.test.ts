@@ -27,7 +27,10 @@ function memberOf(self: number, batches: readonly string[], notes: readonly Note
   const signature = new Uint8Array(64)
   const core = new Simplex(
     {
-      ...{ self, members, base, delayMs },
+      self,
+      members,
+      base,
+      delayMs,
       ports: {
         hashOf: (block: Block) => sha256(encodeBlock(block)),
         sign: () => signature,

@@ -27,8 +27,11 @@ function proposalOf(view: number, proof = [certificateOf('notarize', view - 1)])
 function member() {
   const base = { epoch: 0, view: 1, hash: '1', nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }
   const ports = {
-    ...{ hashOf: ({ view }: Block) => `${view}`, verify: () => true, sign: () => new Uint8Array(64) },
-    ...{ times: () => ({ clock: 0, wall: 0 }), middle: () => undefined },
+    hashOf: ({ view }: Block) => `${view}`,
+    verify: () => true,
+    sign: () => new Uint8Array(64),
+    times: () => ({ clock: 0, wall: 0 }),
+    middle: () => undefined,
   }
   const content = {
     ordered: () => undefined,

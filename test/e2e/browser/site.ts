@@ -12,8 +12,14 @@ import type { Findings } from './page.ts'
 export async function bundled(page: string): Promise<ReadonlyMap<string, string>> {
   const { outputFiles } = await build({
     entryPoints: [join(root, page)],
-    ...{ bundle: true, write: false, splitting: true, format: 'esm', platform: 'browser', target: 'es2022' },
-    ...{ tsconfigRaw: {}, outdir: 'site' },
+    bundle: true,
+    write: false,
+    splitting: true,
+    format: 'esm',
+    platform: 'browser',
+    target: 'es2022',
+    tsconfigRaw: {},
+    outdir: 'site',
   })
   return new Map(outputFiles.map((file) => [basename(file.path), file.text]))
 }

@@ -24,7 +24,8 @@ export async function closedLinks(report: Report, stage: Stage): Promise<void> {
   const port = await dashboardOn(commands, ['--invite', invite, '--cert-file', certFile, '--dashboard-read-only'])
   const known = new X509Certificate(certificate).raw
   const encryption: Encryption = {
-    ...{ accepts: () => 'never', dials: () => 'never' },
+    accepts: () => 'never',
+    dials: () => 'never',
     judge: ({ certificates: [shown] }) =>
       shown !== undefined && equalBytes(shown, known) ? undefined : new NitroError('CertificateInvalid', 'another one'),
   }

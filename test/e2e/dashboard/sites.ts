@@ -87,7 +87,11 @@ async function siteOf(
     why: () => serving.tail(),
   })
   return {
-    ...{ url, servicesUrl: `http://127.0.0.1:${ports.services}`, cluster, client, commands },
+    url,
+    servicesUrl: `http://127.0.0.1:${ports.services}`,
+    cluster,
+    client,
+    commands,
     async close() {
       await serving.stop()
       // Without a majority nothing can be tidied up in the cluster, and nothing needs to be.

@@ -88,7 +88,9 @@ export class Day implements Desk {
       PATH: this.path('global'),
       NITROSTATE_ENDPOINTS: this.places.nowhere,
       // npx must never fetch a package of this name.
-      ...{ npm_config_yes: 'false', npm_config_audit: 'false', npm_config_fund: 'false' },
+      npm_config_yes: 'false',
+      npm_config_audit: 'false',
+      npm_config_fund: 'false',
       ...variables,
     })
     this.terminals.push(terminal)

@@ -31,7 +31,9 @@ export class Command {
   constructor(line: Line, script: string, { folder, environment }: Terminal, transcript: string) {
     this.line = line
     const child = spawn('bash', ['-c', `exec 2>&1; ${script}`], {
-      ...{ cwd: folder, env: environment, detached: true },
+      cwd: folder,
+      env: environment,
+      detached: true,
       stdio: ['ignore', 'pipe', 'ignore', 'pipe'],
     })
     this.pid = child.pid ?? Number.NaN

@@ -52,10 +52,15 @@ const get = joined(
   range,
   order,
   some({
-    ...{ limit: fc.constantFrom(1, 2, 3, 5, 100), revision, serializable: fc.boolean() },
-    ...{ keys_only: fc.boolean(), count_only: fc.boolean() },
-    ...{ min_mod_revision: revision, max_mod_revision: revision },
-    ...{ min_create_revision: revision, max_create_revision: revision },
+    limit: fc.constantFrom(1, 2, 3, 5, 100),
+    revision,
+    serializable: fc.boolean(),
+    keys_only: fc.boolean(),
+    count_only: fc.boolean(),
+    min_mod_revision: revision,
+    max_mod_revision: revision,
+    min_create_revision: revision,
+    max_create_revision: revision,
   }),
 )
 

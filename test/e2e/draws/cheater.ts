@@ -21,7 +21,9 @@ const cheating: Sharing = {
 }
 
 await openNode({
-  ...{ name: values.name, dataDir: values['data-dir'], listen: values.listen },
+  name: values.name,
+  dataDir: values['data-dir'],
+  listen: values.listen,
   peers: Object.fromEntries(values.peers.split(',').map((peer) => peer.split('='))),
   ports: { sharing: async () => cheating },
 })

@@ -89,7 +89,10 @@ function configOf({ name, hosts, restPort, postgresPort }: PatroniOptions, direc
   const postgres = `127.0.0.1:${postgresPort}`
   const version = readdirSync(versions).toSorted((one, other) => Number(other) - Number(one))[0] ?? ''
   return {
-    ...{ scope, name, restapi: { listen: rest, connect_address: rest }, etcd3: { hosts } },
+    scope,
+    name,
+    restapi: { listen: rest, connect_address: rest },
+    etcd3: { hosts },
     bootstrap: {
       dcs: {
         ttl: 20,
@@ -101,8 +104,11 @@ function configOf({ name, hosts, restPort, postgresPort }: PatroniOptions, direc
       pg_hba: ['local all all trust', 'host all all 127.0.0.1/32 trust', 'host replication all 127.0.0.1/32 trust'],
     },
     postgresql: {
-      ...{ listen: postgres, connect_address: postgres, bin_dir: join(versions, version, 'bin') },
-      ...{ data_dir: join(directory, 'data'), pgpass: join(directory, 'pgpass') },
+      listen: postgres,
+      connect_address: postgres,
+      bin_dir: join(versions, version, 'bin'),
+      data_dir: join(directory, 'data'),
+      pgpass: join(directory, 'pgpass'),
       parameters: { unix_socket_directories: directory },
       authentication: {
         superuser: { username: 'postgres' },

@@ -18,7 +18,8 @@ export function nitrostate(
 ): Promise<CliRun> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [main, ...args], {
-      ...{ stdio: ['pipe', 'pipe', 'pipe'], timeout: 120_000 },
+      stdio: ['pipe', 'pipe', 'pipe'],
+      timeout: 120_000,
       env: { ...process.env, ...environment },
     })
     let out = ''

@@ -179,7 +179,9 @@ export class Cluster {
     let client = this.lone.get(name)
     if (client === undefined) {
       client = this.enter({
-        ...{ endpoints: [this.at(name).address], followLeader: false, connectTimeoutMs: statusTimeoutMs },
+        endpoints: [this.at(name).address],
+        followLeader: false,
+        connectTimeoutMs: statusTimeoutMs,
       })
       this.lone.set(name, client)
       client.catch(() => this.lone.delete(name))

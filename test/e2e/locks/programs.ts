@@ -10,8 +10,13 @@ export async function bundlePrograms(): Promise<Programs> {
   await build({
     entryPoints: ['contender', 'resource'].map((name) => join(root, `test/e2e/locks/${name}.ts`)),
     outExtension: { '.js': '.mjs' },
-    ...{ bundle: true, platform: 'node', format: 'esm', packages: 'external', conditions: ['source'] },
-    ...{ logLevel: 'warning', outdir },
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+    conditions: ['source'],
+    logLevel: 'warning',
+    outdir,
   })
   return { contender: join(outdir, 'contender.mjs'), resource: join(outdir, 'resource.mjs') }
 }

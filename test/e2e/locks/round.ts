@@ -56,15 +56,22 @@ export class Round {
       { length: options.contenders },
       (_, number) =>
         new Contender({
-          ...{ program: programs.contender, number, seed: `${seed}/${this.prefix}` },
+          program: programs.contender,
+          number,
+          seed: `${seed}/${this.prefix}`,
           options: { ...shared, locks, ttlMs, guarded },
           onTold: (told, { starts }) => this.ledger.note(told, `c${number}.${starts}`),
         }),
     )
     const { seconds, holderStops } = options
     this.trouble = new Trouble({
-      ...{ cluster, names, ttlMs, seconds, holderStops },
-      ...{ contenders: this.contenders, seed: `${seed}/${this.prefix}` },
+      cluster,
+      names,
+      ttlMs,
+      seconds,
+      holderStops,
+      contenders: this.contenders,
+      seed: `${seed}/${this.prefix}`,
     })
   }
 

@@ -51,7 +51,9 @@ async function fromGit(report: Report, stage: RunStage, shout: { readonly resolv
     resolved: shout.resolved.replace('shout', name),
   })
   const packages = {
-    ...{ '': wants, 'node_modules/shout': shout, 'node_modules/nitrostate': missing('nitrostate', '0.2.0') },
+    '': wants,
+    'node_modules/shout': shout,
+    'node_modules/nitrostate': missing('nitrostate', '0.2.0'),
     'node_modules/linter': { ...missing('linter', '1.0.0'), dev: true },
   }
   const cwd = stage.folder('repository', {
@@ -92,7 +94,11 @@ async function fromGit(report: Report, stage: RunStage, shout: { readonly resolv
 
 async function fromNpm(report: Report, stage: RunStage, registry: Registry, isShort: boolean): Promise<void> {
   const manifest = {
-    ...{ name: '@acme/greeter', version: '1.2.3', type: 'module', bin: 'greet.js', scripts: { build: 'exit 1' } },
+    name: '@acme/greeter',
+    version: '1.2.3',
+    type: 'module',
+    bin: 'greet.js',
+    scripts: { build: 'exit 1' },
     dependencies: { nitrostate: '*', shout: '^1.0.0' },
   }
   await report.check('a package runs with its dependencies', async () => {

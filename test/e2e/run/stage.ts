@@ -74,7 +74,9 @@ export class RunStage {
   /** Starts `nitrostate ...`, whose messages go into NAME.log. */
   start(name: string, line: Line, { cwd = this.directory, environment }: CommandOptions = {}): Daemon {
     const daemon = new Daemon({
-      ...{ args: wordsOf(line), cwd, environment: { ...this.environment, ...environment } },
+      args: wordsOf(line),
+      cwd,
+      environment: { ...this.environment, ...environment },
       logPath: join(this.directory, `${name}.log`),
     })
     this.daemons.push(daemon)

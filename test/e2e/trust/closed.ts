@@ -31,7 +31,11 @@ export class Closed {
     })
     const [first = '', ...others] = names
     const cluster: Cluster = await Cluster.make({
-      ...{ directory, founders: [first], others, args: ['--tls', 'on', ...args], entering },
+      directory,
+      founders: [first],
+      others,
+      args: ['--tls', 'on', ...args],
+      entering,
     })
     const closed = new Closed(cluster, directory)
     try {

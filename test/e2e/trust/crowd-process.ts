@@ -71,7 +71,8 @@ async function opened(identity: Identity | undefined): Promise<Writer> {
     hosts: endpoints.map((address) => `https://${address}`),
     credentials: {
       rootCertificate: Buffer.from(identity.authorityPem),
-      ...{ certChain: Buffer.from(certificates), privateKey: Buffer.from(key) },
+      certChain: Buffer.from(certificates),
+      privateKey: Buffer.from(key),
     },
     // Otherwise they would share one connection.
     grpcOptions: { 'grpc.use_local_subchannel_pool': 1 },

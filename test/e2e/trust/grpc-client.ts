@@ -26,7 +26,9 @@ export class GrpcClient {
 
   constructor(address: string, { authority, certificate, key }: Shown) {
     this.socket = connectTls({
-      ...{ ...parseAddress(address), ca: authority, ALPNProtocols: ['grpc-exp', 'h2'] },
+      ...parseAddress(address),
+      ca: authority,
+      ALPNProtocols: ['grpc-exp', 'h2'],
       ...(certificate === undefined ? {} : { cert: certificate }),
       ...(key === undefined ? {} : { key }),
     })
@@ -42,8 +44,10 @@ export class GrpcClient {
   /** Begins a call of `etcdserverpb`; the stream stays open for more messages. */
   begin(method: string, message: Uint8Array): ClientHttp2Stream {
     const stream = this.session.request({
-      ...{ ':method': 'POST', ':path': `/etcdserverpb.${method}` },
-      ...{ 'content-type': 'application/grpc', te: 'trailers' },
+      ':method': 'POST',
+      ':path': `/etcdserverpb.${method}`,
+      'content-type': 'application/grpc',
+      te: 'trailers',
     })
     const head = Buffer.alloc(prefixBytes)
     head.writeUInt32BE(message.length, 1)

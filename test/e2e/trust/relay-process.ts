@@ -40,7 +40,7 @@ const listener =
   credentials === undefined
     ? createServer((socket) => join(socket, connect({ host, port: target })))
     : createTlsServer(
-        { ...{ key: credentials.key, cert: credentials.certificates }, ALPNProtocols: ['http/1.1'] },
+        { key: credentials.key, cert: credentials.certificates, ALPNProtocols: ['http/1.1'] },
         (socket) => {
           const own = { key: credentials.key, cert: credentials.certificates }
           join(

@@ -17,7 +17,11 @@ export async function renewal(report: Report, directory: string, isShort: boolea
   })
   const { cluster, owner, asOwner } = closed
   const crowd = new Crowd({
-    ...{ kind: 'ours', clients, endpoints: cluster.endpoints(), prefix: 'shop/', pauseMs: 250 },
+    kind: 'ours',
+    clients,
+    endpoints: cluster.endpoints(),
+    prefix: 'shop/',
+    pauseMs: 250,
   })
   try {
     const invite = await owner.invite(`invite --service shop/billing ${asOwner}`)

@@ -34,7 +34,8 @@ export async function revocation(report: Report, { closed }: Scenery): Promise<v
       await root.trust.revoke('mallory')
       const revokedMs = performance.now() - startMs
       await until('all are ended', () => open.every((one) => one.endedMs() !== undefined), {
-        ...{ timeoutMs: 10_000, everyMs: 20 },
+        timeoutMs: 10_000,
+        everyMs: 20,
         why: () => `open are ${open.flatMap((one) => (one.endedMs() === undefined ? [one.name] : [])).join(', ')}`,
       })
       const tookMs = Math.max(...open.map((one) => one.endedMs() ?? 0)) - startMs

@@ -18,8 +18,13 @@ export class Crowd {
   static async start({ project }: Build, options: CrowdOptions, wrong: Wrong): Promise<Crowd> {
     const program = join(project, 'clients.mjs')
     await build({
-      ...{ entryPoints: [join(root, 'test/e2e/upgrade/clients.ts')], outfile: program, logLevel: 'warning' },
-      ...{ bundle: true, platform: 'node', format: 'esm', packages: 'external' },
+      entryPoints: [join(root, 'test/e2e/upgrade/clients.ts')],
+      outfile: program,
+      logLevel: 'warning',
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      packages: 'external',
     })
     return new Crowd(program, options, wrong)
   }

@@ -64,7 +64,8 @@ export class Rolling {
     await run()
     const { address } = this.cluster.at(name)
     await until(`${name} is ready`, async () => (await fetch(`http://${address}/readyz`)).ok, {
-      ...{ timeoutMs: 60_000, everyMs: 20 },
+      timeoutMs: 60_000,
+      everyMs: 20,
       why: () => this.cluster.server(name).tail(),
     })
     absence.toMs = performance.now()

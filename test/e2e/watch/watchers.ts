@@ -44,8 +44,13 @@ class Watcher {
     this.keepsAll = keepsAll
     this.isSlow = isSlow
     this.record = {
-      ...{ name, matches: (key) => key.startsWith(prefix), filter: prefix === '' ? undefined : filters[at % 5] },
-      ...{ prev: at % 3 === 0, from: 1, batches: [], until: 0 },
+      name,
+      matches: (key) => key.startsWith(prefix),
+      filter: prefix === '' ? undefined : filters[at % 5],
+      prev: at % 3 === 0,
+      from: 1,
+      batches: [],
+      until: 0,
     }
   }
 }
@@ -207,14 +212,18 @@ function revisionsOf(
 }
 
 const shown = (event: WatchBatch['events'][number]): SeenEvent => ({
-  ...{ type: event.type, key: event.keyText() },
-  ...{ entry: recordOf(event.entry), previous: recordOf(event.previous) },
+  type: event.type,
+  key: event.keyText(),
+  entry: recordOf(event.entry),
+  previous: recordOf(event.previous),
 })
 
 const recordOf = (entry: Entry | undefined): SeenRecord | undefined =>
   entry && {
-    ...{ value: entry.text(), createRevision: entry.createRevision },
-    ...{ modRevision: entry.modRevision, version: entry.version },
+    value: entry.text(),
+    createRevision: entry.createRevision,
+    modRevision: entry.modRevision,
+    version: entry.version,
   }
 
 /** A number that differs when any part of any event does. */

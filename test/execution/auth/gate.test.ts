@@ -58,8 +58,13 @@ const path = (name: string, at: string, args: Uint8Array, ...needs: Need[]): Pat
 }
 const range = (start: string, end: string) => ({ start: utf8(start), end: utf8(end) })
 const putOf = (key: string, options: Partial<PutOperation> = {}): PutOperation => ({
-  ...{ kind: 'put', key: utf8(key), value: emptyBytes, lease: 0 },
-  ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+  kind: 'put',
+  key: utf8(key),
+  value: emptyBytes,
+  lease: 0,
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
   ...options,
 })
 const txnOf = (parts: Partial<Txn>): Uint8Array => encodeTxnArgs({ conditions: [], success: [], failure: [], ...parts })
@@ -71,7 +76,13 @@ const lock = resource('lock')
 const acquiring: AcquireRequest = {
   ...lock,
   mode: 'exclusive',
-  ...{ capacity: 1, lease: 7, acquireId: acquireId(1), wait: true, maxHoldMs: 0, label: emptyBytes, value: emptyBytes },
+  capacity: 1,
+  lease: 7,
+  acquireId: acquireId(1),
+  wait: true,
+  maxHoldMs: 0,
+  label: emptyBytes,
+  value: emptyBytes,
 }
 
 /** Lease 7 has the key `leased`. */

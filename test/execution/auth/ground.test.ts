@@ -30,7 +30,9 @@ function boxWith(flags: readonly number[]): AuthBox {
 const put = (key: string, value = 'v'): Uint8Array => encodePutArgs(utf8(key), utf8(value))
 const putOperation = (key: string): PutOperation => ({
   ...({ kind: 'put', key: utf8(key), value: utf8('t'), lease: 0 } as const),
-  ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
 })
 const txn = (...success: PutOperation[]): Uint8Array => encodeTxnArgs({ conditions: [], success, failure: [] })
 const prefix = (start: string): KeyRange => ({ start: utf8(start), end: utf8(`${start.slice(0, -1)}0`) })

@@ -189,8 +189,13 @@ class Model {
 const coded = ([key, end]: Range) =>
   end === '\0' ? { start: utf8(key), fromKey: true } : { start: utf8(key), ...(end === '' ? {} : { end: utf8(end) }) }
 const putOf = (key: string): Operation => ({
-  ...{ kind: 'put', key: utf8(key), value: emptyBytes, lease: 0 },
-  ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+  kind: 'put',
+  key: utf8(key),
+  value: emptyBytes,
+  lease: 0,
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
 })
 
 /** The command of an action, and the code it must be answered with. */

@@ -413,11 +413,14 @@ describe.skipIf(hasNoUsers)('while permissions are in force', () => {
     }
     const all = { key: bytes('app/'), range_end: bytes('\0') }
     expect(await open(ada, all)).toMatchObject({
-      ...{ created: true, canceled: true, watch_id: -1 },
+      created: true,
+      canceled: true,
+      watch_id: -1,
       cancel_reason: 'rpc error: code = PermissionDenied desc = etcdserver: permission denied',
     })
     expect(await open({}, all)).toMatchObject({
-      ...{ created: true, canceled: true },
+      created: true,
+      canceled: true,
       cancel_reason: 'rpc error: code = InvalidArgument desc = etcdserver: user name is empty',
     })
     expect(await open(ada, { ...all, start_revision: 1 })).toMatchObject({ canceled: true, compact_revision: 0 })

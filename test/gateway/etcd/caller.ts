@@ -122,7 +122,10 @@ export class Caller {
   /** Begins a request with the headers that gRPC asks for. */
   raw(path: string, headers: Metadata = {}): ClientHttp2Stream {
     return this.session.request({
-      ...{ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' },
+      ':method': 'POST',
+      ':path': path,
+      'content-type': 'application/grpc',
+      te: 'trailers',
       ...headers,
     })
   }

@@ -22,10 +22,16 @@ beforeAll(async () => {
   const clock = systemClock
   gateway = etcdGateway({
     node: () => node,
-    ...{ clock, scheduler: systemScheduler, crypto: nodeCrypto, logger: silentLogger },
+    clock,
+    scheduler: systemScheduler,
+    crypto: nodeCrypto,
+    logger: silentLogger,
   })
   node = await openNode({
-    ...{ listen: '127.0.0.1:0', tls: 'on', trustedCaFile: 'tls/ca.crt', ports: { files } },
+    listen: '127.0.0.1:0',
+    tls: 'on',
+    trustedCaFile: 'tls/ca.crt',
+    ports: { files },
     http2: (socket) => gateway.connection(socket),
   })
   await node.ready()

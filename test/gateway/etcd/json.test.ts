@@ -40,8 +40,10 @@ test('keys and values are base64, numbers of 64 bits texts, and what has its def
   expect(status).toBe(200)
   const { clusterId } = world.node.status()
   const header = {
-    ...{ cluster_id: String(Number.parseInt(clusterId.slice(0, 13), 16)), member_id: '1' },
-    ...{ revision: '2', raft_term: expect.stringMatching(/^[1-9]\d*$/) },
+    cluster_id: String(Number.parseInt(clusterId.slice(0, 13), 16)),
+    member_id: '1',
+    revision: '2',
+    raft_term: expect.stringMatching(/^[1-9]\d*$/),
   }
   expect(json).toEqual({ header })
   expect((await world.post('/v3/kv/range', { key: base64('a') })).json).toEqual({
@@ -227,7 +229,8 @@ describe('headers', () => {
     const late = { status: 504, json: { code: 4, error: 'context deadline exceeded' } }
     expect(await world.time.until(waiting)).toMatchObject(late)
     expect(await call('/v3/kv/range', { key: 'YQ==' }, { 'grpc-timeout': 'soon' })).toMatchObject({
-      ...{ status: 400, json: { code: 3, error: 'invalid grpc-timeout: soon' } },
+      status: 400,
+      json: { code: 3, error: 'invalid grpc-timeout: soon' },
     })
   })
 

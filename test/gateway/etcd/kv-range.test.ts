@@ -72,10 +72,16 @@ test('whatever is asked for, the answer is what the plain way gives', async () =
   await fc.assert(
     fc.asyncProperty(
       fc.record({
-        ...{ sort_target: fc.nat(4), sort_order: fc.nat(2), limit: fc.nat(14), keys_only: fc.boolean() },
-        ...{ min_mod_revision: revision, max_mod_revision: revision },
-        ...{ min_create_revision: revision, max_create_revision: revision },
-        ...{ isPast: fc.boolean(), serializable: fc.boolean() },
+        sort_target: fc.nat(4),
+        sort_order: fc.nat(2),
+        limit: fc.nat(14),
+        keys_only: fc.boolean(),
+        min_mod_revision: revision,
+        max_mod_revision: revision,
+        min_create_revision: revision,
+        max_create_revision: revision,
+        isPast: fc.boolean(),
+        serializable: fc.boolean(),
       }),
       async ({ isPast, ...given }) => {
         const wish = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))

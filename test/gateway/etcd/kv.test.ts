@@ -39,7 +39,10 @@ test('an empty store is at revision 1, and its first write takes 2', async () =>
   expect(written.header?.revision).toBe(2)
   expect((await caller.ok(`${kv}/Range`, 'RangeRequest', { key: bytes('a'), revision: 1 })).kvs).toEqual([])
   expect((await caller.ok(`${kv}/Range`, 'RangeRequest', { key: bytes('a') })).kvs[0]).toMatchObject({
-    ...{ create_revision: 2, mod_revision: 2, version: 1, lease: 0 },
+    create_revision: 2,
+    mod_revision: 2,
+    version: 1,
+    lease: 0,
   })
   await fresh.close()
 })

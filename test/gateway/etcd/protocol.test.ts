@@ -48,8 +48,10 @@ describe('a call is refused', () => {
     ['of what objects inherit', '/constructor', 12, 'unknown service constructor'],
   ])('%s', async (_what, path, code, text) => {
     expect(await send(frameOf(request), {}, path)).toMatchObject({
-      ...{ ':status': 200, 'content-type': 'application/grpc' },
-      ...{ 'grpc-status': String(code), 'grpc-message': text },
+      ':status': 200,
+      'content-type': 'application/grpc',
+      'grpc-status': String(code),
+      'grpc-message': text,
     })
   })
 

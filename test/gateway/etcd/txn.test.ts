@@ -104,7 +104,9 @@ describe('a comparison', () => {
         fc.constantFrom('create_revision', 'mod_revision'),
         (relation, inside, operand, field) => {
           const compare: Encodable<'Compare'> = {
-            ...{ key: bytes('k'), result: relations[relation], [field]: operand },
+            key: bytes('k'),
+            result: relations[relation],
+            [field]: operand,
             target: field === 'create_revision' ? createTarget : modTarget,
           }
           const [condition] = txnOf(decoded.decode(decoded.encode({ compare: [compare] }))).conditions

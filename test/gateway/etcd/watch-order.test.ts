@@ -30,22 +30,22 @@ async function stream() {
   const clock = new VirtualTime()
   const scheduler = { ...systemScheduler, endOfTurn: () => {} }
   const backend = new Backend({
-    ...{ node: () => ({ ...node, position, status }) as unknown as EtcdNode },
-    ...{ clock, scheduler, crypto: nodeCrypto },
+    node: () => ({ ...node, position, status }) as unknown as EtcdNode,
+    clock,
+    scheduler,
+    crypto: nodeCrypto,
   })
   const answers: Answer[] = []
   let hear: (message: Partial<Decoded<'WatchRequest'>>) => void = () => {}
   const [method] = watchService(backend, { progressMs: 0 })
   const call = {
-    ...{
-      timeoutMs: 1,
-      token: undefined,
-      peer: {},
-      isJson: false,
-      reply: () => {},
-      signal: new AbortController().signal,
-      isFull: false,
-    },
+    timeoutMs: 1,
+    token: undefined,
+    peer: {},
+    isJson: false,
+    reply: () => {},
+    signal: new AbortController().signal,
+    isFull: false,
     send: (answer: Answer) => void answers.push(answer),
     drained: () => {},
     receive: ({ message }: { readonly message: typeof hear }) => (hear = message),
@@ -58,8 +58,15 @@ async function stream() {
   const create = (key: string, more: Partial<Decoded<'WatchCreateRequest'>> = {}): void =>
     ask({
       create_request: {
-        ...{ key: bytes(key), range_end: bytes(''), start_revision: 0, progress_notify: false, filters: [] },
-        ...{ prev_kv: false, watch_id: 0, fragment: false, ...more },
+        key: bytes(key),
+        range_end: bytes(''),
+        start_revision: 0,
+        progress_notify: false,
+        filters: [],
+        prev_kv: false,
+        watch_id: 0,
+        fragment: false,
+        ...more,
       },
     })
   const event = (id: number, revision: number): void => {

@@ -232,12 +232,16 @@ describe('a stream', () => {
     const [call] = await watching({ key: bytes('r'), watch_id: 5 })
     create(call, { key: bytes('r'), watch_id: 5 })
     expect(await call.next()).toMatchObject({
-      ...{ created: true, canceled: true, watch_id: -1 },
+      created: true,
+      canceled: true,
+      watch_id: -1,
       cancel_reason: 'mvcc: duplicate watch ID provided on the WatchStream',
     })
     create(call, { key: bytes('z'), range_end: bytes('a') })
     expect(await call.next()).toMatchObject({
-      ...{ created: true, canceled: true, watch_id: -1 },
+      created: true,
+      canceled: true,
+      watch_id: -1,
       cancel_reason: 'mvcc: watcher range is empty',
     })
     await put('r', '1')

@@ -46,12 +46,19 @@ export async function openWorld(options: NodeOptions = {}): Promise<World> {
   const seen: EtcdNode = { engine, auth, as: (principal) => node.as(principal), status, position, act }
   const gateway = etcdGateway({
     node: () => (state.absent ? undefined : seen),
-    ...{ clock: time, scheduler: time, crypto: nodeCrypto, logger: silentLogger, watchProgressMs },
+    clock: time,
+    scheduler: time,
+    crypto: nodeCrypto,
+    logger: silentLogger,
+    watchProgressMs,
   })
   const listener = await listen(gateway, time)
   const caller = new Caller(listener.address)
   return Object.assign(state, {
-    ...{ time, node, caller, address: listener.address },
+    time,
+    node,
+    caller,
+    address: listener.address,
     post: async (path: string, body: unknown) => {
       const text = typeof body === 'string' ? body : JSON.stringify(body)
       const response = await fetch(`http://${listener.address}${path}`, { method: 'POST', body: text })

@@ -87,7 +87,8 @@ test('the gateway answers to the names that it was given, and says how to give i
 
 test('what is unknown is 404 with the nearest name, and a passed deadline 504', async () => {
   expect(await ask(gateway, '/hello-wrld', { body: '' })).toMatchObject({
-    ...{ status: 404, json: { executed: 'no', message: expect.stringContaining('did you mean hello-world?') } },
+    status: 404,
+    json: { executed: 'no', message: expect.stringContaining('did you mean hello-world?') },
   })
   expect((await ask(gateway, '/hello-world/cal', { body: '' })).json.message).toContain('did you mean call?')
   const late = await ask(gateway, '/hello-world/hang', { body: '', headers: { 'connect-timeout-ms': '50' } })

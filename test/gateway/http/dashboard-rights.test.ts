@@ -49,7 +49,8 @@ beforeAll(async () => {
   await auth.userGrantRole('ada', developerRole('shop'))
   identity = await trust.identity(node, { service: 'nitro/gateway' })
   const { dashboardAddress = '' } = await world.gateway({
-    ...{ client: await trust.client(node, identity), isBehindProxy: true },
+    client: await trust.client(node, identity),
+    isBehindProxy: true,
     dashboard: { listen: '127.0.0.1:0', folder: '.', encryption: identity.encryption },
   })
   at = { address: dashboardAddress }
@@ -103,11 +104,9 @@ test('runners tell logs and figures to who may read them, and not to the gateway
   const { node } = world
   const runner = await world.app('runner', { namespace: 'nitro' })
   const answers = answersOf({
-    ...{
-      auth: node.auth,
-      monotonicMs: () => 0,
-      host: { stats: () => [{ instance: 1, memoryMb: 2, cpuMs: 3 }] },
-    },
+    auth: node.auth,
+    monotonicMs: () => 0,
+    host: { stats: () => [{ instance: 1, memoryMb: 2, cpuMs: 3 }] },
     machine: {
       async *readLogs() {
         yield [line]

@@ -17,8 +17,10 @@ const folder = join(directory, 'public')
 const world = new GatewayWorld()
 const clients: Client[] = []
 const upgrade = {
-  ...{ connection: 'upgrade', upgrade: 'websocket' },
-  ...{ 'sec-websocket-version': '13', 'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==' },
+  connection: 'upgrade',
+  upgrade: 'websocket',
+  'sec-websocket-version': '13',
+  'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==',
 }
 
 async function dashboard(more: Partial<GatewayOptions> = {}, isReadOnly = false): Promise<{ address: string }> {
@@ -77,7 +79,9 @@ describe("the dashboard's port", () => {
 
   test('tells the page its settings', async () => {
     expect((await ask(at, '/settings.json')).json).toEqual({
-      ...{ version: '1.2.3', readOnly: false, namespace: 'default' },
+      version: '1.2.3',
+      readOnly: false,
+      namespace: 'default',
       services: { port: expect.any(Number), isLoopback: true, isEncrypted: false },
     })
   })

@@ -43,8 +43,14 @@ describe.each(['here', 'there'])('a website on the host "%s"', (host) => {
   test('gets a request as it was sent, without its prefix and the headers of one connection', async () => {
     await site(`${host}-echo`, host)
     const headers = {
-      ...{ connection: 'x-secret, content-length', 'x-secret': '1', 'x-kept': '2', authorization: 'Basic YTpi' },
-      ...{ 'x-forwarded-for': '192.0.2.1', x_forwarded_host: 'evil', forwarded: 'for=evil', 'nitrostate-user': 'root' },
+      connection: 'x-secret, content-length',
+      'x-secret': '1',
+      'x-kept': '2',
+      authorization: 'Basic YTpi',
+      'x-forwarded-for': '192.0.2.1',
+      x_forwarded_host: 'evil',
+      forwarded: 'for=evil',
+      'nitrostate-user': 'root',
     }
     const told = await ask(gateway, `/${host}-echo/a%2Fb/?c=1`, {
       method: 'DELETE',
@@ -52,16 +58,18 @@ describe.each(['here', 'there'])('a website on the host "%s"', (host) => {
       headers: { ...headers, 'content-length': '1' },
     })
     expect(told.json).toEqual({
-      ...{ method: 'DELETE', url: '/a%2Fb/?c=1', body: 'x' },
+      method: 'DELETE',
+      url: '/a%2Fb/?c=1',
+      body: 'x',
       headers: {
-        ...{
-          host: gateway.address,
-          'x-kept': '2',
-          authorization: 'Basic YTpi',
-          'content-length': '1',
-          connection: 'keep-alive',
-        },
-        ...{ 'x-forwarded-for': '127.0.0.1', 'x-forwarded-host': gateway.address, 'x-forwarded-proto': 'http' },
+        host: gateway.address,
+        'x-kept': '2',
+        authorization: 'Basic YTpi',
+        'content-length': '1',
+        connection: 'keep-alive',
+        'x-forwarded-for': '127.0.0.1',
+        'x-forwarded-host': gateway.address,
+        'x-forwarded-proto': 'http',
         'x-forwarded-prefix': `/${host}-echo`,
       },
     })
@@ -219,7 +227,8 @@ test('behind a proxy, what it says is passed on, and its pages are our own', asy
     host: 'localhost',
   }
   expect((await ask(behind, '/proxied', { body: '', headers })).json.headers).toMatchObject({
-    ...{ 'x-forwarded-for': '192.0.2.1, 127.0.0.1', 'x-forwarded-proto': 'https' },
+    'x-forwarded-for': '192.0.2.1, 127.0.0.1',
+    'x-forwarded-proto': 'https',
   })
   expect((await ask(gateway, '/proxied', { body: '', headers })).status).toBe(403)
 })

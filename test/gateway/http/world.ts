@@ -54,8 +54,13 @@ export class GatewayWorld {
   async gateway(options: Partial<GatewayOptions> = {}): Promise<Gateway> {
     const client = options.client ?? (await this.client('nitro/gateway'))
     const gateway = await startGateway({
-      ...{ clock: systemClock, scheduler: systemScheduler, random: systemRandom, logger: silentLogger },
-      ...{ client, listen: '127.0.0.1:0', version: '1.2.3' },
+      clock: systemClock,
+      scheduler: systemScheduler,
+      random: systemRandom,
+      logger: silentLogger,
+      client,
+      listen: '127.0.0.1:0',
+      version: '1.2.3',
       ...options,
     })
     this.clients.set(gateway, client)

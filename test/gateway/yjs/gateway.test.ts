@@ -171,7 +171,8 @@ test('only listed pages get in, by known names, and with TLS if there is a certi
   const shown = { certificates: certificate, key: pkcs8(key), covers: (host: string) => host === 'edit.example' }
   const { address } = await world.gateway({ allowOrigin: ['https://app.example'], certificate: () => shown })
   await world.socket(`wss://${address}/a`, {
-    ...{ ca: authority.certificate, servername: 'edit.example' },
+    ca: authority.certificate,
+    servername: 'edit.example',
     origin: 'https://app.example',
     headers: { host: 'edit.example' },
   })

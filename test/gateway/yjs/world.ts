@@ -24,7 +24,9 @@ export class Page {
   constructor({ address }: YjsGateway, name: string, token: string | undefined) {
     this.provider = new WebsocketProvider(`ws://${address}`, name, this.doc, {
       WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
-      ...{ disableBc: true, shouldReconnect: () => false, protocols: token === undefined ? [] : ['Bearer', token] },
+      disableBc: true,
+      shouldReconnect: () => false,
+      protocols: token === undefined ? [] : ['Bearer', token],
     })
     this.provider.messageHandlers[messageAuth] = (_, { arr }) => void this.denials.push(new ByteReader(arr, 2).string())
     this.closed = new Promise((resolve) => this.provider.once('connection-close', (event) => resolve(event?.code)))
@@ -57,13 +59,11 @@ export class YjsWorld {
     const cluster = options.cluster ?? clientOfEditors(this.reached)
     this.endings.unshift(() => cluster.close())
     const gateway = await startYjsGateway({
-      ...{
-        clock: systemClock,
-        scheduler: this.scheduler,
-        logger: silentLogger,
-        listen: '127.0.0.1:0',
-        hasIdentity: this.reached.identity !== undefined,
-      },
+      clock: systemClock,
+      scheduler: this.scheduler,
+      logger: silentLogger,
+      listen: '127.0.0.1:0',
+      hasIdentity: this.reached.identity !== undefined,
       cluster,
       ...options,
     })

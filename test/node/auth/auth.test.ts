@@ -247,8 +247,14 @@ test('a cluster that is restored from a backup has the users of then', async () 
   await files.makeDirectory('backups')
   await saveSnapshotFile(files, 'backups/one', each(), nodeCrypto)
   await restoreSnapshot({
-    ...{ file: 'backups/one', dataDir: 'data', name: 'r', listen: 'r:1', peers: undefined },
-    ...{ files, crypto: nodeCrypto, random: seededRandom(77) },
+    file: 'backups/one',
+    dataDir: 'data',
+    name: 'r',
+    listen: 'r:1',
+    peers: undefined,
+    files,
+    crypto: nodeCrypto,
+    random: seededRandom(77),
   })
   const restored = await users.world.open('r')
   users.nodes = [restored]

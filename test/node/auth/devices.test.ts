@@ -25,14 +25,12 @@ function box(): { time: number; readonly commands: string[]; readonly devices: L
   } as unknown as Engine
   const state = { time: 0, commands }
   const devices = new LocalDevices({
-    ...{
-      secrets: nodeSecrets,
-      signatures: nodeSignatures,
-      crypto: nodeCrypto,
-      random: seededRandom(1),
-      engine,
-      tokenTtlMs: 0,
-    },
+    secrets: nodeSecrets,
+    signatures: nodeSignatures,
+    crypto: nodeCrypto,
+    random: seededRandom(1),
+    engine,
+    tokenTtlMs: 0,
     admitted: () => Promise.reject(new Error('nobody uses an invite')),
     machine: () => machine,
     logTime: () => state.time,

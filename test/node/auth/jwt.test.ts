@@ -86,8 +86,13 @@ describe('a login', () => {
 test('the key of the log, which backups hold, makes no more logins once there is an authority', () => {
   const [signingKey, tokenTtlMs, sinceMs] = [new Uint8Array(32).fill(7), 1_000, 5_000]
   const logins = new Logins({
-    ...{ tokenTtlMs, secrets: nodeSecrets, signatures: nodeSignatures, crypto: nodeCrypto, clock: users.world.time },
-    ...{ trustOf: () => 'T', secret: () => ({ derive: () => new Uint8Array(32) }) },
+    tokenTtlMs,
+    secrets: nodeSecrets,
+    signatures: nodeSignatures,
+    crypto: nodeCrypto,
+    clock: users.world.time,
+    trustOf: () => 'T',
+    secret: () => ({ derive: () => new Uint8Array(32) }),
   })
   const machineWith = (authority: object | undefined): Machine =>
     ({ auth: { enabled: true, signingKey }, trust: { authority } }) as unknown as Machine

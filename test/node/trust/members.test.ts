@@ -56,8 +56,14 @@ test('a client that was let in by a cluster of one goes on when that member is g
 test('addresses of members are taken only where a known one is among them, and those of empty places never', () => {
   const members = (...addresses: readonly string[]): MemberInfo[] =>
     addresses.map((address, id) => ({
-      ...{ name: address, id, address, incarnation: address === 'reserved:1' ? '' : '1' },
-      ...{ role: 'voter', connected: true, leader: false, match: undefined },
+      name: address,
+      id,
+      address,
+      incarnation: address === 'reserved:1' ? '' : '1',
+      role: 'voter',
+      connected: true,
+      leader: false,
+      match: undefined,
     }))
   expect(withMembers(['a:1'], ['a:1'], members('a:1', 'b:1', 'reserved:1'), 'a:1')).toEqual(['a:1', 'b:1'])
   expect(withMembers(['a:1'], ['a:1', 'b:1', 'c:1'], members('c:1', 'd:1'), '')).toEqual(['a:1', 'c:1', 'd:1'])

@@ -137,7 +137,9 @@ export class FoldMember {
     const isLeader = (): boolean => world.leader === id
     this.folds = new Folds({
       standing: {
-        ...{ selfName: `n${id}`, selfId: id, halted: false },
+        selfName: `n${id}`,
+        selfId: id,
+        halted: false,
         get isLeader() {
           return isLeader()
         },

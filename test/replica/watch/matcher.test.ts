@@ -16,7 +16,14 @@ const spec: fc.Arbitrary<WatchSpec> = fc.record({
 })
 
 const eventOf = (key: string, kind: EventView['kind']): EventView => ({
-  ...{ revision: 1, position: 0, lastOfRevision: true, kind, key, createRevision: 1, version: 1, lease: 0 },
+  revision: 1,
+  position: 0,
+  lastOfRevision: true,
+  kind,
+  key,
+  createRevision: 1,
+  version: 1,
+  lease: 0,
   value: () => new Uint8Array(),
   previous: () => undefined,
 })

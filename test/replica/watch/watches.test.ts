@@ -19,7 +19,9 @@ function setUp() {
       denied.has(start) ? new NitroError('PermissionDenied', 'may not read') : undefined,
   } satisfies WatchGate
   const watches = new Watches({
-    ...{ clock: time, scheduler: time, gate: () => gate },
+    clock: time,
+    scheduler: time,
+    gate: () => gate,
     source: () => keys,
     documents: () => documents,
     barrier: (waiter) => waiter.run(),
@@ -29,7 +31,13 @@ function setUp() {
   })
   const outlet = new Listening()
   return {
-    ...{ time, keys, documents, watches, outlet, gate, denied },
+    time,
+    keys,
+    documents,
+    watches,
+    outlet,
+    gate,
+    denied,
     open: (id: number, [start, end]: readonly [string, string], from = 1, credit = 1 << 20): void =>
       watches.open(outlet, id, { start, end, puts: true, deletes: true, emits: true, previous: false }, from, credit),
     merge(name: string): void {

@@ -35,7 +35,8 @@ function portsWith(lateMs: () => number, store: Store = node.store): UploadPorts
   }
   return {
     client: { store, session: node.session, auth: node.auth, admin: { status } },
-    ...{ clock: { monotonicMs: () => nowMs, wallMs: () => 5 }, scheduler: { after, endOfTurn: queueMicrotask } },
+    clock: { monotonicMs: () => nowMs, wallMs: () => 5 },
+    scheduler: { after, endOfTurn: queueMicrotask },
   }
 }
 

@@ -34,7 +34,13 @@ async function stage(release: Partial<Release> = {}) {
   }
   await putRelease(release)
   return {
-    ...{ one, machine, preparer, kept, put, putRelease, leases },
+    one,
+    machine,
+    preparer,
+    kept,
+    put,
+    putRelease,
+    leases,
     get: (key: string) => one.answer(store.get(key)),
     newest: () => machine.started.at(-1) as FakeProcess,
     assign: (changes: Partial<Placed> = {}) =>
@@ -48,8 +54,15 @@ async function stage(release: Partial<Release> = {}) {
       const process = one.mortalClient(`runner${++runners}`, [], { followLeader: true })
       const client = await one.answer(process.connect())
       const host = run.startHost({
-        ...{ ...process.life, client, machine: on, preparer, random, logger, metrics: silentMetrics },
-        ...{ name: 'm1', host: { memoryMb: 1000, labels: {}, node: '24', address: `${on.id}:1` } },
+        ...process.life,
+        client,
+        machine: on,
+        preparer,
+        random,
+        logger,
+        metrics: silentMetrics,
+        name: 'm1',
+        host: { memoryMb: 1000, labels: {}, node: '24', address: `${on.id}:1` },
         apps: { listen: '0.0.0.0', advertise: '10.0.0.5' },
       })
       host.entered.catch(() => undefined)
@@ -73,8 +86,12 @@ describe('starting', () => {
     await one.run(400)
     expect(await report()).toMatchObject({ state: 'ready', address: '', restarts: 0, adopted: false })
     expect(newest().start?.environment).toEqual({
-      ...{ PATH: '/bin', LC_ALL: 'C', LEVEL: 'debug', NODE_OPTIONS: '--max-old-space-size=384 --x' },
-      ...{ NITROSTATE_APP_LISTEN: '0.0.0.0:0', NITROSTATE_APP_ADVERTISE: '10.0.0.5:0' },
+      PATH: '/bin',
+      LC_ALL: 'C',
+      LEVEL: 'debug',
+      NODE_OPTIONS: '--max-old-space-size=384 --x',
+      NITROSTATE_APP_LISTEN: '0.0.0.0:0',
+      NITROSTATE_APP_ADVERTISE: '10.0.0.5:0',
       NITROSTATE_APP_INSTANCE: expect.stringMatching(/^a1\/default\/shop\/1\/[\da-f]{12}$/),
     })
     expect(host.stats(place)).toEqual([{ instance: 1, memoryMb: 10, cpuMs: 5 }])

@@ -29,8 +29,15 @@ export class FakeMachine implements Machine {
   /** A process that no runner has started, or the child of one. */
   spawn({ pid = ++this.count, group = pid, tag, start, ended }: Spawned): FakeProcess {
     const process: FakeProcess = {
-      ...{ mark: { pid, start: String(++this.count), boot: 'b' }, group, tag, start, got: [] },
-      ...{ isDeaf: false, hasLock: false, listens: false, memoryMb: 10 },
+      mark: { pid, start: String(++this.count), boot: 'b' },
+      group,
+      tag,
+      start,
+      got: [],
+      isDeaf: false,
+      hasLock: false,
+      listens: false,
+      memoryMb: 10,
       end: (code, signal = null) => {
         this.running.delete(pid)
         ended?.({ code, signal })
@@ -82,7 +89,9 @@ export class FakeMachine implements Machine {
   openLog(): ReturnType<Machine['openLog']> {
     let from = 0
     return {
-      ...{ say: (line) => void this.said.push(line), flush() {}, close() {} },
+      say: (line) => void this.said.push(line),
+      flush() {},
+      close() {},
       begin: () => void (from = this.said.length),
       lastLines: () => this.said.slice(from).slice(-1),
     }

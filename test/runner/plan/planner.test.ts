@@ -21,7 +21,10 @@ async function stage(seed: number) {
     return entries.map((entry) => entry.keyText().slice(run.placedPrefix().length))
   }
   return {
-    ...{ one, store, put, placed },
+    one,
+    store,
+    put,
+    placed,
     remove: (key: string) => one.answer(store.delete(key)),
     addHost: (name: string) => put(run.hostsPrefix + name, run.bytesOf(host())),
     want: (changes: Partial<Wanted>, service = shop) => put(run.wantedKey(service), run.bytesOf(wanted(changes))),

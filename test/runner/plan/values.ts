@@ -2,16 +2,30 @@
 import type { Host, Report, Wanted } from '../../../src/runner/index.ts'
 
 export const host = (changes: Partial<Host> = {}): Host => ({
-  ...{ memoryMb: 1_024, labels: {}, node: '24.0.0', address: '' },
+  memoryMb: 1_024,
+  labels: {},
+  node: '24.0.0',
+  address: '',
   ...changes,
 })
 
 export const wanted = (changes: Partial<Wanted> = {}): Wanted => ({
-  ...{ release: 1, instances: 1, running: true, single: false, on: {}, memoryMb: 0 },
+  release: 1,
+  instances: 1,
+  running: true,
+  single: false,
+  on: {},
+  memoryMb: 0,
   ...changes,
 })
 
 export const reportOf = (changes: Partial<Report> = {}): Report => ({
-  ...{ state: 'ready', since: 0, release: 1, pid: 1, address: '', restarts: 0, adopted: false },
+  state: 'ready',
+  since: 0,
+  release: 1,
+  pid: 1,
+  address: '',
+  restarts: 0,
+  adopted: false,
   ...changes,
 })

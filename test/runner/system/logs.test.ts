@@ -46,7 +46,11 @@ function stage(changes: Partial<LogLimits> = {}, punch: Punch = () => Promise.re
   const write = (text: string | Uint8Array, stream: 'out' | 'err' = 'out', place = first): void =>
     appendFileSync(layout.raw(place, stream), text)
   return {
-    ...{ layout, options, time, ask, write },
+    layout,
+    options,
+    time,
+    ask,
+    write,
     /** As a runner that starts, copies all, and is killed. */
     copy(place = first): void {
       const copy = new LogCopy(place, options)

@@ -77,7 +77,11 @@ test('a directory has one runner, and the same id for the next, whatever a dead 
 test('records come back as they were written, without those that are damaged', () => {
   const { machine, directory } = machineIn()
   const record: InstanceRecord = {
-    ...{ place, placed: { release: 1, single: false, memoryMb: 0, at: 1 }, startId: 'ab', port: 0, restarts: 2 },
+    place,
+    placed: { release: 1, single: false, memoryMb: 0, at: 1 },
+    startId: 'ab',
+    port: 0,
+    restarts: 2,
     release: { kind: 'app', source: { npm: 'a', integrity: '' }, env: {}, by: 'ada', at: 0 },
     mark: { pid: 7, start: '1', boot: 'b' },
   }
@@ -99,7 +103,11 @@ test('what a runner has left is ended, by force if need be, and nothing of anoth
   // The third record is of a process whose id has been given out again.
   for (const [at, mark] of [polite.mark, deaf.mark, { ...foreign.mark, start: '1' }].entries()) {
     machine.records.write({
-      ...{ place: { ...place, instance: at + 1 }, mark, startId: 'ab', port: 0, restarts: 0 },
+      place: { ...place, instance: at + 1 },
+      mark,
+      startId: 'ab',
+      port: 0,
+      restarts: 0,
       placed: { release: 1, single: false, memoryMb: 0, at: 1 },
       release: { kind: 'app', source: { npm: 'a', integrity: '' }, env: {}, by: 'ada', at: 0 },
     })

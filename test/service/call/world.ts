@@ -187,7 +187,9 @@ export class ListedSource implements Source {
     this.listeners.set(service, listeners.add(changed))
     const now = (): Instances => ({
       instances: this.lists.get(service) ?? [],
-      ...{ revision: 1, state: 'live', ageMs: 0 },
+      revision: 1,
+      state: 'live',
+      ageMs: 0,
     })
     return {
       get now() {
@@ -242,8 +244,14 @@ export class CallWorld {
 
   constructor(options: Partial<CallingOptions> = {}) {
     this.calling = createCalling({
-      ...{ clock: this.time, scheduler: this.time, random: seededRandom(7), logger: silentLogger },
-      ...{ timeoutMs: 10_000, codecs: [json], around: [], metrics: this.metrics },
+      clock: this.time,
+      scheduler: this.time,
+      random: seededRandom(7),
+      logger: silentLogger,
+      timeoutMs: 10_000,
+      codecs: [json],
+      around: [],
+      metrics: this.metrics,
       limits: { callsMax: 1_000, messageBytesMax: 4 << 20, creditBytes: 256 << 10 },
       source: () => Promise.resolve(this.source),
       dial: ({ address }, { timeoutMs }) => this.dial(address, timeoutMs),

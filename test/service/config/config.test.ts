@@ -94,7 +94,9 @@ describe('variables', () => {
     const schema = z.object({ perCountry: z.record(z.string(), z.number()), hosts: z.array(z.string()), part: Part })
     const environment = { A_PER_COUNTRY_EU: '3', A_HOSTS: '["a","b"]', A_PART_INNER_INNER_SIZE: '1' }
     expect(await valueOf(environment, { schema, sources: [env('A_')] })).toEqual({
-      ...{ perCountry: { eu: 3 }, hosts: ['a', 'b'], part: { inner: { inner: { size: 1 } } } },
+      perCountry: { eu: 3 },
+      hosts: ['a', 'b'],
+      part: { inner: { inner: { size: 1 } } },
     })
   })
 

@@ -19,10 +19,14 @@ export class Scene {
     const warn = (fields: LogFields, message: string): void =>
       void this.log.push(`${message}: ${String(fields['reason'])}`)
     this.configs = new Configs({
-      ...{ clock: time, scheduler: time, random: seededRandom(7) },
+      clock: time,
+      scheduler: time,
+      random: seededRandom(7),
       logger: { ...silentLogger, warn },
       host: {
-        ...{ environment: this.environment, logger: silentLogger, onEnd: () => () => undefined },
+        environment: this.environment,
+        logger: silentLogger,
+        onEnd: () => () => undefined,
         readFile: (path) => Promise.resolve(this.files.get(path)),
       },
       usual: () => [env()],

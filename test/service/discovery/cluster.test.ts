@@ -12,8 +12,12 @@ import { seededRandom } from '../../net/schedulers.ts'
 import { World } from '../../node/world.ts'
 
 const greeter: Instance = {
-  ...{ id: 'i1', service: 'greeter', address: '127.0.0.1:7000', user: 'default/greeter' },
-  ...{ version: '1.2.0', metadata: { zone: 'north', ünicode: '' } },
+  id: 'i1',
+  service: 'greeter',
+  address: '127.0.0.1:7000',
+  user: 'default/greeter',
+  version: '1.2.0',
+  metadata: { zone: 'north', ünicode: '' },
 }
 
 /** One node in memory, and sources that share it. */
@@ -190,7 +194,7 @@ describe('the registry in the cluster', () => {
     await auth.userGrantRole('root', 'root')
     await auth.userAdd('ada', { password: 'a' })
     await auth.enable()
-    const ports = { ...{ clock: world.time, scheduler: world.time }, transport: world.network.transport('client') }
+    const ports = { clock: world.time, scheduler: world.time, transport: world.network.transport('client') }
     const client = await connect({ endpoints: ['n1:1'], user: 'ada', password: 'a', ports })
     opened.push(client)
     const source = registry.source(client)

@@ -19,7 +19,8 @@ const record = fc
   .tuple(data, name, fc.integer({ min: 0, max: 2 ** 32 - 1 }))
   .map(([one, name, ttlSeconds]) => ({ ...one, name, ttlSeconds }))
 const message: fc.Arbitrary<DnsMessage> = fc.record({
-  ...{ id: u16, isResponse: fc.boolean() },
+  id: u16,
+  isResponse: fc.boolean(),
   questions: fc.array(fc.record({ name, type: u16 }), { maxLength: 3 }),
   records: fc.array(record, { maxLength: 8 }),
 })
@@ -72,7 +73,9 @@ describe('messages of the DNS', () => {
     const question = [1, 0x61, 2, 0x62, 0x63, 0, 0, 12, 0, 1]
     const answer = [1, 0x78, 0xc0, 14, 0, 12, 0, 1, 0, 0, 0, 9, 0, 2, 0xc0, 12]
     expect(decodeDns(Uint8Array.from([...header, ...question, ...answer]))).toEqual({
-      ...{ id: 7, isResponse: true, questions: [{ name: ['a', 'bc'], type: 12 }] },
+      id: 7,
+      isResponse: true,
+      questions: [{ name: ['a', 'bc'], type: 12 }],
       records: [{ name: ['x', 'bc'], ttlSeconds: 9, type: 'PTR', target: ['a', 'bc'] }],
     })
   })

@@ -106,7 +106,11 @@ describe('services that DNS lists', () => {
 
   test('are where the SRV records of the first priority say', async () => {
     const target = (name: string, port: number, priority: number): DnsData => ({
-      ...{ type: 'SRV', priority, weight: 0, port, target: [name, 'example'] },
+      type: 'SRV',
+      priority,
+      weight: 0,
+      port,
+      target: [name, 'example'],
     })
     server.set('_greeter._tcp.example', 60, target('a', 7000, 1), target('b', 7001, 1), target('spare', 7002, 2))
     for (const [i, name] of ['a', 'b', 'spare'].entries()) {

@@ -40,7 +40,11 @@ class Subnet {
 }
 
 const greeter: Instance = {
-  ...{ id: '7f3a', service: 'greeter', address: '10.0.0.1:7000', user: 'default/greeter', version: '1.2.0' },
+  id: '7f3a',
+  service: 'greeter',
+  address: '10.0.0.1:7000',
+  user: 'default/greeter',
+  version: '1.2.0',
   metadata: { zone: 'north', rule: 'a=b' },
 }
 

@@ -11,8 +11,15 @@ const forwarded: ForwardedCall[] = []
 let describes = 0
 
 const endpoint = (name: string, more: Partial<EndpointDescription> = {}): EndpointDescription => ({
-  ...{ name, doc: undefined, reads: false, idempotent: false, timeoutMs: undefined, input: {}, output: {} },
-  ...{ manyInputs: false, manyOutputs: false },
+  name,
+  doc: undefined,
+  reads: false,
+  idempotent: false,
+  timeoutMs: undefined,
+  input: {},
+  output: {},
+  manyInputs: false,
+  manyOutputs: false,
   ...more,
 })
 
@@ -58,7 +65,9 @@ test('a call is passed on as bytes, and its answer comes back', async () => {
   const response = await post('/Greeter/Hello', { 'connect-timeout-ms': '60000', 'nitro-namespace': 'shop' })
   expect([response.headers.get('x-by'), await response.json()]).toEqual(['greeter', { a: 1 }])
   expect(forwarded.at(-1)).toMatchObject({
-    ...{ service: 'greeter', endpoint: 'hello', contentType: 'application/json' },
+    service: 'greeter',
+    endpoint: 'hello',
+    contentType: 'application/json',
   })
   expect(forwarded.at(-1)?.headers).toContainEqual(['nitro-namespace', 'shop'])
   expect(forwarded.at(-1)?.timeoutMs).toBeGreaterThan(50_000)

@@ -86,8 +86,15 @@ export async function serve(
     name: service,
     version: '1.0.0',
     endpoints: Object.entries(services[service] ?? {}).map(([name, one]) => ({
-      ...{ name, doc: undefined, reads: false, idempotent: false, timeoutMs: undefined, input: {}, output: {} },
-      ...{ manyInputs: false, manyOutputs: false },
+      name,
+      doc: undefined,
+      reads: false,
+      idempotent: false,
+      timeoutMs: undefined,
+      input: {},
+      output: {},
+      manyInputs: false,
+      manyOutputs: false,
       ...one,
     })),
   })
@@ -97,7 +104,11 @@ export async function serve(
     void handle(arrival, endpoint, codecs.find(({ name }) => name === arrival.head.codec) as Codec)
   }
   const door = httpDoor({
-    ...{ take, codecs, clock: systemClock, scheduler: systemScheduler, isDraining: () => false },
+    take,
+    codecs,
+    clock: systemClock,
+    scheduler: systemScheduler,
+    isDraining: () => false,
     directory: { own: names[0], services: () => names, describe },
     home: () => ({ name: names[0] }),
     ...options,
@@ -117,7 +128,10 @@ export async function serve(
   const listener = await transport.listen('127.0.0.1:0', (link) => link.close())
   const port = Number(listener.address.split(':')[1])
   return {
-    ...{ url: `http://${listener.address}`, port, door, arrivals },
+    url: `http://${listener.address}`,
+    port,
+    door,
+    arrivals,
     async [Symbol.asyncDispose]() {
       door.close()
       await listener.close()

@@ -11,12 +11,10 @@ let served: Served
 const person = {
   type: 'object',
   properties: {
-    ...{
-      name: { type: 'string' },
-      age: { type: 'integer' },
-      isMember: { type: 'boolean' },
-      tags: { type: 'array', items: { type: 'number' } },
-    },
+    name: { type: 'string' },
+    age: { type: 'integer' },
+    isMember: { type: 'boolean' },
+    tags: { type: 'array', items: { type: 'number' } },
     address: { $ref: '#/$defs/address' },
   },
   $defs: { address: { type: 'object', properties: { zip: { anyOf: [{ type: 'number' }, { type: 'null' }] } } } },
@@ -382,7 +380,8 @@ test('a request of a foreign page is refused, and one of a listed page is answer
   const taken = await ask('https://app.example')
   expect([taken.status, taken.headers.get('access-control-allow-origin')]).toEqual([200, 'https://app.example'])
   const asked = await ask('https://app.example', 'OPTIONS', {
-    ...{ 'access-control-request-method': 'POST', 'access-control-request-headers': 'content-type' },
+    'access-control-request-method': 'POST',
+    'access-control-request-headers': 'content-type',
   })
   expect([asked.status, asked.headers.get('access-control-allow-headers')]).toEqual([204, 'content-type'])
 })

@@ -23,16 +23,17 @@ const there = (value: unknown): unknown => codec.decode(codec.encode(value, plac
 
 test('values come back in the JSON form of Protocol Buffers', () => {
   const order = {
-    ...{ id: '7', items: [{ sku: 'a', priceInCents: '9007199254740993' }], stock: { a: 3 }, size: 'SIZE_LARGE' },
-    ...{
-      seal: 'AQID',
-      at: '2026-01-02T03:04:05Z',
-      note: '',
-      isPaid: true,
-      extra: { a: [1, null] },
-      card: 'x',
-      total: '5',
-    },
+    id: '7',
+    items: [{ sku: 'a', priceInCents: '9007199254740993' }],
+    stock: { a: 3 },
+    size: 'SIZE_LARGE',
+    seal: 'AQID',
+    at: '2026-01-02T03:04:05Z',
+    note: '',
+    isPaid: true,
+    extra: { a: [1, null] },
+    card: 'x',
+    total: '5',
   }
   expect(there(order)).toEqual(order)
 })
@@ -57,7 +58,13 @@ test('handlers may give bytes, large numbers, dates, numbers for enums, and fiel
 
 test('what was not sent has its default value, unless it can be absent', () => {
   expect(codec.decode(new Uint8Array(0), place)).toEqual({
-    ...{ id: '', items: [], stock: {}, size: 'SIZE_UNKNOWN', seal: '', isPaid: false, total: '0' },
+    id: '',
+    items: [],
+    stock: {},
+    size: 'SIZE_UNKNOWN',
+    seal: '',
+    isPaid: false,
+    total: '0',
   })
   expect(there({ items: [{}] })).toMatchObject({ items: [{ sku: '', priceInCents: '0' }] })
 })

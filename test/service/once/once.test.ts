@@ -16,7 +16,10 @@ let count = 0
 
 const instance = (): ClosableOnce =>
   createOnce({
-    ...{ clock: world.time, scheduler: world.time, namespace: 'shop', state: async () => node },
+    clock: world.time,
+    scheduler: world.time,
+    namespace: 'shop',
+    state: async () => node,
     logger: { ...silentLogger, warn: (_fields, message) => void warnings.push(message) },
   })
 
@@ -37,7 +40,11 @@ afterAll(async () => {
 const pass = (ms: number): Promise<void> => new Promise((resolve) => void world.time.after(ms, resolve))
 
 const callOf = (more: Partial<KeyedCall> = {}): KeyedCall => ({
-  ...{ service: 'billing', endpoint: 'pay', key: `k${count}`, input: utf8('7'), user: 'ada' },
+  service: 'billing',
+  endpoint: 'pay',
+  key: `k${count}`,
+  input: utf8('7'),
+  user: 'ada',
   signal: () => new AbortController().signal,
   ...more,
 })
@@ -219,7 +226,8 @@ describe('answers', () => {
     const long = 'x'.repeat(1024 * 1024)
     expect(await run(first, async () => long)).toBe(long)
     await expect(second.run(callOf(), async () => utf8('no'))).rejects.toMatchObject({
-      ...{ code: 'RequestTooLarge', executed: 'yes' },
+      code: 'RequestTooLarge',
+      executed: 'yes',
     })
   })
 

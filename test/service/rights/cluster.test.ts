@@ -66,7 +66,10 @@ test("a person's client is told that it cannot answer calls", async () => {
 
 test('an invited service may use idempotency keys', async () => {
   const once = createOnce({
-    ...{ clock: systemClock, scheduler: systemScheduler, namespace: 'shop', logger: silentLogger },
+    clock: systemClock,
+    scheduler: systemScheduler,
+    namespace: 'shop',
+    logger: silentLogger,
     state: async () => billing,
   })
   const never = new AbortController().signal

@@ -92,7 +92,8 @@ describe('an app that calls', () => {
     const far = caller.dialing({ address: '192.0.2.1:80', user: undefined })
     const judge = (certificate: Uint8Array | undefined): string | undefined =>
       far?.judge?.({
-        ...{ binding: new Uint8Array(), isIssued: false },
+        binding: new Uint8Array(),
+        isIssued: false,
         certificates: certificate === undefined ? [] : [certificate],
       })?.code
     expect(judge(accepted.at(-1)?.security?.certificates[0])).toBeUndefined()

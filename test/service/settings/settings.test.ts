@@ -18,7 +18,8 @@ const settingsOf = (name?: string, store = node.store): Settings => {
   const namespaceKey = (): Promise<Uint8Array> =>
     key === undefined ? Promise.reject(new NitroError('EncryptionRequired', 'no authority')) : Promise.resolve(key)
   const ports = {
-    ...{ clock: world.time, random: seededRandom(3) },
+    clock: world.time,
+    random: seededRandom(3),
     state: () => Promise.resolve({ store, auth: { namespaceKey } }),
     names: () => Promise.resolve({ namespace: 'default', name: 'shop' }),
   }

@@ -20,7 +20,10 @@ function setUp(): {
   const time = new VirtualTime()
   const commands: Command[] = []
   const appender = new Appender({
-    ...{ clock: time, scheduler: time, metrics: undefined, limits: { appendsMax: 5, bytesMax: 8, commandBytes: 3 } },
+    clock: time,
+    scheduler: time,
+    metrics: undefined,
+    limits: { appendsMax: 5, bytesMax: 8, commandBytes: 3 },
     send: (events) =>
       new Promise((resolve, refuse) => {
         const values = events.map(({ value }) => text(value as Uint8Array)).join(' ')
@@ -29,7 +32,8 @@ function setUp(): {
   })
   const usual = { key: undefined, timeoutMs: 1_000, signal: undefined, after: undefined }
   return {
-    ...{ commands, appender },
+    commands,
+    appender,
     pass: (ms = 1) => time.until(new Promise<void>((resolve) => void time.after(ms, resolve))),
     append: (value, wish) =>
       appender

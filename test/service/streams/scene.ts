@@ -98,7 +98,11 @@ export class Scene {
     const set = (name: MetricName, value: number): void => void this.metrics.set(name, value)
     const add = (name: MetricName, amount = 1): void => set(name, (this.metrics.get(name) ?? 0) + amount)
     const app = createApp({
-      ...{ cluster: client, namespace: 'shop', logger, metrics: { set, add, observe() {} }, ...options },
+      cluster: client,
+      namespace: 'shop',
+      logger,
+      metrics: { set, add, observe() {} },
+      ...options,
       ports: { clock, scheduler, random },
     })
     return { app, client, process, pause: (ms) => new Promise((resolve) => void scheduler.after(ms, resolve)) }

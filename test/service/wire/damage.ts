@@ -87,7 +87,10 @@ function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: numbe
   const [near, far] = [new Captured(), new Captured()]
   const arrivals: Arrival[] = []
   const answering = new AnsweringEnd(far as unknown as Session, {
-    ...{ scheduler: systemScheduler, limits, shown: { remote: 'vandal' }, closed: () => {} },
+    scheduler: systemScheduler,
+    limits,
+    shown: { remote: 'vandal' },
+    closed: () => {},
     take: (arrival) => arrivals.push(arrival),
   })
   const line = new CallingEnd(near as unknown as Session, limits, systemScheduler)

@@ -20,10 +20,18 @@ import { entry } from './reports.ts'
 const [start] = documentBounds('note')
 const updateKey = `${start.slice(0, -1)}\x01${'\0'.repeat(8)}`
 const change = (change: string, created = 0): DocumentFact => ({
-  ...{ kind: 'document changed', by: 'phone', document: 'note', created, change },
+  kind: 'document changed',
+  by: 'phone',
+  document: 'note',
+  created,
+  change,
 })
 const anchored = (change: string, created = 1): DocumentFact => ({
-  ...{ kind: 'change anchored', by: 'phone', document: 'note', created, change },
+  kind: 'change anchored',
+  by: 'phone',
+  document: 'note',
+  created,
+  change,
 })
 
 /** A log with one document, all its checkers, and somebody who writes. */
@@ -100,7 +108,9 @@ class World {
       find: () => (created === 0 ? undefined : { base: { record: 1 }, tail: { updates } }),
     }
     const machine = {
-      ...{ revision, documentCompactRevision, documents },
+      revision,
+      documentCompactRevision,
+      documents,
       visitEvents(_from: number, visit: (event: object) => boolean) {
         for (const event of events) visit({ revision, ...event })
       },
@@ -185,7 +195,11 @@ test('a change may only vanish with what it was on', () => {
   const wrote: DocumentFact = { kind: 'device wrote', by: 'phone' }
   const over = (isLost: boolean): DocumentFact => ({ kind: 'writer over', by: 'phone', isLost })
   const told: DocumentFact = {
-    ...{ kind: 'changes refused', by: 'phone', document: 'note', code: 'DocumentGone', changes: ['a'] },
+    kind: 'changes refused',
+    by: 'phone',
+    document: 'note',
+    code: 'DocumentGone',
+    changes: ['a'],
   }
   const vanished = (...facts: readonly DocumentFact[]): string[] => {
     const world = new World()

@@ -38,7 +38,14 @@ test('a second block of a view is found, and so is a vote against a view whose b
   const found: string[] = []
   const checker = new SignedOnce((what) => found.push(what))
   const vote = (kind: Vote['kind'], view: number, hash = ''): Vote => ({
-    ...{ kind, epoch: 0, view, hash, clock: 0, wall: 0, signer: 1, signature: new Uint8Array(64) },
+    kind,
+    epoch: 0,
+    view,
+    hash,
+    clock: 0,
+    wall: 0,
+    signer: 1,
+    signature: new Uint8Array(64),
   })
   for (let times = 0; times < 2; times++) checker.voted('n1', vote('notarize', 3, 'a'))
   checker.voted('n2', vote('notarize', 3, 'b'))

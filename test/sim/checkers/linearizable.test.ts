@@ -167,10 +167,16 @@ test('the search agrees with trying every order, on histories good and bad', () 
     fc.property(fc.array(operation, { maxLength: 7 }), (drawnOps) => {
       const timed = drawnOps.map(({ kind, value, nothing, revision, open, start, length }): Timed<Operation> => {
         const op = {
-          ...{ client: 'c', key: 'k', start, end: open ? Infinity : start + length },
-          ...{ kind, value: kind === 'put' ? value : undefined },
+          client: 'c',
+          key: 'k',
+          start,
+          end: open ? Infinity : start + length,
+          kind,
+          value: kind === 'put' ? value : undefined,
           revision: open ? undefined : revision,
-          ...{ outcome: open ? 'unknown' : 'ok', result: nothing ? undefined : value, deleted: nothing },
+          outcome: open ? 'unknown' : 'ok',
+          result: nothing ? undefined : value,
+          deleted: nothing,
         } as Operation
         return { op, called: start, returned: op.end }
       })

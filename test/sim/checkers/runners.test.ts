@@ -70,7 +70,8 @@ function judged(changes: Partial<Wanted>, state: Progress['state'], ...running: 
   const get = (key: string): KeyedRecord | undefined =>
     values.has(key) ? ({ value: JSON.stringify(values.get(key)), modRevision: 1 } as KeyedRecord) : undefined
   const machines = [0, 1, 2].map((at) => ({
-    ...{ name: `m${at + 1}`, labels: {} },
+    name: `m${at + 1}`,
+    labels: {},
     starts: (running[at] ?? []).map((code) => ({ service: 'default/shop', code, isReady: true })),
   }))
   return unwanted({ get, revision: 1 }, shop, machines)

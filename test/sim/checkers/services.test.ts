@@ -11,7 +11,11 @@ import { OneHistory } from '../../../src/testing/checkers/one-history.ts'
 import { entry } from './reports.ts'
 
 const began = (call: string, mayRunTwice = false, key?: string): ServiceFact => ({
-  ...{ kind: 'call began', call, what: 'shop.buy', mayRunTwice, key },
+  kind: 'call began',
+  call,
+  what: 'shop.buy',
+  mayRunTwice,
+  key,
 })
 const seen = (call: string, instance = 'shop1'): ServiceFact => ({ kind: 'call seen', call, instance })
 const answered = (call: string, answer = ''): CallEnded => ({
@@ -46,8 +50,12 @@ function historyOf(revisions: readonly (readonly [key: string, value: string | u
     else versions.set(key, { created, version: version + 1 })
     const isPut = value !== undefined
     return {
-      ...{ revision: at + 1, kind: isPut ? 'put' : 'delete', key, lease: 0 },
-      ...{ createRevision: isPut ? created : 0, version: isPut ? version + 1 : 0 },
+      revision: at + 1,
+      kind: isPut ? 'put' : 'delete',
+      key,
+      lease: 0,
+      createRevision: isPut ? created : 0,
+      version: isPut ? version + 1 : 0,
       value: () => new TextEncoder().encode(value),
     }
   })
@@ -126,7 +134,11 @@ test('a list of instances is that of the registry at its revision, and in the en
   const checker = new InstancesAreTrue(history, (what) => found.push(what))
   const list = (revision: number, ids: string[], isLive = true): void =>
     checker.told({
-      ...{ kind: 'instances listed', app: 'caller1', service: 'shop', revision, isLive },
+      kind: 'instances listed',
+      app: 'caller1',
+      service: 'shop',
+      revision,
+      isLive,
       instances: ids.map((id) => ({ id, address: `127.0.0.1:${id}` })),
     })
   const wrong = (...running: string[]): string[] => checker.wrong('shop', running, ['caller1'])

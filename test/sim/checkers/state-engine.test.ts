@@ -15,7 +15,10 @@ const bytes = new TextEncoder()
 /** A machine with these revisions. */
 function machine(index: number, revisions: readonly (readonly TrueEvent[])[], compactRevision = 0): Machine {
   const fake = {
-    ...{ appliedIndex: index, revision: revisions.length, compactRevision, damage: undefined },
+    appliedIndex: index,
+    revision: revisions.length,
+    compactRevision,
+    damage: undefined,
     documents: { revisions: 0 },
     visitEvents(from: number, visit: (view: object) => boolean) {
       for (let revision = Math.max(1, from); revision <= revisions.length; revision++) {
@@ -29,7 +32,12 @@ function machine(index: number, revisions: readonly (readonly TrueEvent[])[], co
 }
 
 const put = (key: string, value: string, createRevision: number, version: number, lease = 0): TrueEvent => ({
-  ...{ type: 'put', key, value, createRevision, version, lease },
+  type: 'put',
+  key,
+  value,
+  createRevision,
+  version,
+  lease,
 })
 const remove = (key: string): TrueEvent => ({ type: 'delete', key, value: '', createRevision: 0, version: 0, lease: 0 })
 
@@ -117,7 +125,11 @@ function transactions(...facts: readonly Fact[]): string {
 }
 
 const both: WriteFact = {
-  ...{ kind: 'write', client: 'c', known, revision: 2, succeeded: true },
+  kind: 'write',
+  client: 'c',
+  known,
+  revision: 2,
+  succeeded: true,
   changes: [
     { type: 'put', key: 'a', value: 'y' },
     { type: 'put', key: 'b', value: 'y' },

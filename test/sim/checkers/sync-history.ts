@@ -80,7 +80,8 @@ export class SyncHistory {
     const from = this.revision
     this.revision += revisions.length
     const known = {
-      ...{ revision: this.revision, compactRevision: 0 },
+      revision: this.revision,
+      compactRevision: 0,
       visitEvents: (_from: number, visit: (view: object) => boolean) => {
         for (const [at, events] of revisions.entries()) {
           for (const { kind, key, value } of events) {
@@ -103,8 +104,15 @@ export class SyncHistory {
   private put({ key, token, given }: Party): Event {
     const { mode = 'exclusive', capacity = 1, label, value = '' } = given
     const bytes = encodeSyncEntry({
-      ...{ acquireId: fromLatin1('0123456789abcdef'), mode, capacity, token, sinceMs: 0, maxHoldMs: 0, deadline: 0 },
-      ...{ label: utf8(label), value: utf8(value) },
+      acquireId: fromLatin1('0123456789abcdef'),
+      mode,
+      capacity,
+      token,
+      sinceMs: 0,
+      maxHoldMs: 0,
+      deadline: 0,
+      label: utf8(label),
+      value: utf8(value),
     })
     return { kind: 'put', key, value: bytes }
   }

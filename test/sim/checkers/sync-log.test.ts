@@ -165,7 +165,13 @@ describe('a guarded write', () => {
     const checker = new GuardedWrites(world.log, world.report)
     const answered = (state: 'held' | 'lost', accepted: boolean): void =>
       checker.told({
-        ...{ kind: 'guard answered', client: 'c', label: '1', resource: 'lock a', token: 1, accepted, state },
+        kind: 'guard answered',
+        client: 'c',
+        label: '1',
+        resource: 'lock a',
+        token: 1,
+        accepted,
+        state,
       })
     answered('lost', false)
     answered('held', true)

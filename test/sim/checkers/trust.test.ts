@@ -18,7 +18,12 @@ const [hello, refusal, message, hint] = [
 const machine = (trust: object): Machine => ({ trust: { isRevoked: () => false, ...trust } }) as unknown as Machine
 
 const said = ([version = 0, kind = 0]: Uint8Array, nowMs: number, security?: LinkSecurity, awakeMs = 0): Said => ({
-  ...{ version, kind, security, nowMs, awakeMs, wallMs: nowMs },
+  version,
+  kind,
+  security,
+  nowMs,
+  awakeMs,
+  wallMs: nowMs,
 })
 
 test('messages that go through a man in the middle are found, and a welcome for a thief; handshakes are not', () => {

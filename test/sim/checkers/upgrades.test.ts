@@ -7,7 +7,11 @@ import { FlagsWait } from '../../../src/testing/checkers/flags-wait.ts'
 import { entry } from './reports.ts'
 
 const member = (id: number, key?: number): Member => ({
-  ...{ id, name: `n${id}`, address: `n${id}:1`, target: 'voter', incarnation: new Uint8Array(16).fill(id) },
+  id,
+  name: `n${id}`,
+  address: `n${id}:1`,
+  target: 'voter',
+  incarnation: new Uint8Array(16).fill(id),
   ...(key === undefined ? {} : { keys: new Uint8Array(64).fill(key) }),
 })
 
@@ -18,10 +22,18 @@ function machine(
   active: number[] = [],
 ): Machine {
   const confState = {
-    ...{ voters: members.map(({ id }) => id), learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false },
+    voters: members.map(({ id }) => id),
+    learners: [],
+    votersOutgoing: [],
+    learnersNext: [],
+    autoLeave: false,
   }
   const configuration = encodeConfiguration({
-    ...{ clusterId: new Uint8Array(32), members, nextId: 10, removed: [], confState },
+    clusterId: new Uint8Array(32),
+    members,
+    nextId: 10,
+    removed: [],
+    confState,
   })
   const activation = { offer: { programs: [], flags: offered }, active: { programs: [], flags: active } }
   return { appliedIndex, configuration, activation } as unknown as Machine

@@ -67,8 +67,15 @@ export class World {
     const host = new VirtualProcess(id, this.time, { rate: random.between(0.99, 1.01), wallOffsetMs: 0 })
     const life = host.begin()
     const gossip = new Gossip({
-      ...{ ...life, id, address, label: address, join: ['m0', 'm1'], isGuest: false },
-      ...{ protocols: [loudest], random: random.split(id), metrics: silentMetrics },
+      ...life,
+      id,
+      address,
+      label: address,
+      join: ['m0', 'm1'],
+      isGuest: false,
+      protocols: [loudest],
+      random: random.split(id),
+      metrics: silentMetrics,
       dial: (target) => this.dial(member, target),
       guard: (run) => void run(),
       memberChanged: (other) => {

@@ -107,13 +107,19 @@ export const climates = {
   replays: { ...founders, liars: { n4: 'replayer' }, weights: only({ pause: 1, crash: 1 }) },
   /** One member names itself as the heir of its blocks, and views are quick. */
   usurped: {
-    ...{ ...founders, liars: { n2: 'usurper' }, everyMs: 20, delayMs: [1, 3], weights: only({ 'wall clock jump': 1 }) },
+    ...founders,
+    liars: { n2: 'usurper' },
+    everyMs: 20,
+    delayMs: [1, 3],
+    weights: only({ 'wall clock jump': 1 }),
   },
   /** Logs are short and views quick, so members that were down need a state, and one member sends false ones. */
   'false states': {
     ...founders,
     liars: { n2: 'false snapshots' },
-    ...{ everyMs: 20, delayMs: [0.1, 1], pauseMs: [500, 2_000] },
+    everyMs: 20,
+    delayMs: [0.1, 1],
+    pauseMs: [500, 2_000],
     disk: { plainMs: [0.01, 0.1], syncMs: [0.1, 0.5], stallRate: 0, stallMs: 0 },
     aimAtLeader: 0,
     sizes: { flushIntervalMs: 40, logRetainEntries: 4, logRetainBytes: 16 << 10, logSegmentBytes: 2 << 10 },
@@ -165,8 +171,14 @@ export const climates = {
     damage: 'minority',
     reconfigure: false,
     weights: only({
-      ...{ crash: 1, stop: 0.5, 'rot in the log': 1, 'misdirected log write': 1, 'wiped directory': 0.5 },
-      ...{ 'rot in the state': 1, 'wrong state value': 1, 'lost state record': 0.5 },
+      crash: 1,
+      stop: 0.5,
+      'rot in the log': 1,
+      'misdirected log write': 1,
+      'wiped directory': 0.5,
+      'rot in the state': 1,
+      'wrong state value': 1,
+      'lost state record': 0.5,
     }),
   },
   /** Files beside the log change, and members are replaced after that. */

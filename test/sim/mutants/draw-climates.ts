@@ -4,8 +4,21 @@ import type { Knobs } from '../../../src/testing/knobs.ts'
 export const drawClimates = {
   /** Callers draw, and little else is done. Faults, changes of members and habits are those of the seed. */
   draws: {
-    ...{ syncClients: 0, instances: 0, streamApps: 0, devices: 0, runners: 0, moduleCallers: 0, sessions: 10_000 },
-    ...{ clients: 1, workers: 1, stateClients: 0, operations: 5, everyMs: 2_000, tickMs: 100 },
-    ...{ drawers: 2, faultsMs: 20_000, operatorPauseMs: [500, 4_000] },
+    syncClients: 0,
+    instances: 0,
+    streamApps: 0,
+    devices: 0,
+    runners: 0,
+    moduleCallers: 0,
+    sessions: 10_000,
+    clients: 1,
+    workers: 1,
+    stateClients: 0,
+    operations: 5,
+    everyMs: 2_000,
+    tickMs: 100,
+    drawers: 2,
+    faultsMs: 20_000,
+    operatorPauseMs: [500, 4_000],
   },
 } satisfies Record<string, Partial<Knobs>>

@@ -27,7 +27,10 @@ test('mutants have names of their own, a reason, and promises that checkers know
 
 test('a patch that fits nowhere, or twice, is refused', () => {
   const mutant = (find: string): Mutant => ({
-    ...{ name: 'm', why: '', climate: 'rot', breaks: [] },
+    name: 'm',
+    why: '',
+    climate: 'rot',
+    breaks: [],
     patches: [{ file: 'f', find, replace: 'x' }],
   })
   expect(patched('f', 'a b', mutant('b'))).toBe('a x')

@@ -100,7 +100,9 @@ async function unpatched(directory: string, outcomes: readonly Outcome[]): Promi
   const failed = new Map([...needed.keys()].map((climate): [Climate, number[]] => [climate, []]))
   const shares = [...needed].flatMap(([climate, total]) =>
     Array.from({ length: Math.ceil(total / shareSeeds) }, (_, i) => ({
-      ...{ climate, first: from + i * shareSeeds, total: Math.min(shareSeeds, total - i * shareSeeds) },
+      climate,
+      first: from + i * shareSeeds,
+      total: Math.min(shareSeeds, total - i * shareSeeds),
     })),
   )
   await inParallel(jobs, shares, ({ climate, first, total }) =>

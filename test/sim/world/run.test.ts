@@ -196,7 +196,13 @@ describe('the results of many runs', () => {
   const directory = mkdtempSync(join(tmpdir(), 'results-'))
   afterAll(() => rmSync(directory, { recursive: true }))
   const result = (seed: number, ...violations: string[]): SeedResult => ({
-    ...{ seed, violations, hash: `${seed}`, virtualMs: 60_000, operations: 10, answers: 5, cpuMs: 1_000 },
+    seed,
+    violations,
+    hash: `${seed}`,
+    virtualMs: 60_000,
+    operations: 10,
+    answers: 5,
+    cpuMs: 1_000,
     coverage: { 'fault: crash': 1 },
   })
 

@@ -12,9 +12,14 @@ import { runnerCommand } from './runner.ts'
 export function serviceCommand(context: CliContext): Command {
   const commands: readonly ((context: CliContext) => Command)[] = [
     // In the order of the help page.
-    ...[updateCommand, startCommand, stopCommand, removeCommand],
-    ...[configCommand, streamCommand],
-    ...[hostCommand, namespaceCommand],
+    updateCommand,
+    startCommand,
+    stopCommand,
+    removeCommand,
+    configCommand,
+    streamCommand,
+    hostCommand,
+    namespaceCommand,
     runnerCommand,
   ]
   const group = new Command('service').description('manage services, their settings, streams, hosts and namespaces')

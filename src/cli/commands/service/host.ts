@@ -33,12 +33,12 @@ function listCommand(context: CliContext): Command {
           const drained = placed.length === 0 ? 'drained' : 'draining'
           const labels = Object.entries(host?.labels ?? {}).map((pair) => pair.join('='))
           return {
-            ...{ name, state: isDrained ? drained : host === undefined ? 'away' : 'up', instances: placed.length },
-            ...{
-              memoryBytes: host && Measure.size(host.memoryMb * mebibyte),
-              node: host?.node,
-              address: host?.address,
-            },
+            name,
+            state: isDrained ? drained : host === undefined ? 'away' : 'up',
+            instances: placed.length,
+            memoryBytes: host && Measure.size(host.memoryMb * mebibyte),
+            node: host?.node,
+            address: host?.address,
             labels: output === 'table' ? labels.join(' ') : labels,
           }
         })

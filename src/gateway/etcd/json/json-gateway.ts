@@ -66,7 +66,8 @@ export class JsonGateway {
 
   private wireOf({ handler }: Method, source: JsonSource, sink: JsonSink, hasEnd: boolean): JsonWire {
     return new JsonWire(source, sink, {
-      ...{ scheduler: this.options.scheduler, hasEnd },
+      scheduler: this.options.scheduler,
+      hasEnd,
       isSingle: handler.kind !== 'duplex',
     })
   }

@@ -13,10 +13,19 @@ type KeyValue = Encodable<'KeyValue'>
 /** Number and wire type of each field in one byte. The wire type is 0 for numbers and 2 for fields with a length. */
 const tags = {
   header: 0x0a,
-  ...{ clusterId: 0x08, memberId: 0x10, revision: 0x18, raftTerm: 0x20 },
+  clusterId: 0x08,
+  memberId: 0x10,
+  revision: 0x18,
+  raftTerm: 0x20,
   record: 0x12,
-  ...{ key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20, value: 0x2a, lease: 0x30 },
-  ...{ more: 0x18, count: 0x20 },
+  key: 0x0a,
+  createRevision: 0x10,
+  modRevision: 0x18,
+  version: 0x20,
+  value: 0x2a,
+  lease: 0x30,
+  more: 0x18,
+  count: 0x20,
 } as const
 
 /** How many bytes longer a record can be than in the store: seven for tags, five for its length, and one for each revision. */

@@ -78,8 +78,13 @@ class ElectionService {
     { timeoutMs }: CallContext,
   ): Promise<number> {
     const put: Operation = {
-      ...{ kind: 'put', key: writableKey(key), value, lease: leaseIdOf(lease) },
-      ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+      kind: 'put',
+      key: writableKey(key),
+      value,
+      lease: leaseIdOf(lease),
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
     }
     const { succeeded, revision } = await queue.txn([createdAt(key, createRevision)], [put], [], timeoutMs)
     if (!succeeded) throw new RpcError('unknown', 'election: not leader')

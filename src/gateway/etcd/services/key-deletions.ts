@@ -15,8 +15,14 @@ export class KeyDeletions {
     for (const start of keys) {
       const handle = engine.watch(
         {
-          ...{ range: { start }, fromRevision: from, puts: false, deletes: true, emits: false },
-          ...{ previous: false, creditBytes, progressMs: 0 },
+          range: { start },
+          fromRevision: from,
+          puts: false,
+          deletes: true,
+          emits: false,
+          previous: false,
+          creditBytes,
+          progressMs: 0,
         },
         {
           opened: () => {},

@@ -48,8 +48,14 @@ function change(
     const concerns = ({ key }: DecodedEvent): boolean => leader === undefined || hexOf(key) === hexOf(leader.key)
     const handle = engine.watch(
       {
-        ...{ range, fromRevision, puts: true, deletes: true, emits: false },
-        ...{ previous: false, creditBytes, progressMs: 0 },
+        range,
+        fromRevision,
+        puts: true,
+        deletes: true,
+        emits: false,
+        previous: false,
+        creditBytes,
+        progressMs: 0,
       },
       {
         opened: () => {},

@@ -48,8 +48,13 @@ export class Queue {
     const id = lease === 0 ? await this.newLease(timeoutMs) : leaseIdOf(lease)
     const key = concatBytes([this.prefix, utf8(id.toString(16))])
     const put: Operation = {
-      ...{ kind: 'put', key, value, lease: id },
-      ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+      kind: 'put',
+      key,
+      value,
+      lease: id,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
     }
     const get: Operation = { kind: 'range', request: { start: key } }
     const answer = await this.txn([createdAt(key, 0)], [put], [get], timeoutMs)

@@ -74,19 +74,23 @@ export class Namespace {
     this.pulse = pulse
     this.changed = changed
     this.wanted = new Mirror(ports, {
-      ...{ ...common, prefix: wantedPrefix(name) },
+      ...common,
+      prefix: wantedPrefix(name),
       read: ({ value, createRevision }) => ({ ...readWanted(value), revision: createRevision }),
     })
     this.kinds = new Mirror(ports, {
-      ...{ ...common, prefix: releasesPrefix({ namespace: name, name: '' }).slice(0, -1) },
+      ...common,
+      prefix: releasesPrefix({ namespace: name, name: '' }).slice(0, -1),
       read: ({ value }) => readRelease(value).kind,
     })
     this.reports = new Mirror(ports, {
-      ...{ ...common, prefix: reportsPrefix(name) },
+      ...common,
+      prefix: reportsPrefix(name),
       read: (entry) => reportedOf(entry.keyText(), entry.value),
     })
     this.registry = new Mirror(ports, {
-      ...{ signal: common.signal, prefix: servicesPrefix(name) },
+      signal: common.signal,
+      prefix: servicesPrefix(name),
       read: ({ value }, service, id) => decodeEntry({ service, id }, value),
       changed: (service) => this.relist(service),
     })
@@ -95,7 +99,11 @@ export class Namespace {
       revision: this.registry.revision,
     }))
     this.app = createApp({
-      ...{ cluster: client, namespace: name, discovery: this.listing, codecs: protobuf, logger },
+      cluster: client,
+      namespace: name,
+      discovery: this.listing,
+      codecs: protobuf,
+      logger,
       ports: { clock, scheduler, random },
     })
     this.forwarder = new Forwarder(this.app)

@@ -58,7 +58,9 @@ export class Namespaces {
     this.home = this.follow(home)
     this.add(defaultNamespace)
     this.listed = new Mirror<true>(ports, {
-      ...{ prefix: namespacesPrefix, signal: this.stop.signal, read: () => true },
+      prefix: namespacesPrefix,
+      signal: this.stop.signal,
+      read: () => true,
       changed: (name) => {
         if (this.listed.of(name).size > 0 && isName(name) && name !== ownNamespace) this.add(name)
       },

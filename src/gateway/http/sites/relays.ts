@@ -30,7 +30,9 @@ export class Relays {
     const listing = new Listing(() => ({ instances: [...this.known.values()], revision: 0 }))
     const user = client.identity === undefined ? undefined : `${ownNamespace}/${service}`
     const hosts: Mirror<string> = new Mirror(ports, {
-      ...{ prefix: hostsPrefix, signal: this.stop.signal, read: ({ value }) => readHost(value).address },
+      prefix: hostsPrefix,
+      signal: this.stop.signal,
+      read: ({ value }) => readHost(value).address,
       changed: (id) => {
         const address = hosts.of(id).get('')
         if (address === undefined) this.known.delete(id)
@@ -41,7 +43,10 @@ export class Relays {
     this.ports = ports
     this.first = hosts.first
     this.app = createApp({
-      ...{ cluster: client, namespace: ownNamespace, discovery: listing, logger },
+      cluster: client,
+      namespace: ownNamespace,
+      discovery: listing,
+      logger,
       ports: { clock, scheduler, random },
     })
   }

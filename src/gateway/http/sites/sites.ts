@@ -73,7 +73,10 @@ export class Sites {
       return void response.writeHead(307, { location: `${path}/${search}` }).end()
     const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
     await this.pass(namespace, service, {
-      ...{ visit, scheduler, patienceMs, isDraining },
+      visit,
+      scheduler,
+      patienceMs,
+      isDraining,
       path: (path.slice(prefix.length) || '/') + search,
       headers: requestHeaders(request, forwarding),
     })

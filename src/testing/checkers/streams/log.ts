@@ -159,7 +159,11 @@ function eventOf(record: PlacedRecord, stream: LoggedStream, partitions: number,
   const { sequence } = record
   const key = record.key && latin1(record.key)
   return {
-    ...{ sequence, key, logTime, id: record.id && latin1(record.id), label: labelOf(latin1(record.value)) },
+    sequence,
+    key,
+    logTime,
+    id: record.id && latin1(record.id),
+    label: labelOf(latin1(record.value)),
     partition: partitionOf(record.key, sequence, partitions),
     previous: key === undefined ? 0 : (stream.lastOfKey.get(key) ?? 0),
     buried: record.burial?.sequence ?? 0,

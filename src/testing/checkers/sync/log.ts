@@ -157,8 +157,17 @@ export class SyncLog implements Picture {
     if (at === undefined) return undefined
     const { mode, capacity, maxHoldMs, label, value } = content
     const one: Acquisition = {
-      ...{ resource: resourceText(at.kind, at.name), sequence: at.sequence, label: text(label), lease, mode, capacity },
-      ...{ maxHoldMs, values: [text(value)], token: 0, grantedAtMs: undefined, endedAtMs: undefined },
+      resource: resourceText(at.kind, at.name),
+      sequence: at.sequence,
+      label: text(label),
+      lease,
+      mode,
+      capacity,
+      maxHoldMs,
+      values: [text(value)],
+      token: 0,
+      grantedAtMs: undefined,
+      endedAtMs: undefined,
     }
     this.byKey.set(key, one)
     this.byLabel.set(one.label, [...(this.byLabel.get(one.label) ?? []), one])

@@ -91,7 +91,15 @@ export class RunnerMachine {
       },
     }
     const { entered } = startHost({
-      ...{ client, machine, preparer: this.preparer(), clock, scheduler, random, logger, metrics, name },
+      client,
+      machine,
+      preparer: this.preparer(),
+      clock,
+      scheduler,
+      random,
+      logger,
+      metrics,
+      name,
       host: { memoryMb: 4_096, labels, node: '24.0.0', address: `${name}:1` },
       apps: { listen: '127.0.0.1', advertise: '127.0.0.1' },
     })
@@ -110,7 +118,11 @@ export class RunnerMachine {
       return client.store.txn()
     }
     await runPlanner({
-      ...{ host: name, scheduler, logger, metrics, signal: new AbortController().signal },
+      host: name,
+      scheduler,
+      logger,
+      metrics,
+      signal: new AbortController().signal,
       client: {
         sync: client.sync,
         admin: client.admin,
@@ -135,7 +147,9 @@ export class RunnerMachine {
     const { records, system, lastId: formerId } = this
     const id = (this.lastId = `${this.name}boot${system.boot}`)
     return {
-      ...{ id, formerId, environment: {} },
+      id,
+      formerId,
+      environment: {},
       processes: system.port(this.runner.life, () => this.strike('start')),
       records: {
         all: () => [...records.values()],

@@ -32,7 +32,9 @@ export function consume(worker: Worker): readonly Consumer[] {
   const ttlMs = world.knobs.consumerTtlMs
   return groups.map((one) =>
     streams[one.stream].consume(one.group, (event, context) => handle(worker, one, event, context), {
-      ...{ from: one.from, attempts, ttlMs },
+      from: one.from,
+      attempts,
+      ttlMs,
     }),
   )
 }

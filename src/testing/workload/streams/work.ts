@@ -41,7 +41,9 @@ export class StreamWork {
     this.supervisor = new Supervisor('streams', cluster)
     const isCalm = (): boolean => this.isCalm
     this.world = {
-      ...{ knobs, wishes: [], random: cluster.random.split('stream work') },
+      knobs,
+      wishes: [],
+      random: cluster.random.split('stream work'),
       get isCalm() {
         return isCalm()
       },

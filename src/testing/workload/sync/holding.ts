@@ -93,7 +93,12 @@ async function guardedWrite(hand: Hand, owned: Owned, alone: boolean): Promise<v
   const accepted = answer.succeeded
   coverage.hit(accepted ? 'sync: guarded write accepted' : 'sync: guarded write refused')
   world.tell({
-    ...{ kind: 'guard answered', client: client.name, label, resource, token, accepted },
+    kind: 'guard answered',
+    client: client.name,
+    label,
+    resource,
+    token,
+    accepted,
     state: hold.state,
   })
 }

@@ -11,7 +11,12 @@ import type { Outcome } from './page.ts'
 export async function casesInBrowser(directory: string): Promise<readonly Outcome[]> {
   const { outputFiles } = await build({
     entryPoints: ['page', 'frame'].map((name) => `${root}/test/e2e/documents/storage/${name}.ts`),
-    ...{ bundle: true, write: false, format: 'esm', platform: 'browser', target: 'es2022', outdir: 'site' },
+    bundle: true,
+    write: false,
+    format: 'esm',
+    platform: 'browser',
+    target: 'es2022',
+    outdir: 'site',
     conditions: ['source'],
     tsconfigRaw: {},
   })

@@ -4,7 +4,9 @@ import { createApp } from 'nitrostate/service'
 await using app = createApp({ name: 'gateway' })
 try {
   const { body } = await app.forward({
-    ...{ service: 'helloworld', endpoint: 'Call', contentType: 'application/json' },
+    service: 'helloworld',
+    endpoint: 'Call',
+    contentType: 'application/json',
     body: Buffer.from('{"name":"gate"}'),
     onBehalfOf: process.argv[2],
   })
