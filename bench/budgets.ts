@@ -1,7 +1,7 @@
 /**
  * Every figure that has a limit, beside that limit:
  *
- *   npm run bench:budgets [-- --only GROUP,... --long --ci FILE --list]
+ *   npm run bench -- budgets [--only GROUP,... --long --ci FILE --list]
  *
  * It builds, and then runs the benchmarks in short forms and `npm test`, one after the other, on a machine that should
  * do nothing else. `--list` shows the groups, limits and commands without running any. `--long` adds what takes minutes

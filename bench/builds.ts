@@ -1,10 +1,10 @@
 /**
  * This build beside another one of this project, in turn and in pairs, so that a few percent can be told apart:
  *
- *   npm run bench:builds -- DIRECTORY [--rounds 10] [--seconds 1] [--warmup 15] [--only documents,servers]
+ *   npm run bench -- builds DIRECTORY [--rounds 10] [--seconds 1] [--warmup 15] [--only documents,servers]
  *     [--load put] [--workload B1]
  *
- * DIRECTORY is a checkout that has run `npm run build` and `npm run bench:build`. Of two clusters the one that was
+ * DIRECTORY is a checkout that has run `npm run build` and `npm run build -- bench`. Of two clusters the one that was
  * started last is faster, so all is measured twice with the clusters started in either order. A ratio is formed within
  * a pair: this build over the other. `--release` takes the packed release in NITROSTATE_RELEASES in place of a
  * directory, `--budgets` only the loads that have a limit. Both clusters are driven by this build's client.
@@ -52,7 +52,7 @@ const rounds = Number(values.rounds)
 const measureMs = Number(values.seconds) * 1000
 if (other === undefined || !(rounds >= 1) || !(measureMs > 0)) {
   process.stderr.write(
-    'usage: bench:builds DIRECTORY|--release [--rounds <n>] [--seconds <n>] [--only documents,servers]\n',
+    'usage: npm run bench -- builds DIRECTORY|--release [--rounds <n>] [--seconds <n>] [--only documents,servers]\n',
   )
   process.exit(2)
 }

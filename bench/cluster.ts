@@ -2,12 +2,12 @@
  * A real cluster under load: three server processes on this machine, fsync on, and the same load on three etcd members
  * where etcd is installed, one cluster after the other.
  *
- *   npm run bench:cluster [-- --seconds 5 --warmup 3 --loads 1/1,100/10,1000/100 --state-load 100/10 --no-etcd]
- *   npm run bench:cluster -- --only watch --watches 1000/50/10 --writers 1,64
- *   npm run bench:cluster -- --only leases --leases 10000 --lease-ttl 10000
- *   npm run bench:cluster -- --tls --loads 1/1,1000/100 --rounds 10 --idle 1000
- *   npm run bench:cluster -- --consensus bft --rounds 5
- *   npm run bench:cluster -- --no-etcd --server OTHER/main.js --node-args=--single-threaded-gc
+ *   npm run bench -- cluster [--seconds 5 --warmup 3 --loads 1/1,100/10,1000/100 --state-load 100/10 --no-etcd]
+ *   npm run bench -- cluster --only watch --watches 1000/50/10 --writers 1,64
+ *   npm run bench -- cluster --only leases --leases 10000 --lease-ttl 10000
+ *   npm run bench -- cluster --tls --loads 1/1,1000/100 --rounds 10 --idle 1000
+ *   npm run bench -- cluster --consensus bft --rounds 5
+ *   npm run bench -- cluster --no-etcd --server OTHER/main.js --node-args=--single-threaded-gc
  *
  * The last form is for comparing builds and settings of Node. A load is clients/connections. All of it goes to the
  * leaders: that is where both systems spend least. `--loads` is for put and get, `--state-load` for transactions, ranges and

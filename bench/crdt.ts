@@ -1,7 +1,7 @@
 /**
  * Side by side with Yjs, Automerge and Loro:
  *
- *   npm run bench:crdt [-- workload...] [--rounds <n>] [--libraries a,b] [--seed <n>] [--traces <dir>] [--json <file>] [--clock cpu]
+ *   npm run bench -- crdt [workload...] [--rounds <n>] [--libraries a,b] [--seed <n>] [--traces <dir>] [--json <file>] [--clock cpu]
  *
  * Each workload runs once a round on each library, in a process of its own, libraries in turn; medians over the rounds count.
  * `--clock cpu` measures processor time instead of wall time, for crowded machines. Traces are looked for in
@@ -46,7 +46,7 @@ const unknown = [
 ]
 if (unknown.length > 0 || !(rounds >= 1) || !['wall', 'cpu'].includes(values.clock)) {
   process.stderr.write(
-    `usage: bench:crdt [workload...] [--rounds <n>] [--libraries <a,b>]; workloads: ${known.join(', ')}; ` +
+    `usage: npm run bench -- crdt [workload...] [--rounds <n>] [--libraries <a,b>]; workloads: ${known.join(', ')}; ` +
       `libraries: ${libraryNames.join(', ')}\n`,
   )
   process.exit(2)

@@ -1,7 +1,7 @@
 /**
  * Documents beside puts, y-websocket and automerge-repo:
  *
- *   npm run bench:documents [-- --rounds <n>] [--seconds <n>] [--warmup <n>] [--only <a,b>] [--peers <a,b>]
+ *   npm run bench -- documents [--rounds <n>] [--seconds <n>] [--warmup <n>] [--only <a,b>] [--peers <a,b>]
  *     [--documents <n>]
  *
  * `--only` names some of rate, delay, opening, holds and memory; `--peers` some of yjs and automerge. Servers and clients are processes on
@@ -58,7 +58,7 @@ const unknown = [
 ]
 if (unknown.length > 0 || !(rounds >= 1) || !(ms > 0) || !(documents >= 1)) {
   process.stderr.write(
-    `usage: bench:documents [--rounds <n>] [--seconds <n>] [--only ${parts.join(',')}] [--peers ${others.join(',')}]\n`,
+    `usage: npm run bench -- documents [--rounds <n>] [--seconds <n>] [--only ${parts.join(',')}] [--peers ${others.join(',')}]\n`,
   )
   process.exit(2)
 }

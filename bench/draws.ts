@@ -1,7 +1,7 @@
 /**
  * Draws of three servers on this machine: the first one, one after the other, many at once, and what they cost the puts meanwhile.
  *
- *   npm run bench:draws [-- --rounds 8 --seconds 2 --clients 1000,1 --open 128]
+ *   npm run bench -- draws [--rounds 8 --seconds 2 --clients 1000,1 --open 128]
  *
  * `--open` draws are under way at a time in batches. Puts are measured in pairs, with and without such batches, the first of a pair
  * alternating; `--clients` put at a time.
@@ -38,7 +38,9 @@ const rows: string[][] = []
 let drawn = 0
 
 if (![rounds, measureMs, open, ...putClients].every((one) => one > 0)) {
-  process.stderr.write('usage: bench:draws [--rounds <n>] [--seconds <n>] [--clients <n>,...] [--open <n>]\n')
+  process.stderr.write(
+    'usage: npm run bench -- draws [--rounds <n>] [--seconds <n>] [--clients <n>,...] [--open <n>]\n',
+  )
   process.exit(2)
 }
 await withDirectory(async (directory) => {

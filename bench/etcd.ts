@@ -2,7 +2,7 @@
  * The race against etcd: three etcd members and three NitroState servers as real processes on this machine, fsync on. Both clusters stand
  * all the time and are loaded in turn, round by round, with the order of the subjects reversed every other round.
  *
- *   npm run bench:etcd [-- --rounds 5 --seconds 4 --warmup 30 --only put,range,txn,lease,watch,check-perf --out race.json]
+ *   npm run bench -- etcd [--rounds 5 --seconds 4 --warmup 30 --only put,range,txn,lease,watch,check-perf --out race.json]
  *
  * Subjects are etcd over gRPC, NitroState over gRPC with the very same generator, and NitroState with its own client. Loads are
  * clients/connections, to the leaders unless the load says otherwise. Each is warmed up for half of `--seconds` first, and before all of

@@ -1,7 +1,7 @@
 /**
  * Members of a mesh in one process, over real sockets: what an idle one sends and takes, and how soon all hear of 300 bytes.
  *
- *   npm run bench:mesh [-- --members 100 --rounds 20 --seconds 20]
+ *   npm run bench -- mesh [--members 100 --rounds 20 --seconds 20]
  *
  * The mesh rests for `--seconds`, and its bytes are counted for as long again.
  */
@@ -28,7 +28,7 @@ const { values } = scriptArgs('bench/mesh.ts', {
 })
 const [count, rounds, restMs] = [Number(values.members), Number(values.rounds), 1000 * Number(values.seconds)]
 if (![count - 1, rounds, restMs].every((one) => one > 0)) {
-  process.stderr.write('usage: bench:mesh [--members <n>] [--rounds <n>] [--seconds <n>]\n')
+  process.stderr.write('usage: npm run bench -- mesh [--members <n>] [--rounds <n>] [--seconds <n>]\n')
   process.exit(2)
 }
 process.stdout.write(

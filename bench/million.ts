@@ -1,7 +1,7 @@
 /**
  * A real node with a million keys: what it takes to load them, to hold them, to save them and to start with them.
  *
- *   npm run bench:million [-- --keys 1000000 --key-bytes 64 --value-bytes 256 --overwrites 100000]
+ *   npm run bench -- million [--keys 1000000 --key-bytes 64 --value-bytes 256 --overwrites 100000]
  *
  * Each part runs in a process of its own, so that what a load leaves behind is not taken for the node's. Needs some
  * 1.5 GB of disk in the place for temporary files.

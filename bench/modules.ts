@@ -2,7 +2,7 @@
  * Deployed programs: metered code beside plain code, a counter in C beside the same in TypeScript, and the ticks
  * of three servers while modules are deployed and first called.
  *
- *   npm run bench:modules [-- --only metering,counter,ticks --rounds 7 --deploys 3]
+ *   npm run bench -- modules [--only metering,counter,ticks --rounds 7 --deploys 3]
  *
  * Needs clang and lld, and for the ticks a rustc with the target wasm32-unknown-unknown.
  */
@@ -40,7 +40,9 @@ if (
   ![rounds, deploys].every((n) => Number.isInteger(n) && n > 0) ||
   !only.every((part) => Object.hasOwn(parts, part))
 ) {
-  process.stderr.write('usage: bench:modules [--only metering,counter,ticks] [--rounds <n>] [--deploys <n>]\n')
+  process.stderr.write(
+    'usage: npm run bench -- modules [--only metering,counter,ticks] [--rounds <n>] [--deploys <n>]\n',
+  )
   process.exit(2)
 }
 console.log(

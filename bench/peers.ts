@@ -1,7 +1,7 @@
 /**
  * One small call from process to process, by our services and by others:
  *
- *   npm run bench:service [-- --rounds <n>] [--only <a,b>] [--seconds <n>]
+ *   npm run bench -- peers [--rounds <n>] [--only <a,b>] [--seconds <n>]
  *
  * Peers are nitrostate, moleculer, grpc-js, connect and http; `--only` names those to measure. A name of 100 letters goes out and comes
  * back. Each peer has a server and a caller, processes of their own on 127.0.0.1 that run all the time and are loaded in turn; the order is
@@ -32,7 +32,7 @@ const wanted = values.only.split(',')
 const unknown = wanted.filter((name) => !peerNames.some((one) => one === name))
 const [rounds, ms] = [Number(values.rounds), Number(values.seconds) * 1000]
 if (unknown.length > 0 || !(rounds >= 1) || !(ms > 0)) {
-  process.stderr.write(`usage: bench:service [--rounds <n>] [--only <a,b>]; peers: ${peerNames.join(', ')}\n`)
+  process.stderr.write(`usage: npm run bench -- peers [--rounds <n>] [--only <a,b>]; peers: ${peerNames.join(', ')}\n`)
   process.exit(2)
 }
 

@@ -1,8 +1,8 @@
 /**
  * Where a server's CPU time goes under a load of puts:
  *
- *   npm run bench:profile [-- --load 1000/100 --operation put --protocol native|grpc --tls --seconds 5 --keep <directory>]
- *   npm run bench:profile -- FILE.cpuprofile...        sums profiles up that are there already
+ *   npm run bench -- profile [--load 1000/100 --operation put --protocol native|grpc --tls --seconds 5 --keep <directory>]
+ *   npm run bench -- profile FILE.cpuprofile...        sums profiles up that are there already
  *
  * Shares come from the samples of the main thread, microseconds from the kernel's CPU times of the same seconds.
  */

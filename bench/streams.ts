@@ -2,7 +2,7 @@
  * Streams beside JetStream: three servers of each on this machine, with files and three replicas, and events of 100 bytes. Both clusters
  * stand all the time and are loaded in turn, round by round, the one that begins alternating.
  *
- *   npm run bench:streams [-- --rounds 5 --seconds 1 --warmup 8 --events 50000 --only 1/1,100/1,100/10,1000/1,consume]
+ *   npm run bench -- streams [--rounds 5 --seconds 1 --warmup 8 --events 50000 --only 1/1,100/1,100/10,1000/1,consume]
  *
  * Appends are those under way/processes. `--events` is what is consumed. A first round of each load is not counted; it appends for
  * `--warmup` seconds, since each process of the load must have compiled its code.
@@ -52,7 +52,7 @@ if (
   !loads.every((one) => /^(?:consume|[1-9]\d*\/[1-9]\d*)$/.test(one))
 ) {
   process.stderr.write(
-    `usage: bench:streams [--rounds <n>] [--seconds <n>] [--warmup <n>] [--events <n>] [--only ${allLoads}]\n`,
+    `usage: npm run bench -- streams [--rounds <n>] [--seconds <n>] [--warmup <n>] [--events <n>] [--only ${allLoads}]\n`,
   )
   process.exit(2)
 }

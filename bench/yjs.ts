@@ -1,7 +1,7 @@
 /**
  * The gateway for Yjs with many editors:
  *
- *   npm run bench:yjs [-- --editors <n>] [--rounds <n>]
+ *   npm run bench -- yjs [--editors <n>] [--rounds <n>]
  *
  * Three encrypted servers, a gateway, and this process with all editors, which use y-websocket and show a cursor. Memory is what the
  * gateway has more with them, after each has typed and after a full collection. While they stay connected, edits until another editor has

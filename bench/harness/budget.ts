@@ -1,4 +1,4 @@
-/** A limit for a figure, and the way by which a benchmark hands that figure to `npm run bench:budgets`. */
+/** A limit for a figure, and the way by which a benchmark hands that figure to `npm run bench -- budgets`. */
 import { appendFileSync } from 'node:fs'
 import { median } from './spread.ts'
 
@@ -61,7 +61,7 @@ export function withUnit(number: string, unit: Unit): string {
 }
 
 /**
- * Hands a figure over if `bench:budgets` has started this process. Returns limit and outcome, for the benchmark's own
+ * Hands a figure over if `npm run bench -- budgets` has started this process. Returns limit and outcome, for the benchmark's own
  * table.
  */
 export function record(budget: Budget, values: readonly number[], remark = ''): string {

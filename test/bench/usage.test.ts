@@ -10,7 +10,7 @@ test('the help of a script is its first comment, without the marks', () => {
 
 test('what a script says for --help has its command line', () => {
   const scripts = {
-    'bench/cluster.ts': 'bench:cluster',
+    'bench/cluster.ts': 'bench -- cluster',
     'test/sim/run/main.ts': 'sim',
     'test/model/run.ts': 'model',
     'test/crdt/laws/main.ts': 'laws',

@@ -1,4 +1,4 @@
-/** What `new` writes and refuses. `npm run e2e:run -- templates` checks the types of each project, and runs its test. */
+/** What `new` writes and refuses. `npm run e2e -- run templates` checks the types of each project, and runs its test. */
 import {
   existsSync,
   mkdirSync,

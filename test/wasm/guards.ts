@@ -1,5 +1,5 @@
 /**
- * `npm run wasm:guards -- slow|deep|large|optimized [--node <path>,<path>] [--only <pattern>]`: measures the worst modules that are known.
+ * `npm run wasm -- guards slow|deep|large|optimized [--node <path>,<path>] [--only <pattern>]`: measures the worst modules that are known.
  * `slow`: the time of a call that uses all its fuel. `deep`: the bytes of the engine's stack for a unit of weight, with each compiler.
  * `large`: the longest slice of preparing, and the engine's time and memory. `optimized`: what TurboFan takes for one function.
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run wasm:spec`: runs the official suite of WebAssembly, from `$NITROSTATE_TEST_DATA/wasm-spec`, through the checker, the rewriter
+ * `npm run wasm -- spec`: runs the official suite of WebAssembly, from `$NITROSTATE_TEST_DATA/wasm-spec`, through the checker, the rewriter
  * and an instance. It must be refused or differ exactly where the table in docs/reference/webassembly.md says so.
  */
 import { readFileSync, readdirSync } from 'node:fs'
