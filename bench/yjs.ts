@@ -12,7 +12,6 @@ import { join } from 'node:path'
 import { WebSocket } from 'ws'
 import { WebsocketProvider } from 'y-websocket'
 import { Doc } from 'yjs'
-import { yjsFlags } from '../src/cli/node-flags.ts'
 import type { Client } from '../src/client/index.ts'
 import { yjs as budgets } from './budgets/limits.ts'
 import { openClients, startNitrostate } from './cluster/nitrostate.ts'
@@ -68,7 +67,7 @@ process.exit(0)
 
 async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<Figures> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
-  const probe = [...yjsFlags, '--expose-gc', '--import', new URL('yjs/probe.js', import.meta.url).href]
+  const probe = ['--expose-gc', '--import', new URL('yjs/probe.js', import.meta.url).href]
   const gateway = new ServerProcess('gateway', process.execPath, [
     ...probe,
     mainPath,

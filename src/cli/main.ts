@@ -2,13 +2,10 @@
 /** The executable. It runs one command line and ends with its exit code. */
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { beginWithFlags, gatewayFlags, leanFlags, yjsFlags } from './node-flags.ts'
+import { beginWithFlags } from './node-flags.ts'
 
 const args = process.argv.slice(2)
 if (args[0] === 'server') beginWithFlags(process)
-if (args[0] === 'service' && args[1] === 'runner') beginWithFlags(process, leanFlags)
-if (args[0] === 'gateway' && args[1] === 'http') beginWithFlags(process, gatewayFlags)
-if (args[0] === 'gateway' && args[1] === 'yjs') beginWithFlags(process, yjsFlags)
 // Node 20 imports each file by way of other threads. `require` takes three quarters of that time. A bundle has no such files.
 const requiresFaster = process.versions.node.startsWith('20.') && process.features.require_module
 if (args[0] === 'server' && requiresFaster && import.meta.url.endsWith('/src/cli/main.js'))

@@ -15,43 +15,6 @@ export const serverFlags: readonly string[] = [
 ]
 
 /**
- * For a runner, which mostly waits: a young generation of a MiB, an old one that is collected early, and no optimizing compilers, whose
- * code alone takes 7 MB. Without them it takes up to half as much memory again.
- */
-export const leanFlags: readonly string[] = [
-  '--max-semi-space-size=1',
-  // For the buffers of code that it unpacks.
-  '--expose-gc',
-  ...(tried.test(process.versions.node) ? ['--optimize-for-size', '--no-opt', '--no-maglev'] : []),
-]
-
-/**
- * For a gateway, which is busy and keeps nothing. Without them it takes three times the memory: for a young generation that grows, for
- * requests that are made in the old one and wait there for a full collection, and for compilers that never give back what they worked in.
- */
-export const gatewayFlags: readonly string[] = [
-  '--max-semi-space-size=4',
-  '--v8-pool-size=1',
-  '--no-incremental-marking',
-  // For requests that have waited, and the buffers of the dashboard's links.
-  '--expose-gc',
-  ...(tried.test(process.versions.node)
-    ? ['--initial-old-space-size=8', '--no-allocation-site-pretenuring', '--heap-growing-percent=10']
-    : []),
-  ...(tried.test(process.versions.node)
-    ? ['--no-maglev', '--no-sparkplug', '--max-inlined-bytecode-size-cumulative=100']
-    : []),
-  ...(/^2[4-6]\./.test(process.versions.node) ? ['--memory-saver-mode'] : []),
-]
-
-/** For a gateway of editors. A grown young generation, and what compilers keep, would take as much as a thousand connections each. */
-export const yjsFlags: readonly string[] = [
-  '--max-semi-space-size=4',
-  '--v8-pool-size=1',
-  ...(tried.test(process.versions.node) ? ['--no-maglev', '--max-inlined-bytecode-size-cumulative=100'] : []),
-]
-
-/**
  * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that
  * memory. So blocks from a MiB on get memory of their own, and free memory at the heap's end is returned only in large parts (ADR 0021).
  */
@@ -80,15 +43,15 @@ export interface BeginningProcess {
 }
 
 /** Restarts the process with the flags. Returns if it has them or the user's own values for them, or if it can't be restarted. */
-export function beginWithFlags(self: BeginningProcess, flags: readonly string[] = serverFlags): void {
+export function beginWithFlags(self: BeginningProcess): void {
   const given = new Set([...self.execArgv, ...(self.env['NODE_OPTIONS'] ?? '').split(/\s+/)].map(nameOf))
-  const missing = flags.filter((flag) => !given.has(nameOf(flag)))
+  const missing = serverFlags.filter((flag) => !given.has(nameOf(flag)))
   if (missing.length === 0 || self.execve === undefined || self.send !== undefined) return
   try {
     self.execve(
       self.execPath,
       [self.execPath, ...self.execArgv, ...missing, ...self.argv.slice(1)],
-      flags === serverFlags ? serverEnvironment(self.env) : self.env,
+      serverEnvironment(self.env),
     )
   } catch {
     // The system does not allow it. Running more slowly is better than not running.

@@ -20,10 +20,9 @@ export type Start = (args: readonly string[], onLine: (line: string) => void) =>
 /** The parent may be a node, which has one thread. What a child writes beyond this waits in the child. */
 const linesPerSecondMax = 200
 
-/** `flags` are Node's own, which a process of Node 20 can't give itself. */
-export function starter({ mainPath, environment, scheduler }: CliContext, flags: readonly string[]): Start {
+export function starter({ mainPath, environment, scheduler }: CliContext): Start {
   return (args, onLine) => {
-    const child = spawn(process.execPath, [...flags, mainPath, ...args, '--exit-with-parent'], {
+    const child = spawn(process.execPath, [mainPath, ...args, '--exit-with-parent'], {
       stdio: ['pipe', 'ignore', 'pipe'],
       detached: true,
       env: withoutSettings(environment),

@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import type { Logger, Scheduler } from '../../../base/index.ts'
 import type { CliContext } from '../context.ts'
-import { gatewayFlags, leanFlags } from '../node-flags.ts'
 import { provideIdentity, type Member } from './identities.ts'
 import { Kept, type LogRecord } from './kept.ts'
 import { starter } from './process.ts'
@@ -67,7 +66,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
       readyMessage,
       onRecord,
       logger: loggerOf(name),
-      start: starter(context, name === 'runner' ? leanFlags : gatewayFlags),
+      start: starter(context),
       async args() {
         const identity = await provide().catch((error: unknown) => {
           // What has needed no identity before starts also while the member is away.

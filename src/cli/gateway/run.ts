@@ -8,7 +8,6 @@ import type { CliContext } from '../context.ts'
 import type { Reached } from '../runner/reaching.ts'
 import { runProcess } from './process.ts'
 import type { ProcessFlags } from './process.ts'
-import { freeingBuffers, type Heap, keepSmall, ownHeap } from './small-heap.ts'
 
 export interface GatewayFlags extends ProcessFlags, Pick<GatewayOptions, 'namespace' | 'host' | 'metricsListen'> {
   /** An address, or `off`. */
@@ -24,17 +23,14 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
       '--dashboard-read-only is for the dashboard, which is off; it does not limit --listen',
     )
   }
-  const heap = ownHeap()
-  const endKeeping = heap && keepSmall(heap, context.scheduler)
   await runProcess(context, flags, (options, reached) =>
-    startGateway({ ...flags, ...options, dashboard: dashboardOf(flags, reached, heap) }),
-  ).finally(endKeeping)
+    startGateway({ ...flags, ...options, dashboard: dashboardOf(flags, reached) }),
+  )
 }
 
 function dashboardOf(
   { dashboardListen, ifInUse, dashboardReadOnly }: GatewayFlags,
   { identity }: Reached,
-  heap: Heap | undefined,
 ): GatewayOptions['dashboard'] {
   if (dashboardListen === 'off') return undefined
   return {
@@ -44,6 +40,5 @@ function dashboardOf(
     folder: join(createRequire(import.meta.url).resolve('nitrostate/package.json'), '../dist/src/dashboard/public'),
     isReadOnly: dashboardReadOnly,
     encryption: identity?.encryption,
-    onBytes: heap && freeingBuffers(heap),
   }
 }

@@ -4,7 +4,6 @@ import { NitroError } from '../../../base/index.ts'
 import { openMachine, startRunner } from '../../runner/index.ts'
 import { Supervisor, homePath, processHost } from '../../server/process.ts'
 import type { CliContext } from '../context.ts'
-import { leanFlags } from '../node-flags.ts'
 import { takeSystemd } from '../systemd.ts'
 import { addressTowards, reach } from './reaching.ts'
 import type { ReachFlags } from './reaching.ts'
@@ -44,7 +43,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   const supervisor = new Supervisor(takeSystemd(context), scheduler)
   supervisor.waits(() => 'waiting for the cluster')
   void stopped.then(() => supervisor.stops())
-  const nitrostate = [process.execPath, ...leanFlags, mainPath]
+  const nitrostate = [process.execPath, mainPath]
   const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
   const undo: (() => unknown)[] = [() => machine.close()]
   try {

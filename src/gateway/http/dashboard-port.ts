@@ -30,8 +30,6 @@ export interface DashboardOptions {
   readonly isReadOnly?: boolean | undefined
   /** That of the identity of the gateway's client: links go to members with it. */
   readonly encryption?: Encryption | undefined
-  /** Hears of the bytes that links pass on. */
-  readonly onBytes?: ((bytes: Uint8Array) => void) | undefined
 }
 
 /** What the two ports of a gateway share. */
@@ -64,7 +62,7 @@ export class DashboardPort {
   private waiting: Promise<void> | undefined
 
   constructor(options: DashboardOptions, shared: Shared) {
-    const { folder, encryption, isReadOnly = false, onBytes } = options
+    const { folder, encryption, isReadOnly = false } = options
     const { names, certificate, isBehindProxy, calls, traffic, metrics } = shared
     // Not the domains of websites: whoever may deploy one chooses its name, and could point it at this port.
     const hosts = { has: (name: string) => names.has(name) || certificate?.().covers(name) === true }
@@ -81,7 +79,6 @@ export class DashboardPort {
       ...shared,
       encryption,
       isReadOnly,
-      onBytes,
       watch: (socket) => traffic.watch(socket),
       counted: (outcome) => metrics?.linked(outcome),
     })

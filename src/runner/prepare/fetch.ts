@@ -8,7 +8,6 @@ import { piecesOf } from '../deploy/upload.ts'
 import type { Preparation } from '../host/preparing.ts'
 import { fetchGit } from '../sources/git.ts'
 import { fetchPackage } from '../sources/npm.ts'
-import { passing } from '../sources/passing.ts'
 import { unpack } from '../sources/unpack.ts'
 import { runLimits } from '../state/values.ts'
 
@@ -26,7 +25,7 @@ export async function fetchSource(
   try {
     if ('folder' in source) {
       const archive = join(scratch, 'code.tgz')
-      await writeFile(archive, passing(verified(store, preparation, source.folder)))
+      await writeFile(archive, verified(store, preparation, source.folder))
       await unpack(archive, into, { signal })
     } else if ('git' in source) {
       say(`fetches commit ${source.commit.slice(0, 12)} of ${source.git}`)

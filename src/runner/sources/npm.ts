@@ -4,7 +4,6 @@ import { createReadStream } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NitroError } from '../../../base/index.ts'
-import { passing } from './passing.ts'
 import { runTool } from './tools.ts'
 import type { ToolOptions } from './tools.ts'
 import { unpack } from './unpack.ts'
@@ -40,7 +39,7 @@ export async function fetchPackage(
   )
   const archive = join(directory, (await readdir(directory)).find((one) => one.endsWith('.tgz')) ?? '')
   const hash = createHash('sha512')
-  for await (const chunk of passing<Buffer>(createReadStream(archive))) hash.update(chunk)
+  for await (const chunk of createReadStream(archive)) hash.update(chunk as Buffer)
   const integrity = `sha512-${hash.digest('base64')}`
   if (pinned !== undefined && integrity !== pinned) {
     throw new NitroError('BuildFailed', `the registry has another ${spec} than when the release was made`)

@@ -9,7 +9,6 @@ import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { runLimits } from '../state/values.ts'
-import { passing } from './passing.ts'
 import { TarReader } from './tar.ts'
 import type { TarEntry } from './tar.ts'
 
@@ -32,7 +31,7 @@ export async function unpack(archive: string, into: string, options: UnpackOptio
   try {
     await mkdir(into, { recursive: true })
     const root = await realpath(into)
-    await makeLinks(root, await writeFiles(root, new TarReader(passing<Buffer>(chunks)), options))
+    await makeLinks(root, await writeFiles(root, new TarReader(chunks), options))
   } catch (error) {
     options.signal?.throwIfAborted()
     throw isNitroError(error) ? error : refused(messageOf(error))

@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
-import { gatewayFlags, leanFlags } from '../../../src/cli/node-flags.ts'
 import { Failed, atExit, mainPath, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
@@ -24,10 +23,7 @@ export class Daemon {
   private readonly child: ChildProcess
 
   constructor({ args, environment, cwd, logPath }: DaemonStart) {
-    // A Node that can't start itself anew is given the runner's flags, as the manual says.
-    const own = args[1] === 'runner' ? leanFlags : args[0] === 'gateway' ? gatewayFlags : []
-    const flags = 'execve' in process ? [] : own
-    this.child = spawn(process.execPath, [...flags, mainPath, ...args], { cwd, env: environment })
+    this.child = spawn(process.execPath, [mainPath, ...args], { cwd, env: environment })
     const forget = atExit(() => void this.child.kill('SIGKILL'))
     this.child.stdin?.on('error', () => {})
     this.child.stdout?.setEncoding('utf8').on('data', (text: string) => (this.out += text))

@@ -21,7 +21,6 @@ export interface LinksOptions extends GatewayPorts {
   readonly watch: (socket: Socket) => void
   /** Is told `ok`, or the code of an error. */
   readonly counted: (outcome: string) => void
-  readonly onBytes: ((bytes: Uint8Array) => void) | undefined
 }
 
 /** Below the two seconds after which a page gives up, so that it hears the reason. */
@@ -75,7 +74,7 @@ export class Links {
     { request, page, head, key }: Asked,
     addresses: readonly string[] | undefined,
   ): Promise<undefined> {
-    const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch, onBytes } = this.options
+    const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch } = this.options
     if (page.destroyed) throw gone()
     if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
     const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
@@ -97,7 +96,6 @@ export class Links {
     // The two ends look after each other. This is for the day on which both vanish.
     for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
     joinLink(page, node, key, head)
-    if (onBytes !== undefined) for (const socket of [page, node]) socket.on('data', onBytes)
     return undefined
   }
 
