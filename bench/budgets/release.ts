@@ -1,17 +1,37 @@
-/** The packed release, laid out like a checkout that is built. */
+/** Finds the packed releases, and lays one out like a checkout that is built. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-/** The oldest packed release in NITROSTATE_RELEASES, or in `../shared/releases` beside the checkout. */
-export function findRelease(root = '.'): string | undefined {
-  const folder = resolve(process.env['NITROSTATE_RELEASES'] ?? join(root, '../shared/releases'))
-  const names = existsSync(folder) ? readdirSync(folder) : []
-  const [oldest] = names.filter((name) => name.endsWith('.tgz')).toSorted()
-  return oldest === undefined ? undefined : join(folder, oldest)
+/** A packed release. */
+export interface Release {
+  /** Taken from the name of the file, because the package of 0.2.0 calls itself 0.2.0-dev. */
+  readonly version: string
+  readonly archive: string
 }
 
-/** Unpacks it into a new folder, with its dependencies, and with this checkout's benchmarks on top of its code. */
+/** Every `nitrostate-VERSION.tgz` in NITROSTATE_RELEASES, or in `../shared/releases` beside the checkout, oldest first. */
+export function findReleases(root = '.'): Release[] {
+  const folder = resolve(process.env['NITROSTATE_RELEASES'] ?? join(root, '../shared/releases'))
+  const names = existsSync(folder) ? readdirSync(folder) : []
+  const releases = names.flatMap((name) => {
+    const version = /^nitrostate-(\d+\.\d+\.\d+)\.tgz$/.exec(name)?.[1]
+    return version === undefined ? [] : [{ version, archive: join(folder, name) }]
+  })
+  return releases.toSorted((a, b) => compareVersions(a.version, b.version))
+}
+
+/** The archive of the newest release, which paired benchmarks compare this build with. */
+export function findRelease(): string | undefined {
+  return findReleases().at(-1)?.archive
+}
+
+/** Negative if version `a` is older than `b`, positive if it is newer, and 0 if they are the same. */
+export function compareVersions(a: string, b: string): number {
+  return a.localeCompare(b, 'en', { numeric: true })
+}
+
+/** Unpacks a release into a new folder, with its dependencies, and with this checkout's benchmarks on top of its code. */
 export function unpack(archive: string, folder: string): string {
   mkdirSync(folder, { recursive: true })
   execFileSync('tar', ['-xzf', archive, '-C', folder, '--strip-components=1'])

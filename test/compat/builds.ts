@@ -1,13 +1,14 @@
-/** The released package and the one that this checkout makes, each installed by npm in a project of its own. */
+/** The released packages and the one that this checkout makes, each installed by npm in a project of its own. */
 import { spawn } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findRelease } from '../../bench/budgets/release.ts'
+import { compareVersions, findReleases } from '../../bench/budgets/release.ts'
+import type { Release } from '../../bench/budgets/release.ts'
 import { expect, root } from '../e2e/harness/index.ts'
 
 /** A package that is installed. */
 export interface Build {
-  /** The project that it is installed in, with the TypeScript compiler beside it. */
+  /** The project that it is installed in, with the TypeScript compiler and the release's optional peers beside it. */
   readonly project: string
   /** The folder of the package. */
   readonly path: string
@@ -15,39 +16,92 @@ export interface Build {
   readonly main: string
 }
 
-/** Both packages. */
+/** A release and this build. The two projects belong to this pair alone. */
 export interface Builds {
+  /** The version of the release, such as `0.2.0`. */
+  readonly version: string
   readonly released: Build
   readonly current: Build
+}
+
+interface Manifest {
+  readonly peerDependencies?: Readonly<Record<string, string>>
+  readonly devDependencies: Readonly<Record<string, string>>
 }
 
 /** The compiler that programs of users are checked with; the project's own has no interface for programs. */
 const compiler = ['typescript@6.0.3', '@types/node@24.10.1']
 
-/** The packed release: in NITROSTATE_RELEASES, or in `../shared/releases` beside the checkout. */
-export function packedRelease(): string {
-  const path = findRelease(root)
-  expect(path !== undefined, 'there is no packed release; name its folder in NITROSTATE_RELEASES')
-  return path
+/** All packed releases, oldest first, or only the one of this version. Fails if there is none. */
+export function packedReleases(version?: string): Release[] {
+  const releases = findReleases(root).filter((release) => version === undefined || release.version === version)
+  const wanted = version === undefined ? 'release' : `release ${version}`
+  expect(releases.length > 0, `there is no packed ${wanted}; name the folder of releases in NITROSTATE_RELEASES`)
+  return releases
 }
 
-/** Packs this checkout and installs both. */
-export async function install(directory: string): Promise<Builds> {
-  const packed = await run('npm', ['pack', '--silent', '--pack-destination', directory], root)
-  const name = packed.trim().split('\n').at(-1) ?? ''
-  return {
-    released: await installed(join(directory, 'released'), packedRelease()),
-    current: await installed(join(directory, 'current'), join(directory, name)),
+/** The archive of one release. Fails if it is missing. */
+export function packedRelease(version: string): string {
+  const [{ archive }] = packedReleases(version) as [Release]
+  return archive
+}
+
+/** Whether a release has what came with version `since`. */
+export function isSince(since: string, { version }: { readonly version: string }): boolean {
+  return compareVersions(version, since) >= 0
+}
+
+/** Installs these releases and this build, as it is in `dist`, and returns one pair for each release. */
+export async function install(directory: string, releases: readonly Release[]): Promise<Builds[]> {
+  const current = installCurrent(directory)
+  return Promise.all(
+    releases.map(async ({ version, archive }) => {
+      const manifest: Manifest = JSON.parse(await run('tar', ['-xzOf', archive, 'package/package.json'], directory))
+      const [released, original] = await Promise.all([
+        installed(join(directory, version, 'released'), archive, [...compiler, ...peersOf(manifest)]),
+        current,
+      ])
+      return { version, released, current: await copyFor(manifest, original, join(directory, version, 'current')) }
+    }),
+  )
+}
+
+async function installCurrent(directory: string): Promise<Build> {
+  const packed = await run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', directory], root)
+  const archive = join(directory, packed.trim().split('\n').at(-1) ?? '')
+  return installed(join(directory, 'current'), archive, [...compiler, ...peersOf(manifestIn(root))])
+}
+
+/** Copies the project of this build with hard links, leaving out the peers that a user of the release would not have. */
+async function copyFor(release: Manifest, original: Build, project: string): Promise<Build> {
+  await run('cp', ['-al', original.project, project], root)
+  for (const name of Object.keys(manifestIn(root).peerDependencies ?? {})) {
+    if (release.peerDependencies?.[name] === undefined) rmSync(join(project, 'node_modules', name), { recursive: true })
   }
+  return buildIn(project)
+}
+
+/** The optional peers of a package, in the versions that it was developed with. */
+function peersOf({ peerDependencies = {}, devDependencies }: Manifest): string[] {
+  return Object.entries(peerDependencies).map(([name, range]) => `${name}@${devDependencies[name] ?? range}`)
+}
+
+function manifestIn(folder: string): Manifest {
+  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+}
+
+function buildIn(project: string): Build {
+  const path = join(project, 'node_modules/nitrostate')
+  return { project, path, main: join(path, 'dist/src/cli/main.js') }
 }
 
 /** Installs a packed package in a new project, and other packages beside it. */
 export async function installed(project: string, archive: string, beside = compiler): Promise<Build> {
   mkdirSync(project, { recursive: true })
   writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "private": true, "type": "module" }\n')
-  await run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', archive, ...beside], project)
-  const path = join(project, 'node_modules/nitrostate')
-  return { project, path, main: join(path, 'dist/src/cli/main.js') }
+  const options = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
+  await run('npm', ['install', ...options, archive, ...beside], project)
+  return buildIn(project)
 }
 
 /** Runs a command to its end and resolves with what it printed; fails with that when it ends otherwise than with `end`. */

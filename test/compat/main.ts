@@ -1,15 +1,21 @@
 /**
- * The promise to users: a program written against the release works on this build, and what was stored with it opens whole.
+ * The promises to users: a program written against a release works on this build, and what was stored with it opens whole.
  *
- *   npm run compat [-- PART...]
+ *   npm run compat -- [PART...] [--release VERSION] [--short] [--jobs N]
  *
- * Parts: library, commands, servers, programs, stored, exchange. Name some to run only those. NITROSTATE_RELEASES names the folder that
- * holds the packed release. Both packages are installed from npm's registry, as users do it.
+ * Every part runs once for each packed release in the folder NITROSTATE_RELEASES. Name parts to run only those; an unknown
+ * name prints the known ones. The packages are installed by npm, as users do it.
+ *
+ *   --release VERSION  check against this release alone
+ *   --short            run only the parts that are checked for every change
+ *   --jobs N           how many parts run at the same time (default 3)
  */
-import { answerHelp } from '../../bench/harness/usage.ts'
-import { main } from '../e2e/harness/index.ts'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { scriptArgs } from '../../bench/harness/usage.ts'
+import { expect, main } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
-import { install } from './builds.ts'
+import { install, isSince, packedReleases } from './builds.ts'
 import type { Builds } from './builds.ts'
 import { commands } from './commands.ts'
 import { exchange } from './exchange.ts'
@@ -18,25 +24,55 @@ import { programs } from './programs.ts'
 import { servers } from './servers.ts'
 import { stored } from './stored.ts'
 
-const parts: Readonly<Record<string, (report: Report, builds: Builds, directory: string) => Promise<void>>> = {
-  library,
-  commands,
-  servers,
-  programs,
-  stored,
-  exchange,
+interface Part {
+  /** `directory` is empty and belongs to this run alone. Other parts use the same `builds` at the same time. */
+  readonly run: (report: Report, builds: Builds, directory: string) => Promise<void>
+  /** The first release that the part applies to. Default: all of them. */
+  readonly since?: string
+  /** Whether `--short` runs it. */
+  readonly isShort?: boolean
 }
 
-answerHelp('test/compat/main.ts')
-const unknown = process.argv.slice(2).find((name) => !Object.hasOwn(parts, name))
+const parts: Readonly<Record<string, Part>> = {
+  library: { run: library, isShort: true },
+  commands: { run: commands },
+  servers: { run: servers },
+  programs: { run: programs },
+  stored: { run: stored, isShort: true },
+  exchange: { run: exchange },
+}
+
+const { values, positionals } = scriptArgs('test/compat/main.ts', {
+  allowPositionals: true,
+  options: {
+    release: { type: 'string' },
+    short: { type: 'boolean', default: false },
+    jobs: { type: 'string', default: '3' },
+  },
+})
+const unknown = positionals.find((name) => !Object.hasOwn(parts, name))
 if (unknown !== undefined) {
-  process.stderr.write(`there is no part ${unknown}; see --help\n`)
+  process.stderr.write(`there is no part ${unknown}; known are ${Object.keys(parts).join(', ')}\n`)
   process.exit(2)
 }
+const chosen = Object.entries(parts)
+  .filter(([name]) => positionals.length === 0 || positionals.includes(name))
+  .filter(([, { isShort = false }]) => isShort || !values.short)
 
-await main('compat', async ({ report, directory, only }) => {
-  const builds = await install(directory)
-  for (const [name, part] of Object.entries(parts)) {
-    if (only.length === 0 || only.includes(name)) await part(report, builds, directory)
+await main('compat', async ({ report, directory }) => {
+  const jobs = Number(values.jobs)
+  expect(Number.isInteger(jobs) && jobs > 0, `--jobs takes a positive whole number, not ${values.jobs}`)
+  const pairs = await install(directory, packedReleases(values.release))
+  const waiting = chosen.flatMap(([name, { run, since = '0.0.0' }]) =>
+    pairs.filter((builds) => isSince(since, builds)).map((builds) => ({ name, run, builds })),
+  )
+  const work = async (): Promise<void> => {
+    for (let job = waiting.shift(); job !== undefined; job = waiting.shift()) {
+      const { name, run, builds } = job
+      const own = join(directory, builds.version, 'parts', name)
+      mkdirSync(own, { recursive: true })
+      await report.group(`${builds.version} ${name}`, (group) => run(group, builds, own))
+    }
   }
+  await Promise.all(Array.from({ length: jobs }, work))
 })

@@ -19,6 +19,8 @@ const racing = new Set([
 ])
 const notRun = new Set(['client.ts', 'keep.ts'])
 const folder = join(root, 'test/compat/programs')
+/** The programs of 0.1.0. Those of later releases are in folders, and other parts run them. */
+const names = readdirSync(folder).filter((name) => name.endsWith('.ts'))
 
 const options = {
   compilerOptions: {
@@ -38,7 +40,6 @@ const options = {
 /** Runs the part. */
 export async function programs(report: Report, builds: Builds): Promise<void> {
   report.section('programs written against the release')
-  const names = readdirSync(folder)
   const compiled = await report.check('they compile', async () => {
     await compile(builds)
     return `${names.length} programs, ${snippetsOf(builds.released).length} pieces of the README`
@@ -67,21 +68,23 @@ function snippetsOf({ path }: Build): string[] {
   return found.map((code) => (code.includes('import ') ? code : `import { openNode } from 'nitrostate'\n${code}`))
 }
 
-let compiling: Promise<unknown> | undefined
+const compilations = new Map<Builds, Promise<unknown>>()
 
-/** Checks and translates the programs against both packages, once. */
-export function compile({ released, current }: Builds): Promise<unknown> {
-  const snippets = snippetsOf(released)
-  compiling ??= Promise.all(
-    [released, current].map(async ({ project }) => {
-      const copy = join(project, 'programs')
-      cpSync(folder, copy, { recursive: true })
-      for (const [at, code] of snippets.entries()) writeFileSync(join(copy, `readme-${at}.ts`), code)
-      writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(options))
-      await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
-    }),
-  )
-  return compiling
+/** Checks and translates the programs against both packages, once for each release. */
+export function compile(builds: Builds): Promise<unknown> {
+  const { released, current } = builds
+  const compilation =
+    compilations.get(builds) ?? Promise.all([released, current].map((build) => compileIn(build, snippetsOf(released))))
+  compilations.set(builds, compilation)
+  return compilation
+}
+
+async function compileIn({ project }: Build, snippets: readonly string[]): Promise<void> {
+  const copy = join(project, 'programs')
+  for (const name of names) cpSync(join(folder, name), join(copy, name))
+  for (const [at, code] of snippets.entries()) writeFileSync(join(copy, `readme-${at}.ts`), code)
+  writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(options))
+  await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
 }
 
 /** What it prints; sizes may change. */

@@ -33,7 +33,7 @@ const chosen = chosenParts('day', parts).chosen.map(([name]) => name)
 
 function earlierRelease(): string | undefined {
   try {
-    return packedRelease()
+    return packedRelease('0.1.0')
   } catch (error) {
     if (error instanceof Failed) return undefined
     throw error

@@ -12,7 +12,8 @@ import { availableParallelism, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { reactions } from '../../bench/budgets/limits.ts'
-import { install } from '../compat/builds.ts'
+import { install, packedReleases } from '../compat/builds.ts'
+import type { Builds } from '../compat/builds.ts'
 import { atExit, Cluster, expect, main, nitrostate, sleep, until } from './harness/index.ts'
 import { Crowd } from './upgrade/crowd.ts'
 import { Documents } from './upgrade/documents.ts'
@@ -40,7 +41,7 @@ await main('upgrade', async ({ report, directory, only }) => {
   const clientsEach = values.short ? 10 : 50
   expect(seconds >= 0, `--seconds ${values.seconds}`)
   removeWhenInterrupted(directory)
-  const { released, current } = await install(directory)
+  const [{ released, current }] = (await install(directory, packedReleases('0.1.0'))) as [Builds]
   const held: Replacement = { build: current, args: ['--flags-up-to', '1'] }
   const old: Replacement = { build: released, args: [] }
   const whole: Replacement = { build: current, args: [] }

@@ -8,6 +8,27 @@ export class Report {
   private readonly failures: string[] = []
   private readonly running = new Set<{ readonly name: string }>()
   private readonly startedMs = performance.now()
+  private readonly groups = new Map<Report, string>()
+  private readonly print: (line: string) => void
+
+  constructor(print: (line: string) => void = (line) => process.stdout.write(`${line}\n`)) {
+    this.print = print
+  }
+
+  /**
+   * Runs checks that may overlap with others in time. Their lines are printed together when they have ended, and the title is put
+   * before the names of those that failed. An error outside a check counts as a failure, and the other groups go on.
+   */
+  async group(title: string, run: (report: Report) => Promise<void>): Promise<void> {
+    const lines: string[] = []
+    const group = new Report((line) => lines.push(line))
+    this.groups.set(group, title)
+    await run(group).catch((error: unknown) => group.check('runs to its end', () => Promise.reject(error)))
+    this.groups.delete(group)
+    this.passed += group.passed
+    this.failures.push(...group.failures.map((name) => `${title}: ${name}`))
+    this.print([`\n#### ${title} (${group.seconds()} s)`, ...lines].join('\n'))
+  }
 
   /** A heading. */
   section(title: string): void {
@@ -43,7 +64,7 @@ export class Report {
     if (minutes === undefined) return script
     const late = delay(Number(minutes) * 60_000, 'late', { ref: false })
     if ((await Promise.race([script, late])) !== 'late') return
-    const names = [...this.running].map(({ name }) => name)
+    const names = this.runningNames()
     await this.check(`the script ends within ${minutes} minutes`, () => {
       throw new Failed(`it is still at: ${names.join('; ') || 'what follows the last line above'}`)
     })
@@ -51,14 +72,18 @@ export class Report {
 
   /** Prints `N passed, N failed` and gives the exit code. */
   finish(): number {
-    const seconds = Math.round((performance.now() - this.startedMs) / 1000)
     for (const name of this.failures) this.print(`failed: ${name}`)
-    this.print(`\n${this.passed} passed, ${this.failures.length} failed (${seconds} s)`)
+    this.print(`\n${this.passed} passed, ${this.failures.length} failed (${this.seconds()} s)`)
     return this.failures.length === 0 && this.passed > 0 ? 0 : 1
   }
 
-  private print(line: string): void {
-    process.stdout.write(`${line}\n`)
+  private runningNames(): string[] {
+    const inGroups = [...this.groups].map(([group, title]) => [title, ...group.runningNames()].join(': '))
+    return [...[...this.running].map(({ name }) => name), ...inGroups]
+  }
+
+  private seconds(): number {
+    return Math.round((performance.now() - this.startedMs) / 1000)
   }
 }
 

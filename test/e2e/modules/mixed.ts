@@ -110,8 +110,8 @@ async function deploysAndCounts(cluster: Cluster): Promise<void> {
 
 /** Runs the part. */
 export async function upgrade({ report, directory }: Scene): Promise<void> {
-  report.section('members of the last release and of this one')
-  const released = await installed(join(directory, 'released'), packedRelease(), [])
+  report.section('members of release 0.1.0 and of this one')
+  const released = await installed(join(directory, 'released'), packedRelease('0.1.0'), [])
   const file = saved(directory, 'counter', counterModule())
   await withCluster({ directory }, async (cluster) => {
     cluster.start('n1')

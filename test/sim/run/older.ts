@@ -18,7 +18,7 @@ export async function olderRelease(): Promise<NonNullable<SimulationOptions['old
   if (!existsSync(place)) {
     const unpacked = join(cache, `nitrostate-released-${process.pid}`)
     mkdirSync(unpacked, { recursive: true })
-    execFileSync('tar', ['-xzf', packedRelease(), '-C', unpacked])
+    execFileSync('tar', ['-xzf', packedRelease('0.1.0'), '-C', unpacked])
     renameSync(unpacked, place)
   }
   const older = (await import(pathToFileURL(join(place, 'package/dist/src/index.js')).href)) as Pick<
