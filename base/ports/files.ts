@@ -21,6 +21,7 @@ export interface FileHandle {
   sync(): Promise<void>
   /** Sets the size of the file: cuts it, or extends it with zeros. */
   truncate(size: number): Promise<void>
+  /** Afterwards every method fails with `DiskFailed`, this one too. */
   close(): Promise<void>
 }
 

@@ -47,6 +47,37 @@ export function testFiles(name: string, setUp: () => Promise<{ readonly files: F
       await expect(files.open(`${root}/b`, { durableWrites: true })).rejects.toMatchObject({ code: 'NotFound' })
     })
 
+    it.each([false, true])('refuses every method of a closed file (durable writes: %s)', async (durableWrites) => {
+      const { files, root } = await setUp()
+      const closed = await files.open(`${root}/a`, { create: true, durableWrites })
+      await closed.close()
+      // The system gives this file the descriptor of the closed one.
+      const next = await files.open(`${root}/b`, { create: true })
+      await next.write(0, utf8('untouched'))
+
+      const refusal = { code: 'DiskFailed' }
+      await expect(closed.size()).rejects.toMatchObject(refusal)
+      await expect(closed.read(0, 1)).rejects.toMatchObject(refusal)
+      expect(() => closed.readSync(0, 1)).toThrow(expect.objectContaining(refusal))
+      await expect(closed.write(0, utf8('x'))).rejects.toMatchObject(refusal)
+      await expect(closed.writeParts(0, [utf8('x')])).rejects.toMatchObject(refusal)
+      await expect(closed.sync()).rejects.toMatchObject(refusal)
+      await expect(closed.truncate(0)).rejects.toMatchObject(refusal)
+      await expect(closed.close()).rejects.toMatchObject(refusal)
+
+      expect(text(await next.read(0, 100))).toBe('untouched')
+      await next.close()
+    })
+
+    it('finishes a read that began before the file was closed', async () => {
+      const { files, root } = await setUp()
+      const file = await files.open(`${root}/a`, { create: true })
+      await file.write(0, utf8('hello'))
+      // A read past the end asks the system twice.
+      const [bytes] = await Promise.all([file.read(0, 100), file.close()])
+      expect(text(bytes)).toBe('hello')
+    })
+
     it('fills gaps and extensions with zeros, and cuts', async () => {
       const { files, root } = await setUp()
       const file = await files.open(`${root}/a`, { create: true })

@@ -1,6 +1,7 @@
 /** A file to which processes append their output. It is read as lines, and what was read is given back to the disk. */
 import { execFile } from 'node:child_process'
 import { closeSync, fstatSync, ftruncateSync, openSync, rmSync, writeSync } from 'node:fs'
+import { assert } from '../../../base/index.ts'
 import { newline, readAt } from './log-format.ts'
 import type { LogLimits } from './log-format.ts'
 
@@ -31,7 +32,8 @@ export class RawOutput {
   /** Resolves when no hole is being punched. */
   punching: Promise<void> | undefined
   private readonly path: string
-  private readonly file: number
+  /** Undefined once the file is closed, since the system then gives its number to another file. */
+  private descriptor: number | undefined
   private readonly limits: LogLimits
   private readonly punch: Punch
   private freed = 0
@@ -42,11 +44,16 @@ export class RawOutput {
   /** `copied` is undefined if the log does not say it. */
   constructor(path: string, copied: number | undefined, limits: LogLimits, punch: Punch) {
     this.path = path
-    this.file = openSync(path, 'a+', 0o600)
+    this.descriptor = openSync(path, 'a+', 0o600)
     this.limits = limits
     this.punch = punch
     const { size, blocks } = fstatSync(this.file)
     this.copied = copied === undefined ? Math.max(0, size - blocks * diskBlockBytes) : Math.min(copied, size)
+  }
+
+  private get file(): number {
+    assert(this.descriptor !== undefined, 'the output file is open')
+    return this.descriptor
   }
 
   get size(): number {
@@ -107,6 +114,7 @@ export class RawOutput {
 
   close(isDeleted: boolean): void {
     closeSync(this.file)
+    this.descriptor = undefined
     if (isDeleted) rmSync(this.path, { force: true })
   }
 }

@@ -37,12 +37,17 @@ function call<T>(operation: string, path: string, start: (settle: Settle<T>) => 
   })
 }
 
+/**
+ * An open file. The system gives the number of a closed descriptor to the next file that is opened, so the descriptor must never be used
+ * after it is closed: `close` refuses all later operations, and waits for those that have begun.
+ */
 class NodeFileHandle implements FileHandle {
   private readonly descriptor: number
-  private isClosed = false
   private readonly path: string
   /** Whether the system syncs each write itself: that takes one trip to the thread pool instead of two. */
   private readonly writesAreDurable: boolean
+  private readonly running = new Set<Promise<unknown>>()
+  private isClosed = false
   private isTruncated = false
 
   constructor(descriptor: number, path: string, writesAreDurable: boolean) {
@@ -51,30 +56,33 @@ class NodeFileHandle implements FileHandle {
     this.writesAreDurable = writesAreDurable
   }
 
-  async size(): Promise<number> {
-    const stats = await call<fs.Stats>('stat', this.path, (settle) => fs.fstat(this.descriptor, settle))
-    return stats.size
+  size(): Promise<number> {
+    return this.whileOpen('stat', async () => {
+      const stats = await call<fs.Stats>('stat', this.path, (settle) => fs.fstat(this.descriptor, settle))
+      return stats.size
+    })
   }
 
-  async read(offset: number, length: number, room?: Uint8Array): Promise<Uint8Array> {
-    const bytes = room !== undefined && room.length >= length ? room.subarray(0, length) : new Uint8Array(length)
-    let done = 0
-    while (done < length) {
-      const count = await call<number>('read', this.path, (settle) =>
-        fs.read(this.descriptor, bytes, done, length - done, offset + done, settle),
-      )
-      if (count === 0) break
-      done += count
-    }
-    return bytes.subarray(0, done)
+  read(offset: number, length: number, room?: Uint8Array): Promise<Uint8Array> {
+    return this.whileOpen('read', async () => {
+      const bytes = room !== undefined && room.length >= length ? room.subarray(0, length) : new Uint8Array(length)
+      let done = 0
+      while (done < length) {
+        const count = await call<number>('read', this.path, (settle) =>
+          fs.read(this.descriptor, bytes, done, length - done, offset + done, settle),
+        )
+        if (count === 0) break
+        done += count
+      }
+      return bytes.subarray(0, done)
+    })
   }
 
   readSync(offset: number, length: number): Uint8Array {
+    this.mustBeOpen('read')
     const bytes = new Uint8Array(length)
     let done = 0
     try {
-      // The descriptor may be that of another file by then.
-      if (this.isClosed) throw Object.assign(new Error('the file is closed'), { code: 'EBADF' })
       while (done < length) {
         const count = fs.readSync(this.descriptor, bytes, done, length - done, offset + done)
         if (count === 0) break
@@ -87,50 +95,68 @@ class NodeFileHandle implements FileHandle {
   }
 
   write(offset: number, data: Uint8Array): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const from = (done: number): void => {
-        fs.write(this.descriptor, data, done, data.length - done, offset + done, (error, count) => {
-          if (error !== null) reject(diskError(error, 'write', this.path))
-          else if (done + count === data.length) resolve()
-          else from(done + count)
-        })
+    return this.whileOpen('write', async () => {
+      let done = 0
+      while (done < data.length) {
+        done += await call<number>('write', this.path, (settle) =>
+          fs.write(this.descriptor, data, done, data.length - done, offset + done, settle),
+        )
       }
-      from(0)
     })
   }
 
   writeParts(offset: number, parts: readonly Uint8Array[]): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const from = (done: number, rest: readonly Uint8Array[]): void => {
-        fs.writev(this.descriptor, rest, offset + done, (error, count) => {
-          if (error !== null) return reject(diskError(error, 'write', this.path))
-          const left = behind(rest, count)
-          if (left.length === 0) resolve()
-          else from(done + count, left)
-        })
+    return this.whileOpen('write', async () => {
+      let done = 0
+      let rest = parts
+      while (rest.length > 0) {
+        const count = await call<number>('write', this.path, (settle) =>
+          fs.writev(this.descriptor, rest, offset + done, settle),
+        )
+        done += count
+        rest = behind(rest, count)
       }
-      from(0, parts)
     })
   }
 
-  async sync(): Promise<void> {
-    if (this.writesAreDurable && !this.isTruncated) return
-    this.isTruncated = false
-    await call('sync', this.path, (settle: Settle<void>) => fs.fdatasync(this.descriptor, (error) => settle(error)))
+  sync(): Promise<void> {
+    return this.whileOpen('sync', async () => {
+      if (this.writesAreDurable && !this.isTruncated) return
+      this.isTruncated = false
+      await call('sync', this.path, (settle: Settle<void>) => fs.fdatasync(this.descriptor, settle))
+    })
   }
 
   truncate(size: number): Promise<void> {
-    this.isTruncated = true
-    return call('truncate', this.path, (settle: Settle<void>) =>
-      fs.ftruncate(this.descriptor, size, (error) => settle(error)),
+    return this.whileOpen('truncate', () => {
+      this.isTruncated = true
+      return call('truncate', this.path, (settle: Settle<void>) => fs.ftruncate(this.descriptor, size, settle))
+    })
+  }
+
+  async close(): Promise<void> {
+    this.mustBeOpen('close')
+    this.isClosed = true
+    await Promise.allSettled(this.running)
+    await call('close', this.path, (settle: Settle<void>) =>
+      fs.close(this.descriptor, (error) => settle(error ?? null)),
     )
   }
 
-  close(): Promise<void> {
-    this.isClosed = true
-    return call('close', this.path, (settle: Settle<void>) =>
-      fs.close(this.descriptor, (error) => settle(error ?? null)),
-    )
+  private async whileOpen<T>(operation: string, run: () => Promise<T>): Promise<T> {
+    this.mustBeOpen(operation)
+    const result = run()
+    this.running.add(result)
+    try {
+      return await result
+    } finally {
+      this.running.delete(result)
+    }
+  }
+
+  private mustBeOpen(operation: string): void {
+    if (!this.isClosed) return
+    throw diskError(Object.assign(new Error('the file is closed'), { code: 'EBADF' }), operation, this.path)
   }
 }
 

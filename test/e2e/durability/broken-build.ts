@@ -5,7 +5,7 @@ import { patchedBuild } from '../harness/index.ts'
 export type Lie = 'skipped' | 'late'
 
 const flag = 'fs.constants.O_DSYNC : 0'
-const sync = 'fs.fdatasync(this.descriptor, (error) => settle(error))'
+const sync = 'fs.fdatasync(this.descriptor, settle)'
 const lies: Readonly<Record<Lie, string>> = {
   skipped: 'setImmediate(() => settle(null))',
   late: '(setTimeout(() => fs.fdatasync(this.descriptor, () => {}), 20), setImmediate(() => settle(null)))',
