@@ -45,9 +45,10 @@ export default defineConfig({
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
     ...(isNative ? native : {}),
     testTimeout: 30_000,
-    // Threads start faster than processes, and there is one start for each file: a third less time in all.
-    pool: 'threads',
-    // Modules are loaded once for all files of a thread, which is a third less again: a test leaves what they share as it was.
+    // Not threads, which share their descriptors: a child that one test starts would hold the sockets of another test from its fork
+    // until its exec, and a listener that is closed in that moment would go on accepting connections.
+    pool: 'forks',
+    // Modules are loaded once for all files of a process, which saves a third of the time. A test must leave shared state as it was.
     isolate: false,
     // By default one core is left to others: of two, that is half.
     maxWorkers: Math.max(2, availableParallelism() - 1),
