@@ -58,9 +58,12 @@ export async function failover(report: Report, directory: string, isShort: boole
     const leaderMs = await leading
     // Clients move to the new leader for some seconds, which must not cost another election.
     await sleep(servedMsMax - Math.min(servedMsMax, performance.now() - killedMs))
-    await report.check('there is one election', async () => {
+    await report.check('one leader is elected, and it stays', async () => {
       const status = await until('a survivor answers', () => cluster.status(rest[0] ?? ''))
-      expect(status.term === termBefore + 1, `the term was ${termBefore} and is ${status.term}`)
+      // A split vote uses up a term and elects nobody, so the terms that had a leader are counted.
+      const terms = termsWithLeader(cluster, rest).filter((term) => term > termBefore)
+      const isOne = terms.length === 1 && terms[0] === status.term
+      expect(isOne, `the term was ${termBefore} and is ${status.term}, with leaders in the terms ${terms.join(', ')}`)
       return `a leader after ${(leaderMs - killedMs).toFixed(0)} ms`
     })
     await report.check('an etcdctl get each second fails at most until there is a new leader', async () => {
@@ -87,6 +90,13 @@ async function leaderAmong(cluster: Cluster, rest: readonly string[]): Promise<n
   }
   await until('there is a leader', leads, { everyMs: 50 })
   return performance.now()
+}
+
+/** The terms in which one of these servers has logged a leader. */
+function termsWithLeader(cluster: Cluster, servers: readonly string[]): number[] {
+  const lines = servers.flatMap((name) => cluster.server(name).stderr.split('\n'))
+  const terms = lines.filter((line) => line.includes('following a leader')).map((line) => Number(JSON.parse(line).term))
+  return [...new Set(terms)]
 }
 
 interface Read {
