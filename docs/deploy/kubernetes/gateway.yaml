@@ -87,7 +87,7 @@ spec:
               exec:
                 command: [sleep, '5']
           resources:
-            requests: { cpu: 100m, memory: 128Mi }
+            requests: { cpu: 100m, memory: 256Mi }
             limits: { memory: 512Mi }
           securityContext:
             readOnlyRootFilesystem: true
