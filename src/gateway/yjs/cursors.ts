@@ -1,53 +1,99 @@
-/** The cursors of a document. Each editor shows its own on a seat of its presence, and one more seat looks on for all. */
+/**
+ * The cursors (awareness states) of a document. Each editor publishes its cursor on a seat of its own in the document's presence. One
+ * more seat, the onlooker, publishes nothing and watches the others on behalf of all editors.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import type { OpenPresence as Seat } from '../../api/index.ts'
 import { decodeMessage, encodeCursors } from './messages.ts'
 import type { Cursor } from './messages.ts'
 
-const leftMax = 256
+const recentlyLeftMax = 256
+/** The state of a client that has left. */
+const noState = 'null'
+
+interface EditorSeat {
+  /** The editor's client id in Yjs. */
+  readonly client: number
+  readonly seat: Promise<Seat>
+}
 
 export class Cursors {
-  /** By seat. */
+  /** The cursors that the onlooker sees, by the id of their seat. */
   private readonly shown = new Map<string, Cursor>()
-  private readonly seats = new Map<object, { readonly client: number; readonly seat: Promise<Seat> }>()
-  /** Cursors that have left lately: editors may still be sending them back. */
-  private readonly left: Cursor[] = []
-  private readonly sit: () => Promise<Seat>
+  /** By editor. An editor gets its seat with its first cursor. */
+  private readonly seats = new Map<object, EditorSeat>()
+  /** Editors may still be sending these back. The oldest is first. */
+  private readonly recentlyLeft: Cursor[] = []
+  private readonly openSeat: () => Promise<Seat>
+  private readonly broadcast: (message: Uint8Array) => void
+  /** Resolves to undefined if the seat could not be opened. The document then works without cursors. */
   private readonly onlooker: Promise<Seat | undefined>
 
-  constructor(sit: () => Promise<Seat>, tell: (message: Uint8Array) => void) {
-    this.sit = sit
-    const take = (id: string, value: unknown): void => {
-      const [before, cursor] = [this.shown.get(id), cursorIn(value)]
-      if (cursor !== undefined) this.shown.set(id, cursor)
-      else if (before === undefined) return
-      else if (this.shown.delete(id) && this.left.push(before) > leftMax) this.left.shift()
-      tell(encodeCursors([cursor ?? { ...(before as Cursor), json: 'null' }]))
-    }
-    this.onlooker = sit().catch(() => undefined)
+  constructor(openSeat: () => Promise<Seat>, broadcast: (message: Uint8Array) => void) {
+    this.openSeat = openSeat
+    this.broadcast = broadcast
+    this.onlooker = openSeat().catch(() => undefined)
     void this.onlooker.then((seat) => {
-      for (const [id, value] of seat?.others() ?? []) take(id, value)
-      seat?.watch(({ id, value }) => take(id, value))
+      if (seat === undefined) return
+      for (const [id, value] of seat.others()) this.onSeatChange(id, value)
+      seat.watch(({ id, value }) => this.onSeatChange(id, value))
     })
   }
 
-  /** y-websocket sends back every cursor that it gets. Its own is the first that it can't have got. Returns false for one too large. */
-  async show(editor: object, cursors: readonly Cursor[], hasGotAny: boolean): Promise<boolean> {
-    let own = this.seats.get(editor)
-    const got = own === undefined && hasGotAny ? [...this.left, ...this.shown.values()] : []
-    const latest = new Map(got.toSorted((a, b) => a.clock - b.clock).map(({ client, clock }) => [client, clock]))
-    const cursor = cursors.find(({ client, clock, json }) =>
-      own ? client === own.client : json !== 'null' && clock > (latest.get(client) ?? -1),
-    )
-    if (cursor === undefined) return true
-    this.seats.set(editor, (own ??= { client: cursor.client, seat: this.sit() }))
-    const value = cursor.json === 'null' ? undefined : encodeCursors([cursor])
-    return !isNitroError(
-      await own.seat.then((seat) => seat.set(value)).catch((error: unknown) => error),
-      'LimitExceeded',
-    )
+  private onSeatChange(id: string, value: unknown): void {
+    const cursor = cursorIn(value)
+    if (cursor === undefined) {
+      this.remove(id)
+      return
+    }
+    this.shown.set(id, cursor)
+    this.broadcast(encodeCursors([cursor]))
   }
 
+  private remove(id: string): void {
+    const cursor = this.shown.get(id)
+    if (cursor === undefined) return
+    this.shown.delete(id)
+    this.recentlyLeft.push(cursor)
+    if (this.recentlyLeft.length > recentlyLeftMax) this.recentlyLeft.shift()
+    this.broadcast(encodeCursors([{ ...cursor, json: noState }]))
+  }
+
+  /**
+   * Publishes the editor's own cursor, if it is among those that the editor has sent. `mayBeEchoes` says whether the editor can have
+   * received cursors before it sent these. Resolves to false if the cursor is too large.
+   */
+  async show(editor: object, cursors: readonly Cursor[], mayBeEchoes: boolean): Promise<boolean> {
+    let own = this.seats.get(editor)
+    const ownClient = own?.client
+    const cursor =
+      ownClient === undefined ? this.firstOwn(cursors, mayBeEchoes) : cursors.find(({ client }) => client === ownClient)
+    if (cursor === undefined) return true
+    if (own === undefined) {
+      own = { client: cursor.client, seat: this.openSeat() }
+      this.seats.set(editor, own)
+    }
+    const value = cursor.json === noState ? undefined : encodeCursors([cursor])
+    try {
+      const seat = await own.seat
+      seat.set(value)
+      return true
+    } catch (error) {
+      // A lost cursor is no reason to disturb the editor, unless the editor can do something about it.
+      return !isNitroError(error, 'LimitExceeded')
+    }
+  }
+
+  /** y-websocket sends back every cursor that it receives. So an editor's own cursor is the first one that it can't have received. */
+  private firstOwn(cursors: readonly Cursor[], mayBeEchoes: boolean): Cursor | undefined {
+    const received = mayBeEchoes ? [...this.recentlyLeft, ...this.shown.values()] : []
+    const latestClocks = new Map<number, number>()
+    const latestClockOf = (client: number): number => latestClocks.get(client) ?? -1
+    for (const { client, clock } of received) latestClocks.set(client, Math.max(clock, latestClockOf(client)))
+    return cursors.find(({ client, clock, json }) => json !== noState && clock > latestClockOf(client))
+  }
+
+  /** A message with all cursors of the document. */
   all(): Uint8Array {
     return encodeCursors([...this.shown.values()])
   }
@@ -63,11 +109,12 @@ export class Cursors {
   }
 }
 
-/** Any reader of the document may show any value. */
+/** Any reader of the document may publish any value, so a value that is no cursor is ignored. */
 function cursorIn(value: unknown): Cursor | undefined {
+  if (!(value instanceof Uint8Array)) return undefined
   try {
-    const message = value instanceof Uint8Array ? decodeMessage(value) : undefined
-    return message?.type === 'cursors' ? message.cursors[0] : undefined
+    const message = decodeMessage(value)
+    return message.type === 'cursors' ? message.cursors[0] : undefined
   } catch {
     return undefined
   }

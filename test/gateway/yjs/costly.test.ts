@@ -4,8 +4,9 @@ import * as Y from 'yjs'
 import { systemScheduler } from '../../../base/index.ts'
 import { Copy } from '../../../src/gateway/yjs/copy.ts'
 import { Cursors } from '../../../src/gateway/yjs/cursors.ts'
+import { folded } from '../../../src/gateway/yjs/folding.ts'
 import { encodeCursors, encodeMessage } from '../../../src/gateway/yjs/messages.ts'
-import { checkUpdate, folded } from '../../../src/gateway/yjs/updates.ts'
+import { checkUpdate } from '../../../src/gateway/yjs/updates.ts'
 import { YjsWorld } from './world.ts'
 
 function updateOf(edit: (doc: Y.Doc) => unknown): Uint8Array {

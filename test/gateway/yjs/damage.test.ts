@@ -3,7 +3,9 @@ import { expect, test } from 'vitest'
 import * as Y from 'yjs'
 import type { StoredUpdate } from '../../../src/api/index.ts'
 import { Copy } from '../../../src/gateway/yjs/copy.ts'
-import { checkUpdate, continues, docOf, folded } from '../../../src/gateway/yjs/updates.ts'
+import { folded } from '../../../src/gateway/yjs/folding.ts'
+import { docOf } from '../../../src/gateway/yjs/opening.ts'
+import { checkUpdate, continues } from '../../../src/gateway/yjs/updates.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 
 /** An edit of a new client. */
