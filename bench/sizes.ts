@@ -29,8 +29,6 @@ tell(
   scripts.reduce((sum, name) => sum + gzipSync(readFileSync(join(served, name))).length, 0),
 )
 
-execFileSync('npm', ['run', '-s', 'pack:types'])
-// With its scripts, packing would build all anew.
 const packed = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { encoding: 'utf8' })
 const [{ size }] = Object.values(JSON.parse(packed)) as [{ readonly size: number }]
 const released = findRelease()

@@ -40,15 +40,8 @@ test('each TypeScript program in README.md and docs/coding and each example comp
     JSON.stringify({
       extends: join(root, 'tsconfig.base.json'),
       compilerOptions: {
-        composite: false,
-        declaration: false,
-        declarationMap: false,
-        sourceMap: false,
         noEmit: true,
-        rewriteRelativeImportExtensions: false,
-        allowImportingTsExtensions: true,
         noUnusedLocals: false,
-        types: ['node'],
         paths: {
           nitrostate: [join(root, 'src/index.ts')],
           'nitrostate/execution': [join(root, 'execution/index.ts')],

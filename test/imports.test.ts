@@ -1,6 +1,5 @@
 /**
- * Who may import whom. Project references are transitive and self-name imports resolve through dist, so the compiler alone
- * does not keep the layers apart; this list of direct imports does.
+ * Who may import whom. The compiler sees the package as one project, so this list of direct imports keeps the layers apart.
  */
 import { existsSync } from 'node:fs'
 import { dirname, join, normalize, relative } from 'node:path'
@@ -49,7 +48,6 @@ const allowed: Readonly<Record<string, string>> = {
   'src/gateway/yjs': 'base src/waiting types:execution net src/api types:src/client src/gateway/http ws yjs node:',
   'src/dashboard':
     'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
-  'src/bundling': 'esbuild rolldown node:',
   'src/server':
     'base src/waiting execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
@@ -63,6 +61,7 @@ const allowed: Readonly<Record<string, string>> = {
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/entry execution',
   examples: 'nitrostate node: vitest fastify esbuild',
+  scripts: 'esbuild node:',
 }
 
 /** Folders that see everything. */
@@ -235,7 +234,7 @@ describe('imports', () => {
 describe('the engine and its guests', () => {
   const guests = /^src\/(?:service|runner|gateway|dashboard|mesh)\//
   /** What puts both together. */
-  const hosts = /^src\/(?:server|cli|testing|bundling)\//
+  const hosts = /^src\/(?:server|cli|testing)\//
   const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
 
   const links = (): (Import & { readonly to: string })[] =>

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 export const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 
 /** What is built, fetched or recorded, but not written. */
-const notWritten = new Set(['.git', 'node_modules', 'dist', 'coverage', 'tmp', 'data', 'test/golden'])
+const notWritten = new Set(['.git', 'node_modules', 'dist', 'build', 'coverage', 'tmp', 'data', 'test/golden'])
 
 /** Files whose text is given by others. */
 const notOurWords = new Set(['LICENSE', 'package-lock.json'])

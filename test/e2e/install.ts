@@ -5,12 +5,12 @@
  * NODES names the Node binaries that run the examples, with colons between them. Default: the one that runs this.
  */
 import { execFileSync } from 'node:child_process'
-import { readdirSync, statSync } from 'node:fs'
+import { readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { sizes } from '../../bench/budgets/limits.ts'
 import { expect, main, root } from './harness/index.ts'
 import { runExamples } from './install/examples.ts'
-import { brokenLinks, danglingMaps } from './install/content.ts'
+import { brokenLinks, danglingMaps, missingSources, sourcesOf } from './install/content.ts'
 import { checkDraws } from './install/draws.ts'
 import { Project } from './install/project.ts'
 import { checkTypes } from './install/types.ts'
@@ -51,6 +51,25 @@ await main('install', async ({ report, directory }) => {
   await report.check('no file names a map that is not there', () => {
     const dangling = danglingMaps(packed.installed, filesOf(packed))
     expect(dangling.length === 0, dangling.join('\n'))
+  })
+  await report.check('every map leads to a source that is installed with it', () => {
+    const missing = missingSources(packed.installed, filesOf(packed))
+    expect(missing.length === 0, missing.join('\n'))
+  })
+  await report.check('the declaration of openNode leads to its source, and both have its comment', () => {
+    const read = (file: string): string => readFileSync(join(packed.installed, file), 'utf8')
+    const commented = /\*\/\nexport (?:declare |async )?function openNode\b/
+    const declaration = filesOf(packed).find((file) => file.endsWith('.d.ts') && commented.test(read(file)))
+    expect(declaration !== undefined, 'no declaration of openNode has a comment')
+    const [, map] = /^\/\/# sourceMappingURL=(\S+)/m.exec(read(declaration)) ?? []
+    expect(map !== undefined, `${declaration} names no map`)
+    const [source] = sourcesOf(packed.installed, join(declaration, '..', map))
+    expect(source !== undefined && commented.test(read(source)), `${source} has no commented openNode`)
+    return `${declaration} leads to ${source}`
+  })
+  await report.check('dist has no package.json', () => {
+    const manifests = filesOf(packed).filter((file) => /^dist\/(?:.*\/)?package\.json$/.test(file))
+    expect(manifests.length === 0, manifests.join('\n'))
   })
 
   report.section('types of all exports under tsc --strict, without skipLibCheck')

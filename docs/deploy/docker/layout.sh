@@ -25,7 +25,7 @@ cd "$home"
 rm -rf dist/.tsbuildinfo
 # Company logins need jose and draws @noble/curves, which nobody can add to a root that is read-only.
 node -e '
-  const { devDependencies, peerDependencies, peerDependenciesMeta, overrides, scripts, ...kept } = require("./package.json")
+  const { devDependencies, peerDependencies, peerDependenciesMeta, scripts, ...kept } = require("./package.json")
   for (const name in peerDependencies) kept.dependencies[name] = devDependencies[name]
   fs.writeFileSync("package.json", JSON.stringify(kept, null, 2))
 '

@@ -37,7 +37,6 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
   await report.check(
     'the package is below 2.5 MB, with the bundle and its licenses, and without the sources of the pages',
     async () => {
-      await promisify(execFile)('npm', ['run', '-s', 'pack:types'], { cwd: root })
       // Without its scripts, packing does not build anew what other tests run.
       const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
         cwd: root,
@@ -53,8 +52,8 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
         others.length === 0 && [...files('public'), ...files('licenses')].every((path) => packed.includes(path)),
         packed.join('\n'),
       )
-      const record = readFileSync(join(root, 'dist/.tsbuildinfo/dashboard-build.json'), 'utf8')
-      const { held } = JSON.parse(record) as { readonly held: readonly string[] }
+      const record = readFileSync(join(root, 'dist/.tsbuildinfo/dashboard-metafile.json'), 'utf8')
+      const held = Object.keys(JSON.parse(record).outputs[`${built}/public/app.js`].inputs)
       const packages = held.flatMap((path) => /(?<=node_modules\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
       const isCredited = (name: string): boolean => packed.includes(`${built}/licenses/${name.replace('/', '-')}`)
       expect(packages.length > 0 && packages.every(isCredited), `it holds ${[...new Set(packages)].join(', ')}`)

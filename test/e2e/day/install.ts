@@ -6,9 +6,8 @@ import { root } from '../harness/index.ts'
 import type { Day } from './day.ts'
 import { Section } from './manual.ts'
 
-/** Packs the build as it is: `npm pack` by itself would delete it, under the feet of other scripts. */
+/** Packs the build as it is, because other scenarios may be running from it. */
 export function pack(shelf: string): void {
-  execFileSync('npm', ['run', '-s', 'pack:types'], { cwd: root })
   execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', shelf], { cwd: root })
 }
 
