@@ -1,20 +1,19 @@
 /**
  * Every figure that has a limit, beside that limit:
  *
- *   npm run bench -- budgets [--only GROUP,... --long --ci FILE --list]
+ *   npm run bench -- budgets [--only GROUP,... --long --list]
  *
- * It builds, and then runs the benchmarks in short forms and `npm test`, one after the other, on a machine that should
- * do nothing else. `--list` shows the groups, limits and commands without running any. `--long` adds what takes minutes
- * by itself. `--ci` names a file with the output of `.ci/run`. The exit code is 1 if a figure is over its limit or a
- * command has failed.
+ * It builds, and then runs short forms of the benchmarks and scenarios, and `npm test`, one after the other, on a
+ * machine that should do nothing else. `--list` shows the groups, limits and commands without running any. `--long`
+ * adds what takes minutes by itself. The exit code is 1 if a figure is over its limit or a command has failed.
  */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { messageOf } from '../base/index.ts'
 import { runCommand } from './budgets/command.ts'
 import { groups, lackOf } from './budgets/groups.ts'
 import type { Step } from './budgets/groups.ts'
-import { emptyRow, outcomeOfChecks, rowsOf, summaryOf } from './budgets/judge.ts'
+import { emptyRow, rowsOf, summaryOf } from './budgets/judge.ts'
 import type { Outcome, Row } from './budgets/judge.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import { limitText } from './harness/budget.ts'
@@ -34,7 +33,6 @@ const { values } = scriptArgs('bench/budgets.ts', {
   options: {
     only: { type: 'string', default: Object.keys(groups).join(',') },
     long: { type: 'boolean', default: false },
-    ci: { type: 'string' },
     list: { type: 'boolean', default: false },
   },
 })
@@ -94,11 +92,9 @@ async function measureAll(): Promise<void> {
 }
 
 /** Why a step is left out in this run. */
-function whyNot({ command, how }: Step): string | undefined {
-  if (how === 'apart') return `checked by ${command}`
+function whyNot({ command, how, needs }: Step): string | undefined {
   if (how === 'long' && !values.long) return `needs --long, or ${command}`
-  if (how === 'read' && values.ci === undefined) return `needs --ci FILE, with the output of ${command}`
-  return interrupt.signal.aborted ? 'interrupted' : undefined
+  return interrupt.signal.aborted ? 'interrupted' : lackOf(needs)
 }
 
 async function measure(step: Step, name: string): Promise<Row[]> {
@@ -116,8 +112,6 @@ async function measure(step: Step, name: string): Promise<Row[]> {
 
 async function outcomeOf({ command, budgets, how }: Step, name: string): Promise<Outcome> {
   const [first] = budgets as [Budget]
-  if (how === 'read')
-    return outcomeOfChecks(first, readFileSync(resolve(process.env['INIT_CWD'] ?? '', values.ci ?? ''), 'utf8'))
   const outcome = await run(command, name, how === 'long' ? patienceMs.long : patienceMs.short)
   if (how !== 'timed') return outcome
   return { ...outcome, readings: [{ name: first.name, values: [outcome.seconds], remark: '' }] }

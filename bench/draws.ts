@@ -9,7 +9,7 @@
 import { performance } from 'node:perf_hooks'
 import type { Client } from '../src/client/index.ts'
 import { verifyDraw } from '../src/draws/index.ts'
-import { draws as goals, putsBesideDraws } from './budgets/limits.ts'
+import { draws as goals } from './budgets/limits.ts'
 import { runLoad } from './cluster/measure.ts'
 import type { LoadShape } from './cluster/measure.ts'
 import { openClients, startNitrostate } from './cluster/nitrostate.ts'
@@ -26,7 +26,7 @@ const { values } = scriptArgs('bench/draws.ts', {
   options: {
     rounds: { type: 'string', default: '8' },
     seconds: { type: 'string', default: '2' },
-    clients: { type: 'string', default: [...putsBesideDraws.keys()].join(',') },
+    clients: { type: 'string', default: '1000,1' },
     open: { type: 'string', default: '128' },
     server: { type: 'string', default: 'dist/src/cli/main.js' },
   },
@@ -112,9 +112,7 @@ async function measurePuts(cluster: NitrostateTarget, client: Client, clients: n
   const rate = significant(pairs.reduce((sum, pair) => sum + pair.rate, 0) / rounds)
   const ratios = pairs.map((pair) => pair.beside / pair.alone)
   const remark = `${alone} ms to ${beside} ms, at ${rate} draws a second`
-  const goal = putsBesideDraws.get(clients)
-  if (goal === undefined) rows.push([`p99 of puts of ${clients} clients meanwhile`, spread(ratios, 'x'), remark, ''])
-  else add(goal, ratios, remark)
+  rows.push([`p99 of puts meanwhile, ${clients} putting`, spread(ratios, 'x'), remark, ''])
 }
 
 /** Keeps `--open` draws under way during the work, and ends when all have their value. */

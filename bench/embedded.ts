@@ -42,7 +42,8 @@ await withDirectory(async (directory) => {
   tell(embedded.opening, ours.map(opening), `${beside(opening, 'ms').trim()} ${before}`.trim())
   const { ownBytes: bareBytes } = await bare.told
   const megabytes = ({ ownBytes }: Embedded): number => (ownBytes - bareBytes) / 1e6
-  tell(embedded.memory, ours.map(megabytes), `above ${significant(bareBytes / 1e6)} MB${beside(megabytes, 'MB')}`)
+  const remark = `above Node's ${significant(bareBytes / 1e6)} MB${beside(megabytes, 'MB')}`
+  process.stdout.write(`- memory of a node alone: ${spread(ours.map(megabytes))} MB, ${remark}\n`)
 
   const { loaded } = await (await begin(resolve(entry), 'files')).told
   const files = unwantedOf(loaded, resolve('.'))

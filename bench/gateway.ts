@@ -11,7 +11,7 @@
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { gatewayCosts, gatewayMemory } from './budgets/limits.ts'
+import { gatewayCosts } from './budgets/limits.ts'
 import { coreCount, cpuTime, loadPerCore } from './cluster/proc.ts'
 import { ServerProcess, eventually, freePorts } from './cluster/process.ts'
 import { load } from './gateway/load.ts'
@@ -82,8 +82,8 @@ await withDirectory(async (directory) => {
   }
   const rows: string[][] = []
   const ways = [
-    ...[...gatewayCosts].map(([callers, goal]) => ({
-      goal,
+    ...[100, 10, 1].map((callers) => ({
+      goal: gatewayCosts.get(callers),
       title: String(callers),
       callers,
       between: gateway,
@@ -111,7 +111,7 @@ await withDirectory(async (directory) => {
   process.stdout.write(
     `Node ${process.version}, ${coreCount()} cores; ${crowd} runnable processes per core before; medians of ${rounds} rounds\n\n` +
       `${markdownTable(head, rows)}\n\n` +
-      `The gateway took ${significant(mostMb)} MB at most; ${record(gatewayMemory, [mostMb])}.\n`,
+      `The gateway took ${significant(mostMb)} MB at most.\n`,
   )
   await Promise.all(processes.map((one) => one.stop()))
 })

@@ -13,7 +13,7 @@ import { WebSocket } from 'ws'
 import { WebsocketProvider } from 'y-websocket'
 import { Doc } from 'yjs'
 import type { Client } from '../src/client/index.ts'
-import { yjs as budgets } from './budgets/limits.ts'
+import { yjsDelay } from './budgets/limits.ts'
 import { openClients, startNitrostate } from './cluster/nitrostate.ts'
 import type { NitrostateTarget } from './cluster/nitrostate.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
@@ -25,11 +25,6 @@ import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { makeUsers } from './yjs/users.ts'
 import type { Users } from './yjs/users.ts'
-
-interface Figures {
-  readonly ratios: number[]
-  readonly kilobytes: number
-}
 
 const mainPath = 'dist/src/cli/main.js'
 const { values } = scriptArgs('bench/yjs.ts', {
@@ -54,18 +49,18 @@ await withDirectory(async (directory) => {
   const cluster = await startNitrostate({ directory: join(directory, 'nitrostate'), mainPath, isEncrypted: true })
   try {
     const users = await makeUsers(cluster, directory, editors + 2)
-    const all: Figures[] = []
+    const all: number[][] = []
     for (const shape of shapes) all.push(await measure(cluster, users, shape))
-    const [slowest = []] = all.map(({ ratios }) => ratios).toSorted((a, b) => median(b) - median(a))
-    const largest = Math.max(...all.map(({ kilobytes }) => kilobytes))
-    print(`the worst of these: delay ${record(budgets.delay, slowest)}; memory ${record(budgets.memory, [largest])}`)
+    const [slowest = []] = all.toSorted((a, b) => median(b) - median(a))
+    print(`the worst delay of these: ${record(yjsDelay, slowest)}`)
   } finally {
     await cluster.stop()
   }
 })
 process.exit(0)
 
-async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<Figures> {
+/** Prints the figures of one shape, and returns the ratio of an edit's delay to a put's for each round. */
+async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof shapes)[number]): Promise<number[]> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const probe = ['--expose-gc', '--import', new URL('yjs/probe.js', import.meta.url).href]
   const gateway = new ServerProcess('gateway', process.execPath, [
@@ -111,7 +106,7 @@ async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof s
     print(`${editors} editors, ${shape.title}`)
     print(`- an edit ${spread(edits, ' ms')}, a put ${spread(puts, ' ms')}: ${spread(ratios, 'x')}`)
     print(`- each connection: ${significant(kept)} kB of heap and buffers, ${significant(resident)} kB resident`)
-    return { ratios, kilobytes: Math.max(kept, resident) }
+    return ratios
   } finally {
     for (const provider of providers) for (const one of [provider, provider.doc]) one.destroy()
     await gateway.stop()

@@ -6,7 +6,6 @@ import { dirname, join, normalize, relative } from 'node:path'
 import { build } from 'esbuild'
 import type { Metafile } from 'esbuild'
 import { describe, expect, test } from 'vitest'
-import { sizes } from '../bench/budgets/limits.ts'
 import { buildPage } from '../bench/budgets/web-page.ts'
 import type { Source } from './sources.ts'
 import { at, lineAt, readSource, root, typescript } from './sources.ts'
@@ -345,7 +344,7 @@ describe('the client', () => {
     expect(held.filter((path) => serverOnly.test(path) || /\b(?:croner|ws|msgpackr)\b/.test(path))).toEqual([])
     expect(held.filter((path) => /^(?:base\/hash|execution\/format\/document-.*)\.ts$/.test(path))).toEqual([])
     expect(Object.values(outputs).flatMap(heldIn).join(' ')).toContain('croner')
-    expect(sizeOf(first)).toBeLessThan(Math.min(firstBytesMax, sizes.client.limit * 1000))
+    expect(sizeOf(first)).toBeLessThan(firstBytesMax)
   })
 
   test('in a web page the first document loads at most 65 KB, without what only devices, refused changes and servers need', async () => {

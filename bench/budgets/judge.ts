@@ -74,14 +74,6 @@ export function rowsOf(budgets: readonly Budget[], { readings, failure }: Outcom
   return [...rows, { name: 'the run itself', figure: '', limit: '', peer: '', verdict: 'failed', remark: failure }]
 }
 
-/** The minutes of a run of `.ci/run`, whose third-to-last line is `took N s`. */
-export function outcomeOfChecks(budget: Budget, output: string): Outcome {
-  const lines = output.trimEnd().split(/\r?\n/)
-  const seconds = /^took (\d+) s$/.exec(lines.at(-3) ?? '')?.[1]
-  if (seconds === undefined) return { readings: [], failure: 'the third-to-last line is not "took N s"' }
-  return { readings: [{ name: budget.name, values: [Number(seconds) / 60], remark: lines.at(-1) ?? '' }] }
-}
-
 /** The last line of a run, and its exit code. */
 export function summaryOf(rows: readonly Row[]): { readonly text: string; readonly exitCode: number } {
   const count = (verdict: Row['verdict']): number => rows.filter((row) => row.verdict === verdict).length

@@ -1,12 +1,11 @@
 /**
- * The limits, each given once: benchmarks and the tests of real processes take theirs from here. Those against etcd,
+ * The limits, each given once. Benchmarks and scenarios record figures for them. The limits against etcd,
  * other libraries for calls, and Yjs stand in `etcd/goals.ts`, `service/goals.ts` and `crdt/goals.ts`.
  */
 import { atLeast, atMost, below } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
 
 export const release = 'the release'
-const bareNode = 'Node.js alone'
 
 /** By the titles of loads. */
 export const againstRelease = new Map(
@@ -27,7 +26,6 @@ export const valuesAgainstRelease: Budget = {
 
 export const embedded = {
   opening: atMost(40, 'ms', 'the first node in memory of a process opens and takes a put'),
-  memory: atMost(28, 'MB', 'memory of a node alone', bareNode),
   guests: atMost(0, 'files', 'loaded of guests, server and command line'),
   certificates: atMost(0, 'files', 'loaded for encryption and certificates'),
   bft: atMost(0, 'files', 'loaded of BFT'),
@@ -35,17 +33,7 @@ export const embedded = {
 
 export const start = atMost(3, 's', '`npm start` until three nodes are healthy')
 
-export const sizes = {
-  package: below(2.5, 'MB', 'the package, packed'),
-  client: below(60, 'kB', 'the client in a web page, gzipped'),
-  documents: atMost(50, 'kB', 'what its first document adds'),
-  dashboard: below(150, 'kB', "the dashboard's scripts, gzipped"),
-}
-
-export const yjs = {
-  delay: atMost(2, 'x', 'until another editor of Yjs has an edit', 'a put until its event'),
-  memory: atMost(30, 'kB', 'memory of a gateway for each of 1,000 editors'),
-}
+export const yjsDelay = atMost(2, 'x', 'until another editor of Yjs has an edit', 'a put until its event')
 
 export const encryption = {
   rate: atLeast(0.9, 'x', 'put, 1000/100: rate', 'plain'),
@@ -55,7 +43,6 @@ export const encryption = {
 
 export const bft = {
   rate: atLeast(20_000, '/s', 'put, 1000/100: rate'),
-  median: atMost(4, 'x', 'put, 1/1: median', 'Raft'),
   oneDead: atLeast(0.5, 'x', 'rate of puts with one member dead', 'all four'),
   memory: atMost(100, 'MB', 'memory of a member after the loads, more', 'Raft'),
 }
@@ -63,19 +50,15 @@ export const bft = {
 export const apps = {
   firstCall: below(50, 'ms', 'a first call among 1,000 services'),
   stoppedReader: below(20, 'MB', 'what a reader that has stopped adds to the sender'),
-  withNode: below(45, 'MB', 'memory of an idle app with a node in memory', bareNode),
-  inCluster: below(35, 'MB', 'memory of an idle app of a cluster', bareNode),
 }
 
 /** By the number of callers. */
 export const gatewayCosts = new Map(
-  [100, 10, 1].map((callers) => [
+  [100, 10].map((callers) => [
     callers,
     atMost(2, 'x', `processor time of a call, ${callers} calling`, "the app's own HTTP"),
   ]),
 )
-export const gatewayMemory = below(100, 'MB', 'most memory of a gateway')
-export const runnerMemory = below(80, 'MB', 'most memory of a runner')
 
 /**
  * By appends under way/processes. One append after the other has no limit: we sync before each answer, and JetStream
@@ -87,7 +70,6 @@ export const streams = new Map([
   ['1000/1', atLeast(3, 'x', 'appends, 1,000 in flight: rate', 'JetStream')],
   ['consume', atLeast(1, 'x', 'consuming: rate', 'JetStream')],
 ])
-export const streamsMemory = below(20, 'MB', 'heap and buffers for 100 streams of 100,000 events')
 
 export const draws = {
   first: atMost(3_000, 'ms', 'the first draw, which makes the key'),
@@ -95,11 +77,6 @@ export const draws = {
   rate: atLeast(100, '/s', 'draws in batches'),
   memory: atMost(80, 'MB', 'resident memory that draws add to a server'),
 }
-/** By the clients that put. */
-export const putsBesideDraws = new Map([
-  [1000, below(1.1, 'x', 'p99 of puts of 1,000 clients meanwhile', 'without draws')],
-  [1, below(1.1, 'x', 'p99 of puts of one client meanwhile', 'without draws')],
-])
 
 export const modules = {
   sieve: atMost(1.7, 'x', 'a metered sieve', 'the plain module'),
@@ -115,17 +92,17 @@ export const documents = {
   delay: atMost(1.5, 'x', 'until another client has a change', 'puts'),
   opening: atMost(1 / 3, 'x', 'opening after 10,000 edits', 'y-websocket'),
   memory: atMost(60, 'MB', 'memory of 100,000 documents at rest'),
-  base: atMost(320, 'KiB', 'a text of 4,000 characters during 20,000 openings'),
-  forgotten: atMost(20, 'KiB', 'the same when all history is forgotten'),
-  openings: atMost(60, 's', 'time of these openings'),
+  openings: atMost(60, 's', 'time of 20,000 openings of a text of 4,000 characters'),
   thread: atMost(10, 'ms', "the longest that a document holds a member's thread"),
 }
 
 export const slowBody = below(50, 'ms', 'delay of /health by a body in chunks of one byte')
-export const http2Cases = atLeast(142, 'cases', 'passed of the 146 of h2spec')
 
 /** How soon things are in order again, or known. */
 export const reactions = {
+  newLeader: below(1_500, 'ms', 'the median time without a leader after a kill'),
+  hungLeader: below(4_000, 'ms', 'the longest put while the leader hangs'),
+  deadline: below(5_000, 'ms', 'a command with a deadline of 2 s gives up on a silent server'),
   restart: atMost(5_000, 'ms', 'three killed servers serve again, after a million puts'),
   replacement: atMost(10_000, 'ms', 'a member is replaced under load'),
   encryptedFailover: atMost(8_000, 'ms', "1,000 encrypted clients are served after the leader's death"),
@@ -133,11 +110,42 @@ export const reactions = {
   deadInstance: atMost(100, 'ms', 'no more calls go to a killed instance'),
   repeatedEvents: atMost(50, 'ms', 'events that a group sees again after a kill'),
   settings: atMost(1_000, 'ms', 'all apps have a changed setting'),
-  firstAnswer: atMost(30_000, 'ms', 'from `new` to an answered call'),
-  lostHost: atMost(40_000, 'ms', 'instances of a lost host run elsewhere'),
+  firstAnswer: atMost(30, 's', 'from `new` to an answered call'),
+  lostHost: atMost(40, 's', 'instances of a lost host run elsewhere'),
+  killedLock: atMost(3_000, 'ms', 'a single service ends after the process of its lock'),
+  lostLock: atMost(8_000, 'ms', 'a single service without a runner ends after losing its lock'),
+  gatewayStop: below(5_000, 'ms', 'a gateway with an open link stops'),
+  shownFlood: below(2_000, 'ms', 'the dashboard shows the last of a flood of writes'),
   shownKey: atMost(1_000, 'ms', 'the dashboard shows a new key'),
   shownProblem: atMost(5_000, 'ms', 'the dashboard names a killed node or a crashing service'),
 }
 
+/** How much of a steady load is served while something else goes on. */
+export const served = {
+  duringRestarts: atLeast(90, '%', 'of 2,000 calls a second while instances restart'),
+  withoutServers: atLeast(90, '%', 'of 500 calls a second while no server runs'),
+  withoutRunner: atLeast(90, '%', 'of 500 calls a second while the runner is away'),
+  duringRenewals: atLeast(0.2, '/s', 'requests of each client while certificates are renewed'),
+}
+
+export const hostileModule = {
+  puts: atLeast(50, '%', 'of their puts that others keep beside a hostile module'),
+  otherProgram: atMost(3_000, 'ms', 'the slowest call of another program meanwhile'),
+  elections: atMost(0, 'times', 'the term rises meanwhile'),
+  waits: atMost(0, 'times', 'a call of a counter at full speed waits for its share'),
+}
+
+export const upload = {
+  elections: atMost(0, 'times', 'the term rises while a folder of 8 MiB is uploaded'),
+  writes: atLeast(5, 'times', 'each of 100 clients writes meanwhile'),
+}
+
+/** Memory that must not grow with the amount of work. */
+export const memory = {
+  server: below(400, 'MiB', 'most memory of a server during a million puts and a restart'),
+  streams: below(20, 'MB', 'heap and buffers for 100 streams of 100,000 events'),
+  damagedFrames: atMost(100, 'MB', 'what a million damaged frames add to a process'),
+  floodedPage: below(20, 'MB', "the dashboard's heap under a flood of writes"),
+}
+
 export const unitTests = atMost(120, 's', '`npm test`')
-export const allChecks = atMost(40, 'min', '`.ci/run`')

@@ -42,7 +42,7 @@ export async function compareProtocols({
     const pairs: Pairs[] = []
     for (const shape of shapes) pairs.push(await runPairs(both, shape, times, rounds))
     memory.push(memoryRow('after the loads', both))
-    print(`\n### BFT over Raft, ${ofPairs}\n\n${pairsTable(pairs, goalOf)}`)
+    print(`\n### BFT over Raft, ${ofPairs}\n\n${pairsTable(pairs, () => '')}`)
     print(`\n### BFT by itself\n\n${markdownTable(['load', 'requests/s', 'p50 ms', 'goal'], pairs.map(ownRow))}`)
     const heads = ['when', 'Raft MB', 'BFT MB', 'more', 'goal']
     print(`\n### Resident memory of the largest member\n\n${markdownTable(heads, memory)}`)
@@ -65,10 +65,6 @@ export async function compareProtocols({
 async function withOneDead(target: NitrostateTarget): Promise<NitrostateTarget> {
   await target.processes.at(-1)?.stop()
   return { ...target, members: target.members.slice(0, -1) }
-}
-
-function goalOf({ shape: { operation, clients }, p50 }: Pairs): string {
-  return operation === 'put' && clients === 1 ? `p50 ${record(bft.median, p50)}` : ''
 }
 
 function ownRow({ shape: { operation, clients, connections }, outcomes }: Pairs): string[] {

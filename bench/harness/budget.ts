@@ -2,7 +2,7 @@
 import { appendFileSync } from 'node:fs'
 import { median } from './spread.ts'
 
-type Unit = 'x' | '/s' | 'ms' | 's' | 'min' | 'kB' | 'KiB' | 'MB' | 'files' | 'cases'
+type Unit = 'x' | '%' | '/s' | 'ms' | 's' | 'KiB' | 'MiB' | 'MB' | 'files' | 'times'
 
 export interface Budget {
   /** As it stands in the table; no two of a group have the same. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { runCommand } from '../../bench/budgets/command.ts'
 import { groups } from '../../bench/budgets/groups.ts'
-import { judge, meanOf, outcomeOfChecks, rowsOf, summaryOf } from '../../bench/budgets/judge.ts'
+import { judge, meanOf, rowsOf, summaryOf } from '../../bench/budgets/judge.ts'
 import * as limits from '../../bench/budgets/limits.ts'
 import { unwantedOf } from '../../bench/budgets/loaded.ts'
 import { loads } from '../../bench/etcd/loads.ts'
@@ -26,7 +26,7 @@ describe('a figure', () => {
   test('at its limit is within, unless it has to be below', () => {
     expect([verdict(time, 40), verdict(time, 40.01)]).toEqual(['within', 'over'])
     expect([verdict(rate, 2), verdict(rate, 1.99)]).toEqual(['within', 'over'])
-    expect([59.9, 60].map((kB) => verdict(below(60, 'kB', 'size'), kB))).toEqual(['within', 'over'])
+    expect([59.9, 60].map((mb) => verdict(below(60, 'MB', 'size'), mb))).toEqual(['within', 'over'])
   })
 
   test('is the median of its rounds, and stands beside its range, limit and peer', () => {
@@ -83,13 +83,6 @@ describe('a run', () => {
     const [within, over] = [judge(time, reading(time, 1)), judge(time, reading(time, 41))]
     expect(summaryOf([within, over]).exitCode).toBe(1)
     expect(summaryOf([within, { ...over, verdict: 'not measured' }]).exitCode).toBe(0)
-  })
-
-  test('takes the time of all checks from the third-to-last line of their output alone', () => {
-    const rows = (output: string) => rowsOf([limits.allChecks], outcomeOfChecks(limits.allChecks, output))
-    expect(rows('took 9 s\ntook 2400 s\nsteps\n0 failed\n')).toMatchObject([{ figure: '40 min', verdict: 'within' }])
-    expect(rows('took 2401 s\nsteps\n0 failed')).toMatchObject([{ verdict: 'over' }])
-    expect(rows('steps\ntook 9 s\n')).toMatchObject([{ verdict: 'failed' }])
   })
 })
 

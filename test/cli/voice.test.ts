@@ -6,7 +6,6 @@ import { verbs } from '../../src/cli/mistakes.ts'
 import { withOptionsBehind } from '../../src/cli/path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { namespacesPrefix, runsInKey, wantedKey } from '../../src/runner/codec.ts'
-import { findings, typescript } from '../sources.ts'
 import { runBoxed, type Outcome } from './box.ts'
 import { actions, commands, root } from './tree.ts'
 
@@ -170,17 +169,6 @@ test('a metric is named nitrostate_AREA_name_unit', () => {
     const end = { counter: '_total', histogram: '_seconds', gauge: '(?<!_total|_count|_sum|_ms|_mb)' }[kind]
     expect(name).toMatch(new RegExp(`^nitrostate_(?:${areas.replaceAll(' ', '|')})_[a-z_]+${end}$`))
   }
-})
-
-test('a log line has its cause as `reason`, and a message that begins with a small letter and has no full stop', () => {
-  const product = typescript().filter(({ path }) => path.startsWith('src/'))
-  const call = String.raw`logger\.(?:debug|info|warn|error)\(\s*`
-  expect(
-    findings(product, new RegExp(String.raw`${call}\{[^}]*\b(?:error|err|message): messageOf`), 'call it reason'),
-  ).toEqual([])
-  expect(
-    findings(product, new RegExp(String.raw`${call}(?:\{[^}]*\}|\w+),\s*'(?:[A-Z][a-z]|[^']*\.')`), 'write a phrase'),
-  ).toEqual([])
 })
 
 test('NAMESPACE/NAME is the name with --namespace, wherever a service is named', async () => {

@@ -1,24 +1,23 @@
 /**
  * Three server processes whose leader is killed again and again, while clients write without a pause. Nothing acknowledged
- * may be lost, nothing may happen twice, and a new leader must be there soon.
+ * may be lost, and nothing may happen twice. It measures how soon there is a new leader.
  *
  * `--seconds` and `--kills`: it goes on until both are reached; by default 120 and 40.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { reactions } from '../../bench/budgets/limits.ts'
 import { Faults } from './failover/faults.ts'
 import type { Outage } from './failover/faults.ts'
 import { hangLeader } from './failover/hang.ts'
 import { Writers } from './failover/writers.ts'
-import { Cluster, expect, main, writeCounterProgram } from './harness/index.ts'
+import { Cluster, expect, main, measured, writeCounterProgram } from './harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 const clientCount = 8
 const counterCount = 20
 const pauseMs = 4
-const medianMsMax = 1_500
 const hangs = 3
-const hangMsMax = 4_000
 
 await main('failover', async ({ report, directory, only }) => {
   const { values } = parseArgs({
@@ -59,21 +58,15 @@ await main('failover', async ({ report, directory, only }) => {
         ledger.verify(cluster, name),
       )
     }
-    await report.check(`the median time without a leader is below ${medianMsMax} ms`, () => {
-      const plain = faults.outages.filter((outage) => outage.plain)
-      report.note(`all ${faults.outages.length} kills, until a leader: ${spread(faults.outages, 'leaderMs')}`)
-      report.note(`all ${faults.outages.length} kills, until a write: ${spread(faults.outages, 'writeMs')}`)
-      report.note(`${plain.length} kills with both others running, until a leader: ${spread(plain, 'leaderMs')}`)
-      report.note(`${plain.length} kills with both others running, until a write: ${spread(plain, 'writeMs')}`)
-      const median = quantile(plain, 'leaderMs', 0.5)
-      expect(median < medianMsMax, `it is ${median.toFixed(0)} ms`)
-      return `${median.toFixed(0)} ms`
-    })
+    const plain = faults.outages.filter((outage) => outage.plain)
+    report.note(`all ${faults.outages.length} kills, until a leader: ${spread(faults.outages, 'leaderMs')}`)
+    report.note(`all ${faults.outages.length} kills, until a write: ${spread(faults.outages, 'writeMs')}`)
+    report.note(`${plain.length} kills with both others running, until a leader: ${spread(plain, 'leaderMs')}`)
+    report.note(`${plain.length} kills with both others running, until a write: ${spread(plain, 'writeMs')}`)
+    if (plain.length > 0) measured(reactions.newLeader, quantile(plain, 'leaderMs', 0.5))
     report.section('the leader hangs, and its connections stay open')
     for (let round = 1; round <= hangs; round++) {
-      await report.check(`a follower's clients go on within ${hangMsMax} ms`, () =>
-        hangLeader(cluster, names, hangMsMax),
-      )
+      await report.check("a follower's clients go on", () => hangLeader(cluster, names))
     }
     await report.check('state hashes are still equal', () => cluster.hashesAgree(names))
   } finally {

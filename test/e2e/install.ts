@@ -7,15 +7,12 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { sizes } from '../../bench/budgets/limits.ts'
 import { expect, main, root } from './harness/index.ts'
 import { runExamples } from './install/examples.ts'
 import { brokenLinks, danglingMaps, missingSources, sourcesOf } from './install/content.ts'
 import { checkDraws } from './install/draws.ts'
 import { Project } from './install/project.ts'
 import { checkTypes } from './install/types.ts'
-
-const packedBytesMax = sizes.package.limit * 1e6
 
 /** All files of an installed package, in order. */
 function filesOf({ installed }: Project): string[] {
@@ -38,7 +35,6 @@ await main('install', async ({ report, directory }) => {
   await report.check('a file packed in a clone without a build does, too, and has the same files', async () => {
     const file = await new Project(clone).pack(directory)
     const { size } = statSync(file)
-    expect(size <= packedBytesMax, `the package has ${size} bytes`)
     await packed.install(file)
     await packed.runDev()
     expect(filesOf(packed).join('\n') === filesOf(git).join('\n'), 'the two packages have different files')

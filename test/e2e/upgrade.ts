@@ -8,13 +8,12 @@
  */
 import { spawn } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
-import { availableParallelism, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { reactions } from '../../bench/budgets/limits.ts'
 import { install, packedReleases } from '../compat/builds.ts'
 import type { Builds } from '../compat/builds.ts'
-import { atExit, Cluster, expect, main, nitrostate, sleep, until } from './harness/index.ts'
+import { atExit, Cluster, expect, main, measured, nitrostate, sleep, until } from './harness/index.ts'
 import { Crowd } from './upgrade/crowd.ts'
 import { Documents } from './upgrade/documents.ts'
 import { EtcdClients } from './upgrade/etcd.ts'
@@ -26,7 +25,6 @@ import { Wrongs } from './upgrade/wrongs.ts'
 
 const names = ['n1', 'n2', 'n3']
 const newcomer = 'n4'
-const replacedMsMax = reactions.replacement.limit
 /** What the end takes, when the old release is refused. */
 const endSeconds = 20
 /** A client of gRPC waits before it tries again, and npm etcd3 leaves a member alone for 5 s after three failures. */
@@ -89,16 +87,10 @@ await main('upgrade', async ({ report, directory, only }) => {
     for (const [what, by] of rounds) {
       report.section(`members are replaced by ${what}`)
       for (const name of names) {
-        await report.check(`${name} is ready within ${replacedMsMax / 1000} s`, async () => {
+        await report.check(`${name} is ready again`, async () => {
           const tookMs = await rolling.replace(name, by)
           await cluster.whole(names)
-          // A machine that has too much to do is the first thing to suspect.
-          const machine = `load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} processors`
-          expect(
-            tookMs <= replacedMsMax,
-            () => `it took ${tookMs.toFixed(0)} ms, ${machine}\n${cluster.server(name).tail()}`,
-          )
-          return `${tookMs.toFixed(0)} ms`
+          return measured(reactions.replacement, tookMs)
         })
         await sleep(Math.max(0, startMs + rolling.tookMs.length * slotMs - performance.now()))
       }

@@ -5,8 +5,8 @@
  * `--total` puts; by default 1,000,000.
  */
 import { parseArgs } from 'node:util'
-import { reactions } from '../../bench/budgets/limits.ts'
-import { Cluster, expect, main, sleep, until } from './harness/index.ts'
+import { memory, reactions } from '../../bench/budgets/limits.ts'
+import { Cluster, expect, main, measured, sleep, until } from './harness/index.ts'
 import type { Scene } from './harness/index.ts'
 import { VolumeLoad, keyName } from './volume/load.ts'
 import { sizesOf } from './volume/sizes.ts'
@@ -19,10 +19,8 @@ const clientCount = 4
 const lookEveryMs = 500
 const tellEvery = 10
 const sampleKeys = 2_000
-const peakRssMax = 400
 /** 16 MiB are retained; segments are dropped whole, and the next one is prepared ahead. */
 const logMax = 128
-const serveMsMax = reactions.restart.limit
 
 await main('volume', async ({ report, directory, only }) => {
   const { values } = parseArgs({ args: [...only], options: { total: { type: 'string', default: '1000000' } } })
@@ -37,14 +35,7 @@ await main('volume', async ({ report, directory, only }) => {
     const load = new VolumeLoad(clients, keys, valueBytes)
     const peaks = new Map<string, { rss: number; log: number }>()
     await report.check('every put is acknowledged', () => loadWatched(report, cluster, load, total, peaks))
-    await report.check(`no server takes more than ${peakRssMax} MiB of memory`, () => {
-      const shown = names.map((name) => `${name} ${peaks.get(name)?.rss.toFixed(0)} MiB`).join(', ')
-      expect(
-        [...peaks.values()].every(({ rss }) => rss > 0 && rss < peakRssMax),
-        shown,
-      )
-      return shown
-    })
+    for (const [name, { rss }] of peaks) report.note(`${name} has taken ${measured(memory.server, rss)} at most`)
     await report.check(`no log takes more than ${logMax} MiB`, () => {
       const shown = names.map((name) => `${name} ${peaks.get(name)?.log.toFixed(0)} MiB`).join(', ')
       expect(
@@ -61,18 +52,14 @@ await main('volume', async ({ report, directory, only }) => {
 
     report.section('all three die and come back')
     await Promise.all(names.map((name) => cluster.server(name).kill()))
-    await report.check(`they serve within ${serveMsMax} ms`, () => comeBack(cluster))
+    await report.check('they serve again', () => comeBack(cluster))
     await report.check(`${sampleKeys} keys have their last value on each`, () => verifySample(cluster, load, keys))
     await report.check('state hashes are equal again', () => cluster.hashesAgree(names))
-    await report.check(`none took more than ${peakRssMax} MiB on the way`, () => {
-      const sizes = names.map((name) => sizesOf(cluster, name))
-      const shown = sizes.map((one, at) => `${names[at]}: ${shownSizes(one)}`).join(', ')
-      expect(
-        sizes.every(({ peakRss }) => peakRss < peakRssMax),
-        shown,
-      )
-      return shown
-    })
+    for (const name of names) {
+      const sizes = sizesOf(cluster, name)
+      measured(memory.server, sizes.peakRss, 'after the restart')
+      report.note(`${name}: ${shownSizes(sizes)}`)
+    }
   } finally {
     await cluster.close()
   }
@@ -153,7 +140,7 @@ async function comeBack(cluster: Cluster): Promise<string> {
   await cluster.whole(names, 60_000)
   const wholeMs = performance.now() - startedMs
   const told = `a write after ${writeMs.toFixed(0)} ms, all three serve after ${wholeMs.toFixed(0)} ms`
-  expect(wholeMs < serveMsMax, told)
+  measured(reactions.restart, wholeMs, told)
   return told
 }
 

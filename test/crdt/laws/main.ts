@@ -37,8 +37,6 @@ if (values.openings !== undefined) {
     `${values.openings} openings in ${took} s, seed ${seed}: ${most} bytes at most, the floor rose ${raised} times, ` +
       `${settled} bytes are left when all is forgotten\n`,
   )
-  record(documents.base, [most / 1024])
-  record(documents.forgotten, [settled / 1024])
   record(documents.openings, [Number(took)])
   for (const failure of failures) process.stdout.write(`FAIL ${failure}\n`)
   process.exit(failures.length > 0 ? 1 : 0)

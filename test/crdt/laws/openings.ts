@@ -2,7 +2,6 @@
  * A document that is opened again and again, as the pages of a site open it: each opening has an id of its own, types a little, sets a key
  * and counts. Old history is cut off below a floor, so the document stays small however often it is opened.
  */
-import { documents } from '../../../bench/budgets/limits.ts'
 import { Doc } from '../../../crdt/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import { diceOf } from './history.ts'
@@ -10,8 +9,8 @@ import type { Dice } from './subjects.ts'
 
 /** When the history has this size, the floor rises to the version at which it had half of it. */
 const historyBytesMax = 256 * 1024
-const baseBytesMax = documents.base.limit * 1024
-const settledBytesMax = documents.forgotten.limit * 1024
+const baseBytesMax = 320 * 1024
+const settledBytesMax = 20 * 1024
 const typed = 'twenty characters!! '
 /** The text is held at this length. */
 const lengthMax = 4000

@@ -1,8 +1,9 @@
 /** All four pages with 1,000 services and 100,000 keys, and the page Data under a flood of writes. */
+import { memory, reactions } from '../../../bench/budgets/limits.ts'
 import type { Store } from '../../../src/api/index.ts'
 import { put } from '../../../src/client/index.ts'
 import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/runner/codec.ts'
-import { expect } from '../harness/index.ts'
+import { expect, measured } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { link, tabTo } from './acting.ts'
 import type { Site } from './sites.ts'
@@ -10,8 +11,6 @@ import type { Stage } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 const namespace = 'many'
-const heapMbMax = 20
-const caughtUpMsMax = 2000
 const padded = (count: number): string => String(count).padStart(5, '0')
 const written = (count: number): string => count.toLocaleString('en-US')
 
@@ -118,24 +117,20 @@ async function folders(report: Report, tab: Tab, keys: number): Promise<void> {
 }
 
 async function flood(report: Report, { client: { store } }: Site, tab: Tab): Promise<void> {
-  await report.check(
-    `under a flood of writes the page holds less than ${heapMbMax} MB, and is not left behind`,
-    async () => {
-      await tab.go('#/data?prefix=orders/&key=orders/00000')
-      await tab.shows('nitrostate get')
-      const before = await heapMb(tab)
-      const value = 'x'.repeat(2000)
-      let most = before
-      const rounds = 20
-      for (let round = 1; round <= rounds; round++) {
-        await putAll(store, 2000, (at) => [`orders/${padded(at % 400)}`, `${round} ${value}`])
-        if (round % 4 === 0) most = Math.max(most, await heapMb(tab))
-      }
-      await store.put('orders/00199', 'the last word')
-      const tookMs = await tab.shows('the last word')
-      expect(most < heapMbMax && tookMs < caughtUpMsMax, `${most} MB, ${tookMs} ms`)
-      await store.put('orders/00199', '{"order":199,')
-      return `${written(rounds * 2000)} writes of 2 kB; ${before} MB before, ${most} MB at most; the last one after ${tookMs} ms`
-    },
-  )
+  await report.check('after a flood of writes the page shows the last one', async () => {
+    await tab.go('#/data?prefix=orders/&key=orders/00000')
+    await tab.shows('nitrostate get')
+    const before = await heapMb(tab)
+    const value = 'x'.repeat(2000)
+    let most = before
+    const rounds = 20
+    for (let round = 1; round <= rounds; round++) {
+      await putAll(store, 2000, (at) => [`orders/${padded(at % 400)}`, `${round} ${value}`])
+      if (round % 4 === 0) most = Math.max(most, await heapMb(tab))
+    }
+    await store.put('orders/00199', 'the last word')
+    const tookMs = await tab.shows('the last word')
+    await store.put('orders/00199', '{"order":199,')
+    return `${written(rounds * 2000)} writes of 2 kB; ${before} MB before, ${measured(memory.floodedPage, most)} at most; the last one after ${measured(reactions.shownFlood, tookMs)}`
+  })
 }

@@ -2,13 +2,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect } from '../harness/index.ts'
+import { expect, measured } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { logIn } from './logins.ts'
 import { mailer, markup } from './programs.ts'
 import type { Stage } from './stage.ts'
-
-const withinMs = reactions.shownProblem.limit
 
 export async function incident(report: Report, stage: Stage): Promise<void> {
   report.section('an incident')
@@ -34,9 +32,7 @@ export async function incident(report: Report, stage: Stage): Promise<void> {
     const beganMs = performance.now()
     await cause()
     await tab.shows(wanted)
-    const tookMs = Math.round(performance.now() - beganMs)
-    expect(tookMs <= withinMs, `after ${tookMs} ms`)
-    return `after ${tookMs} ms`
+    return `after ${measured(reactions.shownProblem, performance.now() - beganMs)}`
   }
 
   await report.check('the overview has the three members, and no problem but those of a busy machine', async () => {
@@ -50,7 +46,7 @@ export async function incident(report: Report, stage: Stage): Promise<void> {
     await audit('overview')
   })
 
-  await report.check('a crashing service is a sentence within 5 s', () =>
+  await report.check('a crashing service is a sentence', () =>
     sentence(
       () => writeFileSync(broken, ''),
       /mailer is crashing since \d\d:\d\d \(\d+ s\)\. 0 of 1 are ready: .*exit code 1/,

@@ -1,14 +1,12 @@
 /** Keys on the page Data. */
 import { readFileSync } from 'node:fs'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, until } from '../harness/index.ts'
+import { expect, measured, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, button, expectText, fillIn, hostile, link, paste, tabTo } from './acting.ts'
 import type { Site } from './sites.ts'
 import type { Stage } from './stage.ts'
 import type { Tab } from './tab.ts'
-
-const shownMsMax = reactions.shownKey.limit
 
 export async function keys(report: Report, stage: Stage): Promise<void> {
   report.section('keys')
@@ -28,15 +26,14 @@ async function changes(report: Report, site: Site, tab: Tab, isShort: boolean): 
   const { store, leases } = site.client
   const value = page.getByRole('textbox', { name: 'Value' })
 
-  await report.check('a key that the command line puts is there within 1 s', async () => {
+  await report.check('a key that the command line puts appears', async () => {
     await using watch = store.watch({ key: 'config/mode' })
     await watch.opened
     const put = site.commands.ok('put config/mode blue')
     await watch.next()
     const tookMs = await tab.shows(/mode\s+blue/)
     await put
-    expect(tookMs < shownMsMax, `it took ${tookMs} ms`)
-    return `${tookMs} ms`
+    return measured(reactions.shownKey, tookMs)
   })
 
   await report.check('an edit by keyboard alone arrives at a watch, and the key keeps its lease', async () => {

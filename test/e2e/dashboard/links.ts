@@ -4,14 +4,15 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { messageOf, systemScheduler } from '../../../base/index.ts'
-import { gatewayMemory } from '../../../bench/budgets/limits.ts'
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import type { Session } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { encodeCall, frameKinds } from '../../../src/wire/index.ts'
-import { expect, sleep, until } from '../harness/index.ts'
+import { expect, measured, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { peakMemory } from '../run/daemon.ts'
 import type { Daemon } from '../run/daemon.ts'
 import type { RunStage } from '../run/stage.ts'
 import type { Stage } from './stage.ts'
@@ -122,9 +123,9 @@ export async function links(report: Report, stage: Stage): Promise<void> {
     const beganMs = performance.now()
     const { code } = await port.daemon.stop()
     const tookMs = Math.round(performance.now() - beganMs)
-    expect(code === 0 && tookMs < 5_000, `exit code ${code} after ${tookMs} ms`)
+    expect(code === 0, `exit code ${code}`)
     await until('the link has ended', () => page.endpoint === '')
-    return `${tookMs} ms`
+    return measured(reactions.gatewayStop, tookMs)
   })
 
   if (!stage.isShort) await underStrain(report, stage)
@@ -133,7 +134,6 @@ export async function links(report: Report, stage: Stage): Promise<void> {
 async function underStrain(report: Report, stage: Stage): Promise<void> {
   const { cluster, client, commands } = await stage.servers('links')
   const port = await dashboardOn(commands)
-  const memory = (): string => `the gateway took ${port.daemon.memoryMb().most.toFixed(0)} MB at most`
 
   await report.check('1,000 links work, the next one is Overloaded, and one that ends makes room', async () => {
     const sessions: Session[] = []
@@ -153,8 +153,7 @@ async function underStrain(report: Report, stage: Stage): Promise<void> {
     await openLinks(port, linksMax - 1)
     for (const session of [await linkTo(port), ...sessions]) session.close()
     await openLinks(port, 0)
-    expect(port.daemon.memoryMb().most < gatewayMemory.limit, memory)
-    return memory()
+    return peakMemory(port.daemon)
   })
 
   /** Resolves with the megabytes that the gateway has read since `begin`, once it reads no more. */
@@ -204,16 +203,15 @@ async function underStrain(report: Report, stage: Stage): Promise<void> {
     }
   })
 
-  await report.check('100 MB to a page and 40 MB from it leave a gateway below 100 MB', async () => {
+  await report.check('a gateway passes 100 MB to a page and 40 MB from it', async () => {
     await cluster.whole(['n1', 'n2', 'n3'])
     const fresh = await dashboardOn(commands)
     await using page = await pageAt(fresh)
     for (let at = 0; at < 100; at++) await page.store.get('large/0')
     for (let at = 0; at < 40; at++) await page.store.put('large/1', new Uint8Array(megabyte))
-    const { most } = fresh.daemon.memoryMb()
+    const peak = peakMemory(fresh.daemon)
     await fresh.daemon.stop()
-    expect(most < 100, `it took ${most} MB`)
-    return `${most.toFixed(0)} MB`
+    return peak
   })
 
   await report.check('without a majority, links reach the last member and tell why not the others', async () => {

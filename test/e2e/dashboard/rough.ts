@@ -69,7 +69,7 @@ export async function revoked(report: Report, stage: Stage): Promise<void> {
 async function visit(tab: Tab, hash: string, wanted: string | RegExp): Promise<void> {
   await tab.go(hash)
   await tab.page.evaluate('new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))')
-  await tab.shows(wanted, 10_000)
+  await tab.shows(wanted)
   expect(!(await tab.text()).includes('cannot be shown'), `${hash} cannot be shown`)
   tab.expectQuiet(unreached)
 }

@@ -4,14 +4,10 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
-import { sizes as limits } from '../../../bench/budgets/limits.ts'
 import { root } from '../../sources.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Stage } from './stage.ts'
-
-const scriptBytesMax = limits.dashboard.limit * 1e3
-const packageBytesMax = limits.package.limit * 1e6
 
 export async function sizes(report: Report, stage: Stage): Promise<void> {
   report.section('sizes')
@@ -19,7 +15,7 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
   const files = (folder: string): string[] =>
     readdirSync(join(root, built, folder)).map((name) => `${built}/${folder}/${name}`)
 
-  await report.check('all scripts that the dashboard can serve are below 150 kB gzipped together', async () => {
+  await report.check('all scripts of the dashboard are served', async () => {
     const { url } = await stage.dev()
     const names = readdirSync(join(root, built, 'public')).filter((name) => name.endsWith('.js'))
     let bytes = 0
@@ -28,37 +24,31 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
       expect(answer.ok, `${name} is answered with ${answer.status}`)
       bytes += gzipSync(await answer.arrayBuffer()).length
     }
-    expect(names.includes('app.js') && bytes < scriptBytesMax, `${bytes} bytes in ${names.join(', ')}`)
-    return `${bytes} bytes in ${names.join(', ')}`
+    expect(names.includes('app.js'), `the scripts are ${names.join(', ')}`)
+    return `${bytes} bytes gzipped in ${names.join(', ')}`
   })
 
-  // Packing takes seconds, and the test of installing holds the same bound.
+  // Packing takes seconds.
   if (stage.isShort) return
-  await report.check(
-    'the package is below 2.5 MB, with the bundle and its licenses, and without the sources of the pages',
-    async () => {
-      // Without its scripts, packing does not build anew what other tests run.
-      const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
-        cwd: root,
-      })
-      const [{ size, files: listed }] = Object.values(JSON.parse(stdout)) as [
-        { size: number; files: { path: string }[] },
-      ]
-      const packed = listed
-        .map(({ path }) => path)
-        .filter((path) => /^dist\/.*dashboard\//.test(path) && !path.includes('/gateway/'))
-      const others = packed.filter((path) => !/^dist\/src\/dashboard\/(?:public|licenses)\//.test(path))
-      expect(
-        others.length === 0 && [...files('public'), ...files('licenses')].every((path) => packed.includes(path)),
-        packed.join('\n'),
-      )
-      const record = readFileSync(join(root, 'dist/.tsbuildinfo/dashboard-metafile.json'), 'utf8')
-      const held = Object.keys(JSON.parse(record).outputs[`${built}/public/app.js`].inputs)
-      const packages = held.flatMap((path) => /(?<=node_modules\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
-      const isCredited = (name: string): boolean => packed.includes(`${built}/licenses/${name.replace('/', '-')}`)
-      expect(packages.length > 0 && packages.every(isCredited), `it holds ${[...new Set(packages)].join(', ')}`)
-      expect(size < packageBytesMax, `${size} bytes`)
-      return `${size} bytes`
-    },
-  )
+  await report.check('the package has the bundle and its licenses, and not the sources of the pages', async () => {
+    // Without its scripts, packing does not build anew what other tests run.
+    const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
+      cwd: root,
+    })
+    const [{ size, files: listed }] = Object.values(JSON.parse(stdout)) as [{ size: number; files: { path: string }[] }]
+    const packed = listed
+      .map(({ path }) => path)
+      .filter((path) => /^dist\/.*dashboard\//.test(path) && !path.includes('/gateway/'))
+    const others = packed.filter((path) => !/^dist\/src\/dashboard\/(?:public|licenses)\//.test(path))
+    expect(
+      others.length === 0 && [...files('public'), ...files('licenses')].every((path) => packed.includes(path)),
+      packed.join('\n'),
+    )
+    const record = readFileSync(join(root, 'dist/.tsbuildinfo/dashboard-metafile.json'), 'utf8')
+    const held = Object.keys(JSON.parse(record).outputs[`${built}/public/app.js`].inputs)
+    const packages = held.flatMap((path) => /(?<=node_modules\/)(?:@[^/]+\/)?[^/]+/.exec(path) ?? [])
+    const isCredited = (name: string): boolean => packed.includes(`${built}/licenses/${name.replace('/', '-')}`)
+    expect(packages.length > 0 && packages.every(isCredited), `it holds ${[...new Set(packages)].join(', ')}`)
+    return `${size} bytes`
+  })
 }

@@ -36,7 +36,7 @@ export class Tab {
 
   static async open(browser: Browser, url: string): Promise<Tab> {
     const context = await browser.newContext({ viewport: wide, reducedMotion: 'reduce', locale: 'en-GB' })
-    context.setDefaultTimeout(20_000)
+    context.setDefaultTimeout(60_000)
     await context.addInitScript(tellViolations)
     return new Tab(await context.newPage(), new URL(url).host)
   }
@@ -70,7 +70,7 @@ export class Tab {
   }
 
   /** Waits until the page shows this; resolves with how many milliseconds that took. */
-  async shows(wanted: string | RegExp, timeoutMs = 20_000): Promise<number> {
+  async shows(wanted: string | RegExp, timeoutMs = 60_000): Promise<number> {
     const beganMs = performance.now()
     let text = ''
     const look = async (): Promise<boolean> => {

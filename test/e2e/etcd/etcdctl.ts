@@ -85,9 +85,9 @@ export async function etcdctl(report: Report, cluster: Cluster): Promise<void> {
     expect((await ctl.ok('get held')) === '', 'the key outlived its lease')
     expect((await ctl.ok(`lease timetolive ${lease}`)).includes('already expired'), 'timetolive of none')
     expect((await ctl.fails(`put held x --lease=${lease}`)).includes('requested lease not found'), 'put --lease')
-    const short = await grant(1)
+    const short = await grant(3)
     await ctl.ok(`put brief x --lease=${short}`)
-    await until('the key goes with its lease', async () => (await ctl.ok('get brief')) === '', { timeoutMs: 10_000 })
+    await until('the key goes with its lease', async () => (await ctl.ok('get brief')) === '')
   })
 
   await report.check('lock lets one in after the other', async () => {

@@ -7,6 +7,8 @@ import { Ctl } from './ctl.ts'
 
 const kills = 2
 const writesEach = 100
+/** Long enough for an election on a busy machine. */
+const ttlSeconds = 10
 
 /** Runs the part. */
 export async function failover(report: Report, cluster: Cluster): Promise<void> {
@@ -33,10 +35,10 @@ export async function failover(report: Report, cluster: Cluster): Promise<void> 
   try {
     const watcher = await space.watch().key('n').create()
     watcher.on('put', (kv) => seen.push({ number: Number(kv.value), revision: Number(kv.mod_revision) }))
-    const lease = client.lease(5)
+    const lease = client.lease(ttlSeconds)
     lease.on('lost', () => lost++)
     await lease.put('fail/leased').value('x')
-    const election = client.election('fail-poll', 5)
+    const election = client.election('fail-poll', ttlSeconds)
     const campaign = await election.campaign('steady').wait()
     const { header } = await space.put('begin').exec()
     const shell = ctl.start(`watch fail/n --rev ${header.revision}`)
@@ -77,7 +79,7 @@ export async function failover(report: Report, cluster: Cluster): Promise<void> 
       expect(told.join() === seen.map(({ number }) => number).join(), `it saw ${told.join()}`)
     })
     await report.check('the lease lives on, its key and the leadership with it', async () => {
-      await sleep(6_000)
+      await sleep(1_000 * (ttlSeconds + 1))
       expect(lost === 0, 'the lease was lost')
       expect((await space.get('leased').string()) === 'x', 'the key is gone')
       expect((await election.leader()) === 'steady', 'the leadership is gone')

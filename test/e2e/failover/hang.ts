@@ -1,17 +1,18 @@
 /** A leader that hangs: its connections stay open, but nothing comes from it any more. */
+import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import type { Cluster } from '../harness/index.ts'
-import { expect, sleep } from '../harness/index.ts'
+import { measured, sleep, until } from '../harness/index.ts'
 
-const pausedMs = 6_000
+const pausedMsMin = 6_000
 const putsAtATime = 4
 
 /**
- * Stops the leader while a client of a follower writes all the time, what is on its way to the leader included. Gives the
- * longest that a put took.
+ * Stops the leader while a client of a follower writes all the time, what is on its way to the leader included. The leader
+ * stays stopped until every writer has gone on. Gives the longest that a put took.
  */
-export async function hangLeader(cluster: Cluster, names: readonly string[], limitMs: number): Promise<string> {
+export async function hangLeader(cluster: Cluster, names: readonly string[]): Promise<string> {
   const leader = await cluster.whole(names)
   const follower = names.find((name) => name !== leader) as string
   const client = await connect({ endpoints: cluster.endpoints([follower]), followLeader: false, timeoutMs: 60_000 })
@@ -20,20 +21,28 @@ export async function hangLeader(cluster: Cluster, names: readonly string[], lim
     let worstMs = 0
     let puts = 0
     let over = false
+    let isPaused = false
+    const wentOn = new Set<number>()
     const lanes = Array.from({ length: putsAtATime }, async (_, lane) => {
       while (!over) {
+        const beganInPause = isPaused
         worstMs = Math.max(worstMs, await timedPut(client, `hang/${lane}`, `${puts++}`))
+        if (beganInPause) wentOn.add(lane)
         await sleep(1)
       }
     })
     await sleep(200)
     cluster.server(leader).pause()
-    await sleep(pausedMs)
-    over = true
-    cluster.server(leader).resume()
-    await Promise.all(lanes)
-    expect(worstMs < limitMs, `a put took ${worstMs.toFixed(0)} ms while ${leader} hung`)
-    return `${puts} puts, the longest took ${worstMs.toFixed(0)} ms`
+    isPaused = true
+    try {
+      await sleep(pausedMsMin)
+      await until(`all writers go on while ${leader} hangs`, () => wentOn.size === putsAtATime)
+    } finally {
+      over = true
+      cluster.server(leader).resume()
+      await Promise.all(lanes)
+    }
+    return `${puts} puts, the longest took ${measured(reactions.hungLeader, worstMs)}`
   } finally {
     await client.close()
   }

@@ -8,7 +8,7 @@ import { freePorts } from './ports.ts'
 import { expect } from './report.ts'
 import { mainPath } from './run.ts'
 import { ServerProcess } from './server-process.ts'
-import { sleep, until, watch } from './wait.ts'
+import { patienceMs, sleep, until, watch } from './wait.ts'
 
 /** One place in the cluster: an address, a directory, and whatever process runs there. */
 export interface ServerPlace {
@@ -47,7 +47,9 @@ export interface StartOptions {
   readonly wrapper?: readonly string[]
 }
 
-const statusTimeoutMs = 1_000
+/** Short, because a node that does not listen yet is asked again. */
+const dialTimeoutMs = 1_000
+const statusTimeoutMs = 10_000
 
 /** Places, processes and clients of one cluster. */
 export class Cluster {
@@ -162,14 +164,14 @@ export class Cluster {
 
   /** A client of the whole cluster; closed with it. */
   async client(names: readonly string[] = [...this.places.keys()], timeoutMs = 10_000): Promise<Client> {
-    const client = await this.enter({ endpoints: this.endpoints(names), timeoutMs, connectTimeoutMs: 10_000 })
+    const client = await this.enter({ endpoints: this.endpoints(names), timeoutMs, connectTimeoutMs: patienceMs })
     this.clients.add(client)
     return client
   }
 
   /** A client that stays with the node it reached, whoever leads, until it has to go elsewhere; closed with the cluster. */
   async reader(): Promise<Client> {
-    const client = await this.enter({ endpoints: this.endpoints(), followLeader: false, connectTimeoutMs: 10_000 })
+    const client = await this.enter({ endpoints: this.endpoints(), followLeader: false, connectTimeoutMs: patienceMs })
     this.clients.add(client)
     return client
   }
@@ -181,7 +183,7 @@ export class Cluster {
       client = this.enter({
         endpoints: [this.at(name).address],
         followLeader: false,
-        connectTimeoutMs: statusTimeoutMs,
+        connectTimeoutMs: dialTimeoutMs,
       })
       this.lone.set(name, client)
       client.catch(() => this.lone.delete(name))
@@ -195,13 +197,21 @@ export class Cluster {
 
   /** What a node says of itself; undefined when it does not answer. */
   async status(name: string): Promise<NodeStatus | undefined> {
-    if (this.at(name).process?.running !== true) return undefined
+    const { process } = this.at(name)
+    if (process?.running !== true || process.isPaused) return undefined
     try {
       const client = await this.only(name)
-      return await client.admin.status({ timeoutMs: statusTimeoutMs })
+      const ended = process.ended.then(() => undefined)
+      return await Promise.race([client.admin.status({ timeoutMs: statusTimeoutMs }), ended])
     } catch {
       return undefined
     }
+  }
+
+  /** The current term, once the running servers have a leader. */
+  async term(): Promise<number> {
+    const leader = await this.whole(this.running)
+    return (await until(`${leader} tells its term`, () => this.status(leader))).term
   }
 
   /** The member table as the node has it. */
@@ -211,7 +221,7 @@ export class Cluster {
   }
 
   /** Waits until all of these nodes serve and follow one leader among them; resolves with its name. */
-  whole(names: readonly string[], timeoutMs = 30_000): Promise<string> {
+  whole(names: readonly string[], timeoutMs = patienceMs): Promise<string> {
     return until(
       `${names.join(', ')} serve under one leader`,
       async () => {
@@ -226,7 +236,7 @@ export class Cluster {
   }
 
   /** Waits until the node is a voter and serves. */
-  async voter(name: string, others: readonly string[], timeoutMs = 30_000): Promise<void> {
+  async voter(name: string, others: readonly string[], timeoutMs = patienceMs): Promise<void> {
     await until(
       `${name} is a voter`,
       async () => {
@@ -240,7 +250,7 @@ export class Cluster {
   }
 
   /** Waits for a moment at which all of these nodes stand at one index, and compares their hashes there. */
-  async hashesAgree(names: readonly string[], timeoutMs = 20_000): Promise<string> {
+  async hashesAgree(names: readonly string[], timeoutMs = patienceMs): Promise<string> {
     const seen = await until(
       `${names.join(', ')} stand at one index`,
       async () => {

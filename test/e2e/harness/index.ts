@@ -1,6 +1,7 @@
 /** The harness of the scripts that run real processes. */
 export { type CliRun, nitrostate } from './cli.ts'
 export { Cluster, type ClusterOptions, type ServerPlace, type StartOptions } from './cluster.ts'
+export { measured } from './figures.ts'
 export { Load, Promises, writeCounterProgram } from './load.ts'
 export { chosenParts, runParts } from './parts.ts'
 export { type Patch, patchedBuild } from './patched-build.ts'

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { expect } from './report.ts'
-import { sleep } from './wait.ts'
+import { patienceMs, sleep } from './wait.ts'
 
 /** A program with a counter that must count each acknowledged call once. */
 const counterProgram = `
@@ -131,7 +131,7 @@ export class Load {
   }
 
   /** Waits until `count` more requests were acknowledged. */
-  async progress(count: number, timeoutMs = 30_000): Promise<void> {
+  async progress(count: number, timeoutMs = patienceMs): Promise<void> {
     const [from, endMs] = [this.acknowledged, performance.now() + timeoutMs]
     while (this.acknowledged < from + count) {
       expect(performance.now() < endMs, `only ${this.acknowledged - from} of ${count} writes in ${timeoutMs} ms`)

@@ -5,7 +5,7 @@ import { appendFileSync } from 'node:fs'
 import { messageOf } from '../../../base/index.ts'
 import { Failed } from './report.ts'
 import { atExit, mainPath } from './run.ts'
-import { until } from './wait.ts'
+import { patienceMs, until } from './wait.ts'
 
 /** How to start a server. */
 export interface ServerStart {
@@ -32,6 +32,8 @@ export interface Exit {
 export class ServerProcess {
   /** What it wrote to standard error so far. */
   stderr = ''
+  /** True between {@link pause} and {@link resume}. */
+  isPaused = false
   readonly ended: Promise<Exit>
   private exit: Exit | undefined
   private readonly child: ChildProcess
@@ -92,16 +94,18 @@ export class ServerProcess {
 
   /** Stops it from running, without its knowing. */
   pause(): void {
+    this.isPaused = true
     this.child.kill('SIGSTOP')
   }
 
   /** Lets a paused process run. */
   resume(): void {
+    this.isPaused = false
     this.child.kill('SIGCONT')
   }
 
   /** Waits until it has written something that matches. Fails at once when it ends without that. */
-  async wrote(pattern: RegExp, timeoutMs = 15_000): Promise<string> {
+  async wrote(pattern: RegExp, timeoutMs = patienceMs): Promise<string> {
     const found = await until(
       `the server writes ${pattern}`,
       () => pattern.exec(this.stderr)?.[0] ?? (this.running ? undefined : ''),
@@ -112,7 +116,7 @@ export class ServerProcess {
   }
 
   /** Waits for its end. */
-  async end(timeoutMs = 15_000): Promise<Exit> {
+  async end(timeoutMs = patienceMs): Promise<Exit> {
     return until('the server ends', () => this.exit, { timeoutMs, everyMs: 20, why: () => this.tail() })
   }
 

@@ -3,6 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/index.ts'
 import { Failed } from './report.ts'
 
+/** How long to wait for something that must happen. It only guards against a hang, also on a busy machine. */
+export const patienceMs = 60_000
+
 /** Sleeps. */
 export const sleep = (ms: number): Promise<void> => delay(ms)
 
@@ -21,7 +24,7 @@ export function within<T>(ms: number, what: string, work: Promise<T>): Promise<T
 export async function until<T>(
   what: string,
   look: () => Promise<T | undefined | false> | T | undefined | false,
-  { timeoutMs = 30_000, everyMs = 100, why = (): string => '' } = {},
+  { timeoutMs = patienceMs, everyMs = 100, why = (): string => '' } = {},
 ): Promise<T> {
   const endMs = performance.now() + timeoutMs
   let last = ''

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
-import { atExit, expect, freePorts, nitrostate } from '../harness/index.ts'
+import { reactions } from '../../../bench/budgets/limits.ts'
+import { atExit, expect, freePorts, measured, nitrostate } from '../harness/index.ts'
 import type { CliRun, Scene } from '../harness/index.ts'
 
 /** Checks the exit code and that the error says what it is about. Resolves with the first line of the error. */
@@ -71,12 +72,10 @@ export async function badEndpoints({ report }: Scene): Promise<void> {
     refusedWith(await at('no-such-host.invalid:7401'), 5, 'Unavailable', 'no-such-host.invalid:7401'),
   )
   const quiet = await listen(() => {})
-  await report.check('somebody accepts and says nothing: the deadline holds', async () => {
+  await report.check('somebody accepts and says nothing: the deadline ends the command', async () => {
     const startedMs = performance.now()
     const line = refusedWith(await at(quiet.address), 5, quiet.address)
-    const tookMs = performance.now() - startedMs
-    expect(tookMs < 5_000, `took ${Math.round(tookMs)} ms for a deadline of 2 s`)
-    return line
+    return `${line}; after ${measured(reactions.deadline, performance.now() - startedMs)}`
   })
   quiet.close()
   const chatty = await listen((socket) => socket.end('SSH-2.0-OpenSSH_9.9\r\n'))

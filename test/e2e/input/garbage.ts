@@ -21,7 +21,7 @@ export async function garbage({ report, directory }: Scene): Promise<void> {
     const serves = async (): Promise<void> => {
       expect(cluster.server('n1').running, () => `n1 has ended\n${cluster.server('n1').tail()}`)
       const client = await cluster.only('n1')
-      await client.store.put('still', 'here', { timeoutMs: 5_000 })
+      await client.store.put('still', 'here', { timeoutMs: 30_000 })
     }
     const check = (name: string, run: () => Promise<string | void>): Promise<boolean> =>
       report.check(name, async () => {

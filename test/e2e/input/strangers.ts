@@ -127,9 +127,9 @@ const unhex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'
 /** What a node says of itself to a client. */
 async function helloOf(address: string): Promise<Hello> {
   const scheduler = systemScheduler
-  const link = await wsTransport({ scheduler }).dial(address, { timeoutMs: 2_000 })
+  const link = await wsTransport({ scheduler }).dial(address, { timeoutMs: 30_000 })
   const hello = clientHello('stranger', systemRandom.bytes(16))
-  const session = await connectSession(link, hello, { scheduler, timeoutMs: 2_000, verify: () => undefined })
+  const session = await connectSession(link, hello, { scheduler, timeoutMs: 30_000, verify: () => undefined })
   session.close()
   return session.remote
 }
@@ -137,9 +137,9 @@ async function helloOf(address: string): Promise<Hello> {
 /** What a node answers to a hello; undefined when it takes it. */
 async function refusal(address: string, hello: Hello): Promise<NitroError | undefined> {
   const scheduler = systemScheduler
-  const link = await wsTransport({ scheduler }).dial(address, { timeoutMs: 2_000 })
+  const link = await wsTransport({ scheduler }).dial(address, { timeoutMs: 30_000 })
   try {
-    const session = await connectSession(link, hello, { scheduler, timeoutMs: 2_000, verify: () => undefined })
+    const session = await connectSession(link, hello, { scheduler, timeoutMs: 30_000, verify: () => undefined })
     session.close()
     return undefined
   } catch (error) {

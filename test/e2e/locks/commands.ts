@@ -3,7 +3,10 @@ import { expect, nitrostate, sleep, until } from '../harness/index.ts'
 import type { CliRun, Cluster, Report } from '../harness/index.ts'
 import { RunningCommand } from './running-command.ts'
 
-const ttlMs = 2_000
+/** Long enough to keep a lock on a busy machine, and through an election. */
+const ttlMs = 15_000
+/** Longer than it takes to notice the loss of a brief lock. */
+const graceMs = 3_000
 
 /** Says who it is, then goes on until SIGTERM, which it obeys or not. */
 const child = (onTerm: string): string[] => [
@@ -40,7 +43,9 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
     const [, pid, name = '', token, lease, of = ''] = await running.wrote(/^child (\d+) (\S+) (\d+) (\d+) (\S+)$/m)
     return [running, { pid: Number(pid), name, token: Number(token), lease: Number(lease), endpoints: of }]
   }
-  const lock = ['lock', 'job', ...at, '--ttl', `${ttlMs}ms`, '--grace', '1s', '--label', 'e2e']
+  const lock = ['lock', 'job', ...at, '--ttl', `${ttlMs}ms`, '--grace', `${graceMs}ms`, '--label', 'e2e']
+  // For the checks that wait until a lock is lost.
+  const briefLock = lock.with(lock.indexOf('--ttl') + 1, '2s')
   const ends = async (running: RunningCommand, code: number): Promise<void> => {
     const ended = await running.ended
     expect(ended === code, () => `exit code ${ended} instead of ${code}\n${running.out}${running.err}`)
@@ -74,28 +79,28 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
   })
 
   await report.check('a lock that is lost ends its command with SIGTERM, exit code 4', async () => {
-    const [running, { lease }] = await start([...lock, ...obeys])
+    const [running, { lease }] = await start([...briefLock, ...obeys])
     await leases.revoke(lease)
     await ends(running, 4)
     expect(running.out.endsWith('term\n') && running.err.includes('LockLost'), `${running.out}${running.err}`)
   })
 
   await report.check('a command that does not obey gets SIGKILL after --grace', async () => {
-    const [running, { lease, pid }] = await start([...lock, ...doesNot])
+    const [running, { lease, pid }] = await start([...briefLock, ...doesNot])
+    const revokedMs = performance.now()
     await leases.revoke(lease)
     await running.wrote(/^term$/m)
-    const toldMs = performance.now()
     await ends(running, 4)
-    const tookMs = performance.now() - toldMs
-    expect(tookMs >= 900, `it was killed ${tookMs.toFixed(0)} ms after SIGTERM`)
+    const tookMs = performance.now() - revokedMs
+    expect(tookMs >= graceMs, `it was killed ${tookMs.toFixed(0)} ms after the revocation`)
     expect(!isThere(pid), 'it is still there')
-    return `${tookMs.toFixed(0)} ms after SIGTERM`
+    return `${tookMs.toFixed(0)} ms after the revocation`
   })
 
   await report.check(
     'stopped for longer than its time to live, it ends its command as soon as it goes on',
     async () => {
-      const [running] = await start([...lock, ...obeys])
+      const [running] = await start([...briefLock, ...obeys])
       running.signal('SIGSTOP')
       await isFree()
       await sleep(200)
@@ -106,7 +111,7 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
   )
 
   await report.check('it is held while the leader of the cluster dies', async () => {
-    const [running, { token }] = await start([...lock.with(5, '10s'), ...obeys])
+    const [running, { token }] = await start([...lock, ...obeys])
     const names = [...cluster.places.keys()]
     const leader = await cluster.whole(names)
     await cluster.server(leader).kill()

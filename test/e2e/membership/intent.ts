@@ -83,7 +83,7 @@ async function formedWithoutN3(report: Scene['report'], directory: string): Prom
     cluster.start('n2')
     cluster.start('n3', { environment: { NITROSTATE_FAILPOINT: 'bootstrap:before-form:crash' } })
     const exit = await cluster.server('n3').end()
-    const formed = await cluster.whole(['n1', 'n2'], 5_000).then(
+    const formed = await cluster.whole(['n1', 'n2'], 15_000).then(
       () => true,
       () => false,
     )

@@ -9,7 +9,7 @@ export interface Device {
 
 export const startDevice = (): Program<Order> => new Program('mesh-device', {})
 
-/** Waits until each gives this answer, for 30 s at most. */
+/** Waits until each gives this answer. */
 export async function allSay(devices: readonly Device[], order: Order, expected: unknown): Promise<void> {
   let said: unknown[] = []
   const look = async (): Promise<boolean> =>
@@ -21,6 +21,6 @@ export async function allSay(devices: readonly Device[], order: Order, expected:
 export async function allEnd(devices: readonly Program<Order>[]): Promise<string> {
   const sinceMs = performance.now()
   await Promise.all(devices.map((one) => one.ask(['close'])))
-  await until('the processes to end', () => devices.every(({ exitCode }) => exitCode === 0), { timeoutMs: 10_000 })
+  await until('the processes to end', () => devices.every(({ exitCode }) => exitCode === 0))
   return `after ${Math.round(performance.now() - sinceMs)} ms`
 }

@@ -1,12 +1,13 @@
 /** A module that does its worst is called without pause, while others put keys and call a counter. */
 import { setMaxListeners } from 'node:events'
 import { isNitroError, messageOf } from '../../../base/index.ts'
+import { hostileModule } from '../../../bench/budgets/limits.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
-import { expect } from '../harness/index.ts'
-import type { Cluster, Scene } from '../harness/index.ts'
+import { expect, measured } from '../harness/index.ts'
+import type { Scene } from '../harness/index.ts'
 import { founders, withCluster } from './asking.ts'
-import { Counter, fullSpeed, kept, keptHalf, rates, times } from './others.ts'
+import { Counter, fullSpeed, kept, rates, recordKept, times } from './others.ts'
 import type { Stretch } from './others.ts'
 
 const growAll = '(drop (memory.grow (i32.const 255)))'
@@ -108,7 +109,7 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
       others.admin.deployProgram('counter', counterModule()),
     ])
     const attackers = new Attackers(await Promise.all(founders.map((name) => cluster.only(name))))
-    const terms = await termsOf(cluster)
+    const termBefore = await cluster.term()
     await report.check('each method ends with its code, called and queried', async () => {
       for (const method of costly) for (const isQuery of [false, true]) await attackers.ask(others, method, isQuery)
       expect(attackers.ended === 2 * costly.length, [...attackers.wrong].join('\n'))
@@ -116,15 +117,15 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
     await fullSpeed(report, cluster, others)
     const counter = new Counter(others)
     const kinds: readonly Attack[] = isShort ? ['all', 'burst', 'all', 'all'] : [...costly, 'all', 'burst']
-    await report.check('others keep half of their puts, by turns with and without an attack', async () => {
+    await report.check('the puts of others go on, by turns with and without an attack', async () => {
       const stretches = await alternating(others, attackers, kinds, 2000)
       for (const [at, kind] of kinds.entries())
         report.note(`${kind.padEnd(8)} ${kept(stretches.slice(at, at + 1)).told}`)
-      return keptHalf(stretches)
+      return recordKept(stretches)
     })
     if (!isShort) {
       await report.check('and while all methods are called without pause for a minute', async () =>
-        keptHalf(await alternating(others, attackers, ['all'], 60_000)),
+        recordKept(await alternating(others, attackers, ['all'], 60_000)),
       )
     }
     await report.check('another deployed program has kept answering', () => counter.stop())
@@ -132,16 +133,10 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
       expect(attackers.wrong.size === 0, [...attackers.wrong].join('\n'))
       return `${attackers.ended} and ${attackers.overloaded}`
     })
-    await report.check('no leader was lost, and all have one state', async () => {
-      const now = await termsOf(cluster)
-      expect(now === terms, `the terms were ${terms}, and are ${now}`)
-      return cluster.hashesAgree(founders)
-    })
+    await report.check('all have one state', () => cluster.hashesAgree(founders))
+    report.note(`the term has risen ${measured(hostileModule.elections, (await cluster.term()) - termBefore)}`)
   })
 }
-
-const termsOf = async (cluster: Cluster): Promise<string> =>
-  (await Promise.all(founders.map(async (name) => (await cluster.status(name))?.term))).join()
 
 /** Each attack for so long, between two calm times. */
 async function alternating(

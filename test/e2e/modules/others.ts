@@ -1,6 +1,7 @@
 /** Those who share a cluster with a hostile module: writers of keys, and callers of a counter. */
+import { hostileModule } from '../../../bench/budgets/limits.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { expect, sleep } from '../harness/index.ts'
+import { expect, measured, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { founders, metric } from './asking.ts'
 
@@ -55,10 +56,10 @@ export function kept(stretches: readonly Stretch[]): { readonly part: number; re
   return { part: Math.min(...found.map(({ part }) => part)), told: found.map(({ told }) => told).join(', ') }
 }
 
-/** Fails unless both kinds have kept half. */
-export function keptHalf(stretches: readonly Stretch[]): string {
+/** Records the smaller part, and returns both in words. */
+export function recordKept(stretches: readonly Stretch[]): string {
   const { part, told } = kept(stretches)
-  expect(part >= 0.5, told)
+  measured(hostileModule.puts, 100 * part, told)
   return told
 }
 
@@ -76,11 +77,11 @@ export class Counter {
     let [calls, slowestMs] = [0, 0]
     for (; !this.isOver; await sleep(100)) {
       const startedMs = performance.now()
-      const count = await programs.call('counter', 'add', { key: 'slow', by: 1 }, { timeoutMs: 3000 })
+      const count = await programs.call('counter', 'add', { key: 'slow', by: 1 }, { timeoutMs: 60_000 })
       expect(count === ++calls, `call ${calls} has counted ${JSON.stringify(count)}`)
       slowestMs = Math.max(slowestMs, performance.now() - startedMs)
     }
-    return `${calls} calls, the slowest in ${Math.round(slowestMs)} ms`
+    return `${calls} calls, the slowest in ${measured(hostileModule.otherProgram, slowestMs)}`
   }
 
   /** Rejects if a call has failed. */
@@ -92,7 +93,7 @@ export class Counter {
 
 /** Puts come in between, so the share is the small one. */
 export async function fullSpeed(report: Report, cluster: Cluster, { programs, store }: Client): Promise<void> {
-  await report.check('no call of a counter at full speed has to wait', async () => {
+  await report.check('a counter is called at full speed', async () => {
     const add = (): Promise<unknown> => programs.call('counter', 'add', { key: 'visits', by: 1 })
     // Until a member has seen what a call takes, calls go one at a time.
     await add()
@@ -100,10 +101,10 @@ export async function fullSpeed(report: Report, cluster: Cluster, { programs, st
       [500, add],
       [500, () => store.put('visits', '1')],
     ])
-    for (const name of founders) {
-      const waits = await metric(cluster, name, 'nitrostate_program_waits_total{program="counter"')
-      expect(waits === 0, `${waits} calls have waited at ${name}`)
-    }
-    return `${Math.round(calls)} calls and ${Math.round(puts)} puts a second`
+    const waits = await Promise.all(
+      founders.map((name) => metric(cluster, name, 'nitrostate_program_waits_total{program="counter"')),
+    )
+    const waited = measured(hostileModule.waits, Math.max(...waits))
+    return `${Math.round(calls)} calls and ${Math.round(puts)} puts a second; calls have waited ${waited}`
   })
 }

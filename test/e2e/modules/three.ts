@@ -99,7 +99,7 @@ async function commands(report: Report, cluster: Cluster, directory: string): Pr
     for (const name of founders) {
       const of = (what: string, labels = ''): Promise<number> =>
         metric(cluster, name, `nitrostate_program_${what}_total{program="counter"${labels}`)
-      await until(`${name} counts two calls and a query`, async () => (await of('calls')) === 3, { timeoutMs: 5000 })
+      await until(`${name} counts two calls and a query`, async () => (await of('calls')) === 3)
       expect((await of('calls', ',outcome="failed"')) === 1, `${name} has not counted the failure`)
       expect((await of('fuel')) > 0 && (await of('time_seconds')) > 0, `${name} has no fuel or time`)
     }

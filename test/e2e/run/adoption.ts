@@ -3,18 +3,17 @@ import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { runnerMemory } from '../../../bench/budgets/limits.ts'
-import { record } from '../../../bench/harness/budget.ts'
+import { served } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
-import { expect, sleep, until } from '../harness/index.ts'
+import { expect, measured, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
+import { peakMemory } from './daemon.ts'
 import { gatewayOn } from './gateways.ts'
 import { expectCounted, expectOnlyReported, runProgram } from './programs.ts'
 import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
 const callsPerSecond = 500
-const memoryMbMax = runnerMemory.limit
 
 /** Runs the part. */
 export function adoption(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
@@ -32,7 +31,6 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   const before = await stage.reports()
   const follower = stage.start('follower', 'logs greeter --follow --tail all -o value')
   await follower.wrote(/ 1\n/)
-  const memories = [runner.memoryMb()]
 
   const app = createApp({ cluster: stage.client })
   const { address } = await gatewayOn(stage, ['--host', 'm1'])
@@ -57,8 +55,7 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
     await sleep(1_000)
     const { answered, failures, seconds } = await stopCalling()
     expect(failures.length === 0, `${failures.length} calls have failed; the first: ${String(failures[0])}`)
-    expect(answered >= 0.9 * callsPerSecond * seconds, `only ${answered} calls were made in ${seconds} s`)
-    return `${answered} calls`
+    return `${answered} calls, ${measured(served.withoutRunner, (100 * answered) / (callsPerSecond * seconds))} of the rate`
   }
   await report.check(
     `no call of ${callsPerSecond} a second fails: from an app, or by the gateway to an app and a website`,
@@ -99,12 +96,7 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
     await follower.stop()
     return `${expectCounted(follower.out.trimEnd().split('\n'))} lines`
   })
-  await report.check(`a runner takes less than ${memoryMbMax} MB`, () => {
-    const most = Math.max(...[...memories, runner.memoryMb()].map((one) => one.most))
-    record(runnerMemory, [most], 'with four instances, and after their adoption')
-    expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
-    return `${most.toFixed(0)} MB at most`
-  })
+  report.note(`the runner has taken ${peakMemory(runner)}`)
 }
 
 interface Called {

@@ -4,13 +4,12 @@ import { join } from 'node:path'
 import { transformSync } from 'esbuild'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
-import { expect, freePorts, root, until } from '../harness/index.ts'
+import { expect, freePorts, measured, root, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
 import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
-const secondsMax = reactions.firstAnswer.limit / 1000
 const project = 'empty/helloworld'
 const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
 
@@ -42,7 +41,7 @@ async function printed(stage: RunStage, line: string, pattern: RegExp, folder = 
 async function micro(report: Report, stage: RunStage, gateway: string, cluster: readonly string[]): Promise<boolean> {
   const cwd = join(stage.directory, 'empty')
   mkdirSync(cwd)
-  const isRunning = await report.check(`from new to the answered call within ${secondsMax} s`, async () => {
+  const isRunning = await report.check('the commands lead from new to an answered call', async () => {
     const startMs = performance.now()
     await stage.ok('new helloworld', { cwd })
     const told = await printed(stage, 'run .', /^release 1: \d+ files, [\d.]+ kB; .*1 of 1 ready$/, project)
@@ -51,8 +50,7 @@ async function micro(report: Report, stage: RunStage, gateway: string, cluster: 
     await printed(stage, 'logs helloworld', /npm install/)
     await printed(stage, 'helloworld call --name=Jane', /"msg": "Hello Jane"/)
     const seconds = (performance.now() - startMs) / 1000
-    expect(seconds <= secondsMax, `it took ${seconds.toFixed(1)} s`)
-    return `${seconds.toFixed(1)} s; ${told}`
+    return `${measured(reactions.firstAnswer, seconds)}; ${told}`
   })
   if (!isRunning) return false
   return report.check('curl and a client get the same', async () => {

@@ -43,13 +43,6 @@ export class Daemon {
     return this.child.pid ?? 0
   }
 
-  /** Resident memory in millions of bytes: at this moment, and the most that it ever had. */
-  memoryMb(): { readonly now: number; readonly most: number } {
-    const status = readFileSync(`/proc/${this.pid}/status`, 'utf8')
-    const of = (name: string): number => (Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(status)?.[1]) * 1024) / 1e6
-    return { now: of('VmRSS'), most: of('VmHWM') }
-  }
-
   signal(signal: NodeJS.Signals): void {
     this.child.kill(signal)
   }
@@ -88,4 +81,10 @@ export class Daemon {
   tail(lines = 12): string {
     return this.err.trimEnd().split('\n').slice(-lines).join('\n')
   }
+}
+
+/** The most resident memory that a running daemon has had, as a remark for a report. */
+export function peakMemory({ pid }: Daemon): string {
+  const kibibytes = Number(/^VmHWM:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+  return `${((kibibytes * 1024) / 1e6).toFixed(0)} MB of memory at most`
 }

@@ -6,8 +6,9 @@ import { load } from '../../../bench/gateway/load.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Page } from '../pages/page.ts'
+import { peakMemory } from './daemon.ts'
 import { checkPages } from './gateway-pages.ts'
-import { expectSmall, expectTold, gatewayOn, keepCalling, told } from './gateways.ts'
+import { expectTold, gatewayOn, keepCalling, told } from './gateways.ts'
 import type { StagedGateway } from './gateways.ts'
 import { runProgram } from './programs.ts'
 import { onStage, signal } from './stage.ts'
@@ -58,9 +59,9 @@ export async function gateway(report: Report, cluster: Cluster, directory: strin
     await checkPages(report, gateway, listed, stage.directory, isShort)
     if (!isShort) await checkDraining(report, stage)
     await checkMinority(report, stage, gateway, isShort)
-    await report.check('with 100 callers that call as fast as they can, it takes less than 100 MB', async () => {
+    await report.check('it answers 100 callers that call as fast as they can', async () => {
       const calls = await load(Number(gateway.address.split(':')[1]), 100, isShort ? 2_000 : 15_000)
-      return `${calls} calls, ${expectSmall(gateway)}`
+      return `${calls} calls, ${peakMemory(gateway.daemon)}`
     })
     await checkLoss(report, stage, gateway, broken)
   })

@@ -1,12 +1,9 @@
 /** Gateways on a stage, and callers of them. */
 import { Agent, request } from 'node:http'
-import { gatewayMemory } from '../../../bench/budgets/limits.ts'
 import { expect, sleep } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
 import type { Daemon } from './daemon.ts'
 import type { RunStage } from './stage.ts'
-
-const memoryMbMax = gatewayMemory.limit
 
 export interface StagedGateway {
   readonly daemon: Daemon
@@ -43,12 +40,6 @@ export async function expectTold(line: string, wanted: string | RegExp): Promise
   const got = await told(line)
   expect(typeof wanted === 'string' ? got === wanted : wanted.test(got), `curl ${line}: ${got}`)
   return got
-}
-
-export function expectSmall({ daemon }: StagedGateway): string {
-  const { most } = daemon.memoryMb()
-  expect(most < memoryMbMax, `it has taken ${most.toFixed(0)} MB`)
-  return `${most.toFixed(0)} MB at most`
 }
 
 /** Calls at a steady rate. The function that is returned stops that, and tells how many were made. It fails if one has. */

@@ -4,12 +4,10 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, until, type Cluster, type Report } from '../harness/index.ts'
+import { expect, measured, until, type Cluster, type Report } from '../harness/index.ts'
 import { answers, startDev, startedIn, takenPort, whoAmI } from './beside.ts'
 import { completed, shells } from './shells.ts'
 import { RunStage, onStage, signal } from './stage.ts'
-
-const answeredMsMax = reactions.firstAnswer.limit
 
 export async function hello(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('hello world')
@@ -32,7 +30,7 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
     return `nodes ${/Ready after ([\d.]+ s)/.exec(dev.err)?.[1]}`
   })
 
-  await report.check('the first three commands that dev prints lead to an answer within 30 s', async () => {
+  await report.check('the first three commands that dev prints lead to an answer', async () => {
     const lines = [...dev.err.matchAll(/^ {2}.*?(?:nitrostate|main\.js) (.*)$/gm)]
       .slice(0, 3)
       .map(([, line = '']) => line)
@@ -41,8 +39,7 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
     for (const line of lines) answer = await stage.ok(line)
     const tookMs = performance.now() - beganMs
     expect(answer === '{ "msg": "Hello Jane" }', `${lines.join('; ')}: ${answer}`)
-    expect(tookMs < answeredMsMax, `it took ${Math.round(tookMs)} ms`)
-    return `${(tookMs / 1000).toFixed(1)} s`
+    return measured(reactions.firstAnswer, tookMs / 1000)
   })
 
   await report.check('so does its line for curl, and a query', async () => {

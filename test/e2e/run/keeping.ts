@@ -1,6 +1,7 @@
 /** What a runner keeps apart and within bounds: its directory, its name, its variables, the memory of services, and single ones. */
 import { join } from 'node:path'
-import { expect, freePorts, until } from '../harness/index.ts'
+import { reactions } from '../../../bench/budgets/limits.ts'
+import { expect, freePorts, measured, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { runProgram } from './programs.ts'
 import { onStage, signal } from './stage.ts'
@@ -79,8 +80,11 @@ async function check(report: Report, stage: RunStage): Promise<void> {
       const [{ group } = { group: 0 }] = stage.processes('mailer')
       await runner.kill()
       await lose(group)
-      await until('nothing of it runs', () => stage.processes('mailer').length === 0, { timeoutMs: 8_000 })
+      const lostMs = performance.now()
+      await until('nothing of it runs', () => stage.processes('mailer').length === 0)
+      const took = measured(reactions.lostLock, performance.now() - lostMs)
       runner = await stage.runner('m1')
+      return took
     })
   }
 }

@@ -3,14 +3,15 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { plannerElection } from '../../../src/runner/codec.ts'
-import { expect, freePorts, until } from '../harness/index.ts'
+import { expect, freePorts, measured, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'
 import { expectOnlyReported, runProgram } from './programs.ts'
 import { onStage, signal } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
-const movedMs = reactions.lostHost.limit
+/** Longer than other waits, because the lease of the lost host has to end first. */
+const movedTimeoutMs = 120_000
 
 /** Each copy listens on the same port, so the system itself tells if there are two, however briefly. */
 const ledgerCode = (port: number, file: string): string => `import { appendFileSync } from 'node:fs'
@@ -71,24 +72,22 @@ async function stopHost({ report, stage, runners }: Scene, host: string): Promis
   await runners.get(host)?.kill()
   await report.check('kill -9 of the process of its lock ends a single service, also without a runner', async () => {
     expect(stage.processes('ledger').length > 1, 'it has not outlived its runner')
+    const killedMs = performance.now()
     signal(ledger.pid, 'SIGKILL')
-    await until('it has ended', () => stage.processes('ledger').length === 0, { timeoutMs: 3_000, everyMs: 10 })
+    await until('it has ended', () => stage.processes('ledger').length === 0, { everyMs: 10 })
+    return measured(reactions.killedLock, performance.now() - killedMs)
   })
   for (const one of stage.processes()) if (one.host === host) signal(one.pid, 'SIGKILL')
-  await report.check(
-    `the instances of the stopped host, which planned, run elsewhere within ${movedMs / 1_000} s`,
-    async () => {
-      const areMoved = async (): Promise<boolean> => {
-        const reports = await stage.reports()
-        return reports.length === 4 && reports.every((one) => one.state === 'ready' && one.host !== host)
-      }
-      await until('all are ready elsewhere', areMoved, { timeoutMs: 2 * movedMs })
-      const tookMs = performance.now() - sinceMs
-      expect(tookMs <= movedMs, `it has taken ${Math.round(tookMs)} ms`)
-      await expectOnlyReported(stage)
-      return `${(tookMs / 1_000).toFixed(1)} s`
-    },
-  )
+  await report.check('the instances of the stopped host, which planned, run elsewhere', async () => {
+    const areMoved = async (): Promise<boolean> => {
+      const reports = await stage.reports()
+      return reports.length === 4 && reports.every((one) => one.state === 'ready' && one.host !== host)
+    }
+    await until('all are ready elsewhere', areMoved, { timeoutMs: movedTimeoutMs })
+    const tookMs = performance.now() - sinceMs
+    await expectOnlyReported(stage)
+    return measured(reactions.lostHost, tookMs / 1_000)
+  })
 }
 
 /** The runner alone is gone, for so long that its host is given up. */
@@ -102,7 +101,7 @@ async function loseRunner({ report, stage, runners }: Scene, start: (host: strin
       await runners.get(host)?.kill()
       const isWaiting = async (): Promise<boolean> =>
         (await stage.reports('ledger')).some((one) => one.host !== host && one.state === 'waiting')
-      await until('another host waits for the lock', isWaiting, { timeoutMs: 2 * movedMs })
+      await until('another host waits for the lock', isWaiting, { timeoutMs: movedTimeoutMs })
       expect(groups().filter((group) => group === pid).length > 1, 'the old one has ended')
     },
   )

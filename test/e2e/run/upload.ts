@@ -2,15 +2,15 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { runnerMemory } from '../../../bench/budgets/limits.ts'
+import { upload as aims } from '../../../bench/budgets/limits.ts'
 import { runLimits, sourcesPrefix } from '../../../src/runner/codec.ts'
-import { expect, sleep } from '../harness/index.ts'
+import { expect, measured, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
+import { peakMemory } from './daemon.ts'
 import { refused } from './releases.ts'
 import { onStage } from './stage.ts'
 
 const writers = 100
-const runnerMbMax = runnerMemory.limit
 /** For the other files, and what gzip adds to bytes that it can't compress. */
 const roomBytes = 16 << 10
 
@@ -23,12 +23,10 @@ export function upload(report: Report, cluster: Cluster, directory: string): Pro
     })
     writeFileSync(join(folder, 'film'), randomBytes(runLimits.folderBytesMax - roomBytes))
     const runner = await stage.runner('m1')
-    await report.check(`is run while ${writers} clients write, and no leader changes`, async () => {
+    await report.check(`is run while ${writers} clients write`, async () => {
       const clients = []
       for (let at = 0; at < writers; at++) clients.push(await cluster.client())
-      const terms = async (): Promise<string> =>
-        String(await Promise.all(cluster.running.map(async (name) => (await cluster.status(name))?.term)))
-      const before = await terms()
+      const termBefore = await cluster.term()
       let [writes, isOver] = [0, false]
       const writing = clients.map(async (client, at) => {
         for (; !isOver; writes++) {
@@ -42,16 +40,11 @@ export function upload(report: Report, cluster: Cluster, directory: string): Pro
       const told = await stage.ok('run large').finally(() => (isOver = true))
       const seconds = (performance.now() - startMs) / 1000
       await Promise.all(writing)
-      const after = await terms()
-      expect(after === before, `the terms were ${before}, and are ${after}`)
-      expect(writes >= 5 * writers, `there were only ${writes} writes`)
-      return `${seconds.toFixed(1)} s, ${writes} writes; ${told}`
+      const elections = measured(aims.elections, (await cluster.term()) - termBefore)
+      measured(aims.writes, writes / writers)
+      return `${seconds.toFixed(1)} s, ${writes} writes, the term has risen ${elections}; ${told}`
     })
-    await report.check(`the runner has unpacked it within ${runnerMbMax} MB`, () => {
-      const { most } = runner.memoryMb()
-      expect(most < runnerMbMax, `it has taken ${most.toFixed(0)} MB`)
-      return `${most.toFixed(0)} MB`
-    })
+    report.note(`the runner has taken ${peakMemory(runner)}`)
     await report.check('with a little more it is refused, and told of git and npm', () => {
       writeFileSync(join(folder, 'trailer'), randomBytes(2 * roomBytes))
       return refused(stage, 'run large', /RequestTooLarge: .*film 8.4 MB.* git .* npm /)

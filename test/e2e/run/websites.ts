@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { expectSmall, expectTold, gatewayOn, keepCalling } from './gateways.ts'
+import { expectTold, gatewayOn, keepCalling } from './gateways.ts'
 import { runProgram } from './programs.ts'
 import { onStage } from './stage.ts'
 
@@ -82,7 +82,6 @@ export async function websites(report: Report, cluster: Cluster, directory: stri
         runner = await starting
       })
     }
-    await report.check('both gateways take less than 100 MB', () => [near, far].map(expectSmall).join(', '))
     await report.check('a website that was stopped is 503, one that was removed 404', async () => {
       await stage.ok('service stop site')
       await expectTold(`-H 'Host: shop.example' ${near.address}`, /^503 .*it was stopped/)

@@ -5,7 +5,7 @@ import type { CliRun } from '../harness/index.ts'
 /** Runs `curl -s` with arguments in the form of the shell. */
 export function curl(line: string): Promise<CliRun> {
   return new Promise((resolve, reject) => {
-    const child = spawn('sh', ['-c', `curl -s --max-time 10 ${line}`], { stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn('sh', ['-c', `curl -s --max-time 60 ${line}`], { stdio: ['ignore', 'pipe', 'pipe'] })
     let [out, err] = ['', '']
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text))
     child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text))

@@ -1,7 +1,8 @@
 /** Frames between apps are damaged on their way, a million of them. */
 import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { atExit, expect } from '../harness/index.ts'
+import { memory } from '../../../bench/budgets/limits.ts'
+import { atExit, expect, measured } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 
 const program = fileURLToPath(new URL('../../service/wire/damage.ts', import.meta.url))
@@ -11,7 +12,7 @@ const frames = 1_000_000
 export async function damage(report: Report): Promise<void> {
   report.section('damaged frames')
   const seed = Math.floor(Math.random() * 2 ** 31)
-  await report.check(`${frames} of them crash nothing, and fill no memory (seed ${seed})`, async () => {
+  await report.check(`${frames} of them crash nothing (seed ${seed})`, async () => {
     const child = fork(program, [String(frames), String(seed)], { silent: true })
     const forget = atExit(() => void child.kill('SIGKILL'))
     let out = ''
@@ -20,6 +21,7 @@ export async function damage(report: Report): Promise<void> {
     const code = await new Promise((resolve) => child.once('close', resolve))
     forget()
     expect(code === 0, () => `it ended with ${String(code)}:\n${out.slice(-4_000)}`)
-    return /memory grew by .*$/m.exec(out)?.[0]
+    const grownMb = Number(/memory grew by (-?\d+) MB/.exec(out)?.[1])
+    return `memory grew by ${measured(memory.damagedFrames, grownMb)}`
   })
 }

@@ -1,5 +1,6 @@
 /** All servers stop while apps call each other. */
-import { expect, sleep, until } from '../harness/index.ts'
+import { served } from '../../../bench/budgets/limits.ts'
+import { expect, measured, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { LoadReport } from './apps/load.ts'
 import { onStage } from './stage.ts'
@@ -25,12 +26,15 @@ export async function outage(report: Report, cluster: Cluster, directory: string
       await Promise.all(names.map((name) => cluster.server(name).stop()))
       const { answered } = await inState('stale')
       await sleep(outageMs)
-      const after = await load.ask<LoadReport>()
+      const during = (await load.ask<LoadReport>()).answered - answered
+      const after = await until('calls are still answered', async () => {
+        const now = await load.ask<LoadReport>()
+        return now.answered > answered + during && now
+      })
       expect(after.failures.length === 0, () => `calls failed: ${JSON.stringify(after.failures.slice(0, 5))}`)
       expect(after.state === 'stale' && after.instances === 2, `the list is ${after.state}, with ${after.instances}`)
-      const during = after.answered - answered
-      expect(during > (perSecond * outageMs * 0.9) / 1000, `only ${during} calls were answered`)
-      return `${during} calls without a server`
+      const share = measured(served.withoutServers, (100 * during) / ((perSecond * outageMs) / 1000))
+      return `${during} calls without a server, ${share} of the rate`
     })
     await report.check('when the servers are back, the list is live again', async () => {
       await cluster.startWhole(names)

@@ -1,6 +1,6 @@
 /** Instances of a service restart, and one dies, while others call them. */
-import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, sleep, until } from '../harness/index.ts'
+import { reactions, served } from '../../../bench/budgets/limits.ts'
+import { expect, measured, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
 import type { Failure, LoadReport } from './apps/load.ts'
@@ -9,8 +9,8 @@ import { onStage } from './stage.ts'
 const instances = 3
 const rounds = 10
 const perSecond = 2_000
-/** After this nobody may turn to an instance that was killed. */
-const noticedMs = reactions.deadInstance.limit
+/** A killed instance counts as given up when calls have gone elsewhere for this long. */
+const avoidedMs = 2_000
 
 /** Runs the part. */
 export async function restarts(report: Report, cluster: Cluster, directory: string): Promise<void> {
@@ -30,8 +30,7 @@ export async function restarts(report: Report, cluster: Cluster, directory: stri
       const after = await load.ask<LoadReport>()
       expect(after.failures.length === 0, () => `${after.failures.length} calls failed: ${shown(after.failures)}`)
       const rate = ((after.answered - before.answered) / (performance.now() - startMs)) * 1000
-      expect(rate > perSecond * 0.9, `only ${rate.toFixed(0)} calls a second were answered`)
-      return `${after.answered} calls`
+      return `${after.answered} calls, ${measured(served.duringRestarts, (100 * rate) / perSecond)} of the rate`
     })
     await report.check('after kill -9 only calls under way there fail, and none that may be repeated', () =>
       killed(load, workers),
@@ -43,19 +42,24 @@ async function killed(load: AppProcess, [victim]: readonly AppProcess[]): Promis
   expect(victim !== undefined, 'there is no instance')
   const { failures: before } = await load.ask<LoadReport>()
   await until('calls go to it', async () => (await load.ask<LoadReport>()).offeredMs[victim.pid] !== undefined)
+  // Calls pile up at a stopped instance, so that some are certainly under way when it dies.
+  process.kill(victim.pid, 'SIGSTOP')
+  const { begun } = await load.ask<LoadReport>()
+  await until('more calls have begun', async () => (await load.ask<LoadReport>()).begun > begun + 400)
   await victim.kill()
   const killedMs = Date.now()
-  await sleep(2_000)
-  const { failures, offeredMs, answered } = await load.ask<LoadReport>()
-  const failed = failures.slice(before.length)
-  const wrong = failed.filter(({ executed, idempotent, startMs }) => {
-    return executed !== 'maybe' || idempotent || startMs > killedMs + noticedMs
+  const { failures, offeredMs, answered } = await until('calls no longer go to it', async () => {
+    const now = await load.ask<LoadReport>()
+    const sinceMs = Math.max(killedMs, now.offeredMs[victim.pid] ?? 0)
+    return Math.max(...Object.values(now.offeredMs)) > sinceMs + avoidedMs && now
   })
+  const failed = failures.slice(before.length)
+  const wrong = failed.filter(({ executed, idempotent }) => executed !== 'maybe' || idempotent)
   expect(wrong.length === 0, () => `${wrong.length} of ${failed.length} should not have failed so: ${shown(wrong)}`)
   expect(failed.length > 0, 'no call was under way there, which is too little to tell')
-  const lastMs = Math.max(0, (offeredMs[victim.pid] ?? 0) - killedMs)
-  expect(lastMs <= noticedMs, `${lastMs} ms later calls could still go there`)
-  return `${failed.length} of ${answered} calls failed; the last choice with it ${lastMs} ms after its end`
+  const lastMs = Math.max(killedMs, offeredMs[victim.pid] ?? 0, ...failed.map(({ startMs }) => startMs))
+  const noticed = measured(reactions.deadInstance, lastMs - killedMs)
+  return `${failed.length} of ${answered} calls failed; the last choice with it ${noticed} after its end`
 }
 
 const shown = (failures: readonly Failure[]): string => JSON.stringify(failures.slice(0, 5), undefined, 1)

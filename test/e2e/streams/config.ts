@@ -7,14 +7,13 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
 import type { Settings } from '../../../src/service/index.ts'
 import { Ctl } from '../etcd/ctl.ts'
-import { expect, until } from '../harness/index.ts'
+import { expect, measured, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { AppProcess } from '../service/app-process.ts'
 import { onStage } from '../service/stage.ts'
 import type { Stage } from '../service/stage.ts'
 import { Closed, names } from '../trust/closed.ts'
 
-const withinMs = reactions.settings.limit
 const secret = 'correct-horse-battery-staple'
 const open = 'everybody-may-read-this-motto'
 
@@ -59,8 +58,7 @@ class Shops {
     await change()
     const doneMs = Date.now()
     const ms = Math.max(0, (await this.have(changed)) - doneMs)
-    expect(ms <= withinMs, `the last app has the value after ${ms} ms`)
-    return `${ms} ms`
+    return measured(reactions.settings, ms)
   }
 
   /** All say why they refuse a change, and none has another value because of it. */
@@ -83,7 +81,7 @@ async function changes(report: Report, stage: Stage, settings: Settings): Promis
     renameSync(`${path}.new`, path)
   }
   await shops.have()
-  await report.check('etcdctl put: three apps have the value within a second', () =>
+  await report.check('etcdctl put: three apps have the value', () =>
     shops.follow(() => ctl.ok('put config/shop/db/url x'), { url: 'x' }),
   )
   await report.check('a key that the schema refuses changes nothing, and a good one counts again', async () => {

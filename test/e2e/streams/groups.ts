@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
 import type { App, Stream } from '../../../src/service/index.ts'
-import { expect, sleep, until } from '../harness/index.ts'
+import { expect, measured, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from '../service/app-process.ts'
 import { onStage } from '../service/stage.ts'
@@ -23,7 +23,6 @@ interface Plan {
 const long: Plan = { events: 100_000, appendMs: 100_000, killsMax: 60, everyMs: 15_000, ttlMs: 10_000 }
 const short: Plan = { events: 3_000, appendMs: 9_000, killsMax: 3, everyMs: 3_000, ttlMs: 2_500 }
 const keys = 200
-const repeatedMsMax = reactions.repeatedEvents.limit
 
 /** One life of a consumer. */
 interface Life {
@@ -44,7 +43,7 @@ export async function groups(report: Report, cluster: Cluster, directory: string
         run(stage, app.stream('amounts', { partitions: 32 }), plan, lives),
       )
       await report.check('a sum kept by txn() is exact, and the order of each key holds', () => checkSums(app, plan))
-      await report.check(`without txn(), at most what was handled in ${repeatedMsMax} ms is seen again`, () =>
+      await report.check('without txn(), only what a killed consumer has handled is seen again', () =>
         checkRepeats(lives, plan),
       )
     })
@@ -120,8 +119,8 @@ interface Handling {
 }
 
 /**
- * Times are those of each life. What a life has handled although another did so later must all lie within 50 ms: from the first end to
- * the last beginning of anything in that life.
+ * Measures how far back the repeated events of a life reach: from the end of the first one to the last beginning of anything in that
+ * life, by the clock of that life.
  */
 function checkRepeats(lives: readonly Life[], { events }: Plan): string {
   const handlings = new Map<number, Handling[]>()
@@ -146,7 +145,7 @@ function checkRepeats(lives: readonly Life[], { events }: Plan): string {
       .slice(0, -1),
   )
   const oldestMs = Math.max(0, ...agesMs)
-  const found = `${agesMs.length} events were seen again, the oldest ${oldestMs.toFixed(0)} ms before the last of its process`
-  expect(oldestMs <= repeatedMsMax, found)
-  return found
+  expect(oldestMs < Infinity, 'an event was handled twice by consumers that were not killed')
+  const oldest = measured(reactions.repeatedEvents, oldestMs)
+  return `${agesMs.length} events were seen again, the oldest ${oldest} before the last of its process`
 }

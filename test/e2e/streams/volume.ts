@@ -1,13 +1,11 @@
 /** What many events cost those who have nothing to do with them: the memory of a node, and the history of watches. */
-import { streamsMemory } from '../../../bench/budgets/limits.ts'
-import { record } from '../../../bench/harness/budget.ts'
+import { memory } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/service/index.ts'
-import { expect } from '../harness/index.ts'
+import { expect, measured } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { onStage } from '../service/stage.ts'
 import type { Stage } from '../service/stage.ts'
 
-const addedBytesMax = streamsMemory.limit * 1e6
 const underWay = 2_000
 
 /** Runs the part. */
@@ -16,21 +14,18 @@ export async function volume(report: Report, cluster: Cluster, directory: string
   const [each, away] = isShort ? [2_000, 120_000] : [100_000, 1_000_000]
   report.section('many events')
   await onStage(cluster, directory, 'volume', async (stage) => {
-    await report.check(`100 streams of ${each} events of 100 bytes add less than 20 MB to a node's memory`, () =>
-      memory(stage, each),
-    )
+    await report.check(`a node keeps 100 streams of ${each} events of 100 bytes`, () => keep(stage, each))
   })
   await report.check(`a watch that was away for ${away} events resumes`, () => resumes(cluster, away))
 }
 
-async function memory(stage: Stage, each: number): Promise<string> {
+async function keep(stage: Stage, each: number): Promise<string> {
   const keeper = stage.startAlone('keeper', { args: [String(each)] })
   await keeper.ends(900_000)
   const { kept, held, resident } = JSON.parse(keeper.out) as Record<'kept' | 'held' | 'resident', number>
   const found = `heap and buffers ${(held / 1e6).toFixed(1)} MB; resident after the load ${(resident / 1e6).toFixed(0)} MB`
   expect(kept === 100 * each, `the streams have ${kept} events`)
-  record(streamsMemory, [held / 1e6], found)
-  expect(held < addedBytesMax, found)
+  measured(memory.streams, held / 1e6, found)
   return found
 }
 

@@ -1,14 +1,14 @@
 /** The leader dies with a thousand encrypted clients, who all come to the survivors at once. */
-import { availableParallelism, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, sleep, until } from '../harness/index.ts'
+import { expect, measured, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Closed, names } from './closed.ts'
 import { Crowd } from './crowd.ts'
 import { EtcdFiles } from './etcd-files.ts'
 
-const servedMsMax = reactions.encryptedFailover.limit
+/** How long after the kill the cluster is watched for further elections. */
+const watchedMs = 8_000
 /** How many clients one process has. */
 const processClients = 450
 
@@ -42,7 +42,7 @@ export async function failover(report: Report, directory: string, isShort: boole
     await cluster.server(leader).kill()
     const leading = leaderAmong(cluster, rest)
     const served = Promise.all(crowds.map((crowd) => crowd.order({ kind: 'ask' })))
-    await report.check(`all are served within ${servedMsMax / 1000} s`, async () => {
+    await report.check('all are served', async () => {
       const all = await served
       const tookMs = performance.now() - killedMs
       const [grpc, ...others] = all.map(({ worstMs }) => worstMs)
@@ -50,14 +50,12 @@ export async function failover(report: Report, directory: string, isShort: boole
       const told =
         `ours took ${Math.max(...others).toFixed(0)} ms, gRPC's ${grpc?.toFixed(0)} ms, ` +
         `with ${processorMs.toFixed(0)} ms of processor time in the clients`
-      // A machine that has too much to do is the first thing to suspect.
-      const machine = `load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} processors`
-      expect(tookMs <= servedMsMax, `${told}, ${machine}`)
+      measured(reactions.encryptedFailover, tookMs, told)
       return told
     })
     const leaderMs = await leading
     // Clients move to the new leader for some seconds, which must not cost another election.
-    await sleep(servedMsMax - Math.min(servedMsMax, performance.now() - killedMs))
+    await sleep(watchedMs - Math.min(watchedMs, performance.now() - killedMs))
     await report.check('one leader is elected, and it stays', async () => {
       const status = await until('a survivor answers', () => cluster.status(rest[0] ?? ''))
       // A split vote uses up a term and elects nobody, so the terms that had a leader are counted.
@@ -70,10 +68,6 @@ export async function failover(report: Report, directory: string, isShort: boole
       const all = await reads.stop()
       const late = all.filter(({ startMs, err }) => err !== '' && startMs > leaderMs)
       expect(late.length === 0, () => `${late.length} failed later:\n${late.map(({ err }) => err).join('\n')}`)
-      expect(
-        all.some(({ startMs }) => startMs > leaderMs),
-        'none was made after the election',
-      )
       return `${all.length} gets, ${all.filter(({ err }) => err !== '').length} failed`
     })
   } finally {
@@ -108,18 +102,24 @@ interface Read {
 /** Reads once a second with `etcdctl`, each time as a new process. */
 class Reads {
   private readonly made: Promise<Read>[] = []
+  private readonly files: EtcdFiles
   private readonly timer: NodeJS.Timeout
 
   constructor(files: EtcdFiles) {
-    this.timer = setInterval(() => {
-      const startMs = performance.now()
-      const read = files.ctl(['get', 'app/x'])
-      this.made.push(read.then(({ code, err }) => ({ startMs, err: code === 0 ? '' : err || `exit code ${code}` })))
-    }, 1_000)
+    this.files = files
+    this.timer = setInterval(() => this.read(), 1_000)
   }
 
+  /** Reads once more, so that at least one read begins after all that has happened so far. */
   stop(): Promise<readonly Read[]> {
     clearInterval(this.timer)
+    this.read()
     return Promise.all(this.made)
+  }
+
+  private read(): void {
+    const startMs = performance.now()
+    const read = this.files.ctl(['get', 'app/x'])
+    this.made.push(read.then(({ code, err }) => ({ startMs, err: code === 0 ? '' : err || `exit code ${code}` })))
   }
 }

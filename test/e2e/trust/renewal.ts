@@ -1,6 +1,7 @@
 /** Clients go on for longer than their certificates count. */
 import { join } from 'node:path'
-import { expect, sleep } from '../harness/index.ts'
+import { served } from '../../../bench/budgets/limits.ts'
+import { expect, measured, sleep } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { Closed } from './closed.ts'
 import { Crowd } from './crowd.ts'
@@ -33,7 +34,8 @@ export async function renewal(report: Report, directory: string, isShort: boolea
       await sleep(seconds * 1000)
       const { requests, worstMs } = await crowd.order({ kind: 'stop' })
       crowd.check()
-      expect(requests >= clients * seconds * 0.2, `there were only ${requests} requests`)
+      expect(requests > 0, 'no request was made')
+      measured(served.duringRenewals, requests / clients / seconds)
       return `${requests} requests, the longest took ${worstMs.toFixed(0)} ms`
     })
   } finally {

@@ -3,13 +3,11 @@ import type { ClientHttp2Stream } from 'node:http2'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { expect, until } from '../harness/index.ts'
+import { expect, measured, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { identityBy } from './identity.ts'
 import { GrpcClient, field } from './grpc-client.ts'
 import type { Scenery } from './lines.ts'
-
-const endedMsMax = reactions.revocation.limit
 
 /** Runs the part. */
 export async function revocation(report: Report, { closed }: Scenery): Promise<void> {
@@ -27,20 +25,18 @@ export async function revocation(report: Report, { closed }: Scenery): Promise<v
       open.push(await ours(client, address))
       open.push(await etcds(new GrpcClient(address, { ...shown, key: Buffer.from(key) }), address))
     }
-    await report.check(`watches of both kinds end on every member within ${endedMsMax} ms`, async () => {
+    await report.check('watches of both kinds end on every member', async () => {
       await root.store.put('app/watched', 'x')
       await until('all see a write', () => open.every((one) => one.seen() > 0), { everyMs: 20 })
       const startMs = performance.now()
       await root.trust.revoke('mallory')
       const revokedMs = performance.now() - startMs
       await until('all are ended', () => open.every((one) => one.endedMs() !== undefined), {
-        timeoutMs: 10_000,
         everyMs: 20,
         why: () => `open are ${open.flatMap((one) => (one.endedMs() === undefined ? [one.name] : [])).join(', ')}`,
       })
       const tookMs = Math.max(...open.map((one) => one.endedMs() ?? 0)) - startMs
-      expect(tookMs <= endedMsMax, `the last one ended after ${tookMs.toFixed(0)} ms`)
-      return `${open.length} watches, the last after ${tookMs.toFixed(0)} ms; the command took ${revokedMs.toFixed(0)} ms`
+      return `${open.length} watches, the last after ${measured(reactions.revocation, tookMs)}; the command took ${revokedMs.toFixed(0)} ms`
     })
     await report.check('they hear nothing of later writes', async () => {
       const before = open.map((one) => one.seen())

@@ -52,7 +52,7 @@ export async function refusal(report: Report, options: RefusalOptions): Promise<
           .stderr.slice(marks[at])
           .includes(`${newcomer} lacks what is in force in this cluster: flag 2`)
       // It ends at the first refusal, perhaps before it has asked all.
-      await until('one names it', () => names.some(told), { timeoutMs: 5_000, why: () => cluster.tails(names) })
+      await until('one names it', () => names.some(told), { why: () => cluster.tails(names) })
       await admin.removeMember(newcomer)
       return why
     },

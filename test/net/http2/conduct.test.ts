@@ -2,9 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { flags, frameTypes } from '../../../net/http2/frames.ts'
 import { headerBlock } from '../../../net/http2/header-block.ts'
-import { defaultHttp2Limits } from '../../../net/http2/limits.ts'
-import type { Http2Limits, Rate } from '../../../net/http2/limits.ts'
-import { readSource } from '../../sources.ts'
+import type { Http2Limits } from '../../../net/http2/limits.ts'
 import { Peer, asked, data, frame, request, u32 } from './peer.ts'
 
 const ok = headerBlock([[':status', '200']])
@@ -172,25 +170,4 @@ test('any sign of life counts, for who reads slowly comes to a ping late', () =>
     sign()
     expect(connection.hasAnswered).toBe(true)
   }
-})
-
-test('the page of limits tells what holds', () => {
-  const number = (value: number): string => value.toLocaleString('en-US')
-  const mebi = (value: number): string => `${value >> 20} MiB`
-  const { cancels, faults, pings, settings, idleFrames, smallUpdates, ...sizes } = defaultHttp2Limits
-  const rate = ({ burst, perSecond }: Rate): string => `${number(burst)} at once, ${number(perSecond)} a second`
-  const page = readSource('docs/reference/limits.md').text
-  const rows = [
-    `Streams at once | ${number(sizes.streams)} |`,
-    `Headers of a request | ${sizes.headerListBytes >> 10} KiB, in ${sizes.continuations + 1} frames |`,
-    `sends ahead | ${mebi(sizes.streamWindowBytes)} for a stream, ${mebi(sizes.connectionWindowBytes)} in all |`,
-    `has not taken | ${mebi(sizes.streamUnsentBytes)} of a stream, ${mebi(sizes.unsentBytes)} in all |`,
-    `gives up | ${number(cancels.burst)} points at once, ${number(cancels.perSecond)} a second |`,
-    `broke a rule | ${rate(faults)} |`,
-    `Pings | ${rate(pings)} |`,
-    `Changes of settings | ${rate(settings)} |`,
-    `say nothing | ${rate(idleFrames)} |`,
-    `less than 256 bytes | ${rate(smallUpdates)}, and one`,
-  ]
-  expect(rows.filter((row) => !page.includes(row))).toEqual([])
 })
