@@ -1,6 +1,7 @@
 /**
- * The limits, each given once. Benchmarks and scenarios record figures for them. The limits against etcd,
- * other libraries for calls, and Yjs stand in `etcd/goals.ts`, `service/goals.ts` and `crdt/goals.ts`.
+ * The limits for which benchmarks and scenarios record figures. Those against the release are a floor, and all others
+ * are aims. The aims against etcd, other libraries for calls, and Yjs are in `etcd/goals.ts`, `service/goals.ts` and
+ * `crdt/goals.ts`.
  */
 import { atLeast, atMost, below } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
