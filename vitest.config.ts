@@ -45,6 +45,8 @@ export default defineConfig({
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
     ...(isNative ? native : {}),
     testTimeout: 30_000,
+    // The default of one second would make every poll a test of speed.
+    expect: { poll: { timeout: 20_000 } },
     // Not threads, which share their descriptors: a child that one test starts would hold the sockets of another test from its fork
     // until its exec, and a listener that is closed in that moment would go on accepting connections.
     pool: 'forks',

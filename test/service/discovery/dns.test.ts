@@ -57,7 +57,7 @@ describe('services that DNS lists', () => {
 
   beforeEach(async () => {
     server = new Server()
-    resolver = new promises.Resolver({ timeout: 1_000, tries: 1 })
+    resolver = new promises.Resolver({ timeout: 20_000, tries: 1 })
     resolver.setServers([await server.open()])
     timers = new ManualTimers()
     nowMs = 0

@@ -168,7 +168,7 @@ test('a slow handler makes the caller wait', async () => {
   await expect.poll(() => served.arrivals.length).toBe(1)
   expect(socket.writableLength).toBeGreaterThan(0)
   go.resolve()
-  await expect.poll(text, { timeout: 20_000 }).toMatch(new RegExp(`\r\n${lines}$`))
+  await expect.poll(text).toMatch(new RegExp(`\r\n${lines}$`))
 })
 
 test('while the door drains, answers end their connections, and idle connections end', async () => {
