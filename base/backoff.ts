@@ -12,7 +12,8 @@ export class Backoff {
   /** Steps double from `leastMs` to `mostMs`. */
   constructor(random: Random, leastMs: number, mostMs: number) {
     this.random = random
-    this.stepMs = this.leastMs = leastMs
+    this.stepMs = leastMs
+    this.leastMs = leastMs
     this.mostMs = mostMs
   }
 

@@ -29,7 +29,10 @@ export class Ballots {
   /** The round of a view, made if there is none. */
   of(view: number): Round {
     let round = this.rounds.get(view)
-    if (round === undefined) this.rounds.set(view, (round = new Round(view)))
+    if (round === undefined) {
+      round = new Round(view)
+      this.rounds.set(view, round)
+    }
     return round
   }
 

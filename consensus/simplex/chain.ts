@@ -91,7 +91,8 @@ export class Chain {
    * follow from the last one.
    */
   deliver(upTo?: Certificate): readonly FinalBlock[] {
-    const [certificate, hash] = [upTo ?? this.certificate, upTo?.hash ?? this.final]
+    const certificate = upTo ?? this.certificate
+    const hash = upTo?.hash ?? this.final
     const path: FinalBlock[] = []
     for (let at = hash; at !== this.delivered.hash;) {
       const block = this.blocks.get(at)

@@ -155,8 +155,12 @@ function readBlock(reader: ByteReader): Block {
   const format = reader.u8()
   if (format !== blockFormats.plain && format !== blockFormats.withHeir) throw malformed(`a block of format ${format}`)
   const epoch = reader.uint()
-  const [view, parentView, parentHash] = [reader.u64(), reader.u64(), readHash(reader)]
-  const [index, logTime, wallTime] = [reader.u64(), reader.u64(), reader.u64()]
+  const view = reader.u64()
+  const parentView = reader.u64()
+  const parentHash = readHash(reader)
+  const index = reader.u64()
+  const logTime = reader.u64()
+  const wallTime = reader.u64()
   const count = reader.u8()
   if (count > batchesMax) throw malformed(`a block of ${count} batches`)
   const batches = Array.from({ length: count }, () => readHash(reader))
@@ -201,7 +205,8 @@ function writeSubject(writer: ByteWriter, { kind, epoch, view, hash }: Subject):
 function readSubject(reader: ByteReader): Subject {
   const kind = voteKinds[reader.u8()]
   if (kind === undefined) throw malformed('a vote of an unknown kind')
-  const [epoch, view] = [reader.uint(), reader.u64()]
+  const epoch = reader.uint()
+  const view = reader.u64()
   return { kind, epoch, view, hash: kind === 'nullify' ? '' : readHash(reader) }
 }
 
@@ -217,7 +222,9 @@ function writeSigned(writer: ByteWriter, vote: Vote): void {
 }
 
 function readSigned(reader: ByteReader, subject: Subject): Vote {
-  const [clock, wall, signer] = [reader.u64(), reader.u64(), reader.uint()]
+  const clock = reader.u64()
+  const wall = reader.u64()
+  const signer = reader.uint()
   return { ...subject, clock, wall, signer, signature: reader.raw(signatureBytes).slice() }
 }
 

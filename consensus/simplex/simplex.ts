@@ -131,7 +131,8 @@ export class Simplex {
 
   /** Passes over earlier views, where this member may have voted without knowing it. */
   skipTo(view: number): void {
-    this.view = this.ballots.firstView = Math.max(this.view, view)
+    this.ballots.firstView = Math.max(this.view, view)
+    this.view = this.ballots.firstView
   }
 
   // ---- calls
@@ -242,7 +243,8 @@ export class Simplex {
     const plain = { ...place, ...times, batches, change }
     const block = { ...plain, heir: this.crews.heirFor(plain) }
     const vote = this.voter.signed('notarize', view, ports.hashOf(block))
-    const proposal = (this.ballots.of(view).proposal = { block, proof, vote })
+    const proposal = { block, proof, vote }
+    this.ballots.of(view).proposal = proposal
     this.notarize(proposal, vote, { type: 'proposal', proposal })
   }
 

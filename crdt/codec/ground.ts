@@ -141,7 +141,8 @@ function readIds(reader: ByteReader, { counts }: FloorRecord): number[] {
   for (let i = 0; i < others; i++) {
     const rid = reader.uint()
     if (rid <= last || rid > maxReplicaId || counts.has(rid)) throw notCanonical('ids out of order')
-    ids.push((last = rid))
+    last = rid
+    ids.push(last)
   }
   return ids
 }

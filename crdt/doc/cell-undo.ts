@@ -51,7 +51,8 @@ export class CellChange {
     scratch.clear()
     if (content instanceof KeyedCell && this.key !== undefined) content.writeKey(scratch, this.key)
     else content.write(scratch)
-    this.without = this.with = scratch.length === 1 && scratch.bytes[0] === 0 ? emptyCell : scratch.take()
+    this.with = scratch.length === 1 && scratch.bytes[0] === 0 ? emptyCell : scratch.take()
+    this.without = this.with
   }
 
   /** Must be called when the bundle has ended. */
@@ -77,7 +78,8 @@ export class CellChange {
     // A higher epoch that has begun since stays another content.
     if (this.place.content === this.content) this.content = place.content as Cell
     this.place = place
-    this.from = this.end = this.core.state.graph.length
+    this.from = this.core.state.graph.length
+    this.end = this.core.state.graph.length
   }
 
   /** Takes the change back, or does it again. */

@@ -27,7 +27,9 @@ export function numberPlaces(state: DocState, rows: readonly Row[], sequences: I
     while (!seen.has(address)) {
       seen.add(address)
       const { place, epoch } = state.address(address)
-      ;(levels[place.depth - 1] ??= []).push(address)
+      const level = levels[place.depth - 1] ?? []
+      levels[place.depth - 1] = level
+      level.push(address)
       if (place.parent !== undefined) address = state.addressOf(place.parent, epoch)
     }
   }

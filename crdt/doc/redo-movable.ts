@@ -31,7 +31,10 @@ export function redoMovable(names: Names, place: Place, target: Place, ranges: R
       const change = changes.get(key) ?? { element, put: false, back: false, set: false, taken: false }
       changes.set(key, change)
       if (what !== 'returned') change[what] = true
-      else if (names.isWanted(element, lv, back)) change.put = change.back = true
+      else if (names.isWanted(element, lv, back)) {
+        change.put = true
+        change.back = true
+      }
     })
   }
   if (changes.size === 0) return

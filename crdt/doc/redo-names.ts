@@ -71,7 +71,10 @@ export class Names {
     let next = state.graph.nextSeq(replica)
     for (const { rid, seq } of things) {
       let made = this.made.get(rid)
-      if (made === undefined) this.made.set(rid, (made = new Map<number, number>()))
+      if (made === undefined) {
+        made = new Map<number, number>()
+        this.made.set(rid, made)
+      }
       made.set(seq, next++)
     }
   }

@@ -48,7 +48,10 @@ class DocTypes implements ContentTypes<DocContent> {
   get(tag: number): ContentType<DocContent> | undefined {
     const { graph, capacity } = this
     if (capacity !== undefined && tag === treeType.tag) return { ...treeType, create: () => new Tree(capacity) }
-    return cellTypes.get(tag) ?? (this.sequences ??= new Map(sequenceTypes(graph, capacity))).get(tag)
+    const cellType = cellTypes.get(tag)
+    if (cellType !== undefined) return cellType
+    this.sequences ??= new Map(sequenceTypes(graph, capacity))
+    return this.sequences.get(tag)
   }
 }
 
@@ -84,7 +87,9 @@ export class DocState {
       if ((this.addresses[i] as Address).epoch === epoch) return i
     }
     this.older.push(newest)
-    return (this.newest[place.index] = this.addresses.push({ place, epoch }) - 1)
+    const added = this.addresses.push({ place, epoch }) - 1
+    this.newest[place.index] = added
+    return added
   }
 
   address(number: number): Address {

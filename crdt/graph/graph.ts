@@ -182,7 +182,10 @@ export class CausalGraph {
 
   private author(rid: number): Author {
     let author = this.authors.get(rid)
-    if (author === undefined) this.authors.set(rid, (author = { runs: [], next: 0 }))
+    if (author === undefined) {
+      author = { runs: [], next: 0 }
+      this.authors.set(rid, author)
+    }
     return author
   }
 
@@ -226,7 +229,8 @@ export class CausalGraph {
 
   /** Index of the run that holds an LV. */
   runAt(lv: number): number {
-    return (this.hint = this.starts.floorNear(lv, this.hint))
+    this.hint = this.starts.floorNear(lv, this.hint)
+    return this.hint
   }
 
   /** LV of the first operation of a run. */

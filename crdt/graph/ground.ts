@@ -43,7 +43,8 @@ export class NameTable {
 
   /** The LV that has a name; -1 when none has it. */
   lvOf(rid: number, seq: number): number {
-    const order = (this.order ??= this.sorted())
+    this.order ??= this.sorted()
+    const order = this.order
     let low = 0
     let high = order.length
     while (low < high) {
@@ -60,9 +61,11 @@ export class NameTable {
 
   /** Whether no two LVs have the same name. */
   get unique(): boolean {
-    const order = (this.order ??= this.sorted())
+    this.order ??= this.sorted()
+    const order = this.order
     for (let i = 1; i < order.length; i++) {
-      const [before, run] = [order[i - 1] as number, order[i] as number]
+      const before = order[i - 1] as number
+      const run = order[i] as number
       if (this.rids[before] === this.rids[run] && this.seqs.at(before) + this.lengths.at(before) > this.seqs.at(run))
         return false
     }

@@ -136,7 +136,8 @@ export class Forest<C extends Content> {
   child(parent: Container<C> | undefined, tag: number, name: string): Container<C> {
     const { last } = this
     if (last !== undefined && last.name === name && last.tag === tag && last.parent === parent) return last
-    return (this.last = this.childBy(parent, tag, name))
+    this.last = this.childBy(parent, tag, name)
+    return this.last
   }
 
   private childBy(parent: Container<C> | undefined, tag: number, name: string): Container<C> {

@@ -59,7 +59,9 @@ export class RangeSet {
     for (let i = 0; i < ranges.length; i += 2) all.push([ranges[i] as number, ranges[i + 1] as number])
     for (let i = 0; i < this.starts.length; i++) all.push([this.starts.at(i), this.ends.at(i)])
     all.sort((a, b) => a[0] - b[0])
-    this.starts.length = this.ends.length = this.counts.length = 0
+    this.starts.length = 0
+    this.ends.length = 0
+    this.counts.length = 0
     for (const [start, end] of all) {
       const last = this.ends.length - 1
       if (last >= 0 && this.ends.at(last) >= start) this.ends.data[last] = Math.max(this.ends.at(last), end)
@@ -76,7 +78,9 @@ export class RangeSet {
         if (!inside) kept.push(start, end)
       })
     }
-    this.starts.length = this.ends.length = this.counts.length = 0
+    this.starts.length = 0
+    this.ends.length = 0
+    this.counts.length = 0
     this.addAll(kept)
   }
 

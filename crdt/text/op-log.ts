@@ -167,7 +167,8 @@ export class OpLog {
 
   /** LV of an operation by its ordinal. */
   lvOf(ordinal: number): number {
-    const run = (this.namedLast = this.ordinals.floorNear(ordinal, this.namedLast))
+    const run = this.ordinals.floorNear(ordinal, this.namedLast)
+    this.namedLast = run
     return this.lvs.at(run) + ordinal - this.ordinals.at(run)
   }
 

@@ -126,12 +126,17 @@ export class RichText extends TextSequence implements Marked {
 
   /** Must be called before the text is changed, if {@link marksAfter} is to be called afterwards. */
   followMarks(): void {
-    if (this.markings > 0) (this.followed ??= new FollowedMarks()).begin(this)
+    if (this.markings > 0) {
+      this.followed ??= new FollowedMarks()
+      this.followed.begin(this)
+    }
   }
 
   /** The marks, if they do not follow from these edits. */
   marksAfter(edits: readonly SequencePatch<unknown>[]): readonly MarkedSpan[] | undefined {
-    return this.markings > 0 ? (this.followed ??= new FollowedMarks()).tell(this, edits) : undefined
+    if (this.markings <= 0) return undefined
+    this.followed ??= new FollowedMarks()
+    return this.followed.tell(this, edits)
   }
 
   /** The whole text in stretches with the same marks; stretches without marks are included. */
@@ -174,7 +179,8 @@ export class RichText extends TextSequence implements Marked {
     return counting.flatMap((mark) => {
       const { key, value, name } = mark
       const range = this.rangeOf(mark)
-      const [start, end] = [this.gapOf(range.start), this.gapOf(range.end)]
+      const start = this.gapOf(range.start)
+      const end = this.gapOf(range.end)
       return start === undefined || end === undefined ? [] : [{ key, value, start, end, name }]
     })
   }

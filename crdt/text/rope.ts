@@ -48,7 +48,8 @@ export class Rope<U extends Units> {
     this.make = make
     this.chunkSize = chunkSize
     this.fanOut = fanOut
-    this.root = this.leaf = { units: make(chunkSize), length: 0 }
+    this.leaf = { units: make(chunkSize), length: 0 }
+    this.root = this.leaf
   }
 
   /** Inserts `source[from, to)` before `position`. */

@@ -233,7 +233,10 @@ export class TreeLog {
     else {
       this.placed.set(node, place)
       let siblings = this.childrenOf.get(place.parent)
-      if (siblings === undefined) this.childrenOf.set(place.parent, (siblings = new Siblings(this.capacity)))
+      if (siblings === undefined) {
+        siblings = new Siblings(this.capacity)
+        this.childrenOf.set(place.parent, siblings)
+      }
       siblings.add(node, place.position)
     }
   }

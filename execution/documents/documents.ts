@@ -120,8 +120,10 @@ export class Documents {
     if (this.made !== undefined) return this.made
     const state = this.make()
     state.history.isFlat = true
-    state.blocks.oldest = state.blocks.next = firstDocumentBlock
-    return (this.made = state)
+    state.blocks.oldest = firstDocumentBlock
+    state.blocks.next = firstDocumentBlock
+    this.made = state
+    return state
   }
 
   find(name: string): DocumentHead | undefined {
@@ -139,7 +141,9 @@ export class Documents {
     const tail = this.tails.get(base.key)
     const last = tail?.updates.at(-1)
     const { record } = base
-    const [created, lease, upTo] = [records.create(record), records.lease(record), records.version(record)]
+    const created = records.create(record)
+    const lease = records.lease(record)
+    const upTo = records.version(record)
     const changed = last === undefined ? upTo : records.mod(last.record)
     const kind = this.opaque.has(created) ? documentKinds.yjs : documentKinds.nitro
     return { name, base, kind, created, upTo, changed, lease, tail }
@@ -310,7 +314,10 @@ export class Documents {
   /** The tail of the document whose base has this key; a new one if there is none. */
   tailOf(key: string): Tail {
     let tail = this.tails.get(key)
-    if (tail === undefined) this.tails.set(key, (tail = { updates: [], bytes: 0, hold: undefined }))
+    if (tail === undefined) {
+      tail = { updates: [], bytes: 0, hold: undefined }
+      this.tails.set(key, tail)
+    }
     return tail
   }
 

@@ -66,6 +66,7 @@ export function writeDocumentsPlace(writer: ByteWriter, place: DocumentsPlace): 
 }
 
 export function readDocumentsPlace(reader: ByteReader): DocumentsPlace {
-  const [oldestBlock, nextBlock] = [reader.u64(), reader.u64()]
+  const oldestBlock = reader.u64()
+  const nextBlock = reader.u64()
   return { oldestBlock, nextBlock, freedRevision: reader.u64(), historyCount: reader.u64() }
 }

@@ -74,7 +74,8 @@ export class Draws {
   get ceremony(): Ceremony {
     if (this.known !== undefined) return this.known
     const bytes = this.read(ceremonyKey)
-    return (this.known = bytes === undefined ? noCeremony : (decodeValue(bytes) as Ceremony))
+    this.known = bytes === undefined ? noCeremony : (decodeValue(bytes) as Ceremony)
+    return this.known
   }
 
   change(next: Ceremony): void {

@@ -233,10 +233,12 @@ export function decodeCommandHeader(bytes: Uint8Array, start: number, end: numbe
   if (out.program === 0) {
     const nameLength = readUint(bytes, end)
     out.nameAt = cursor
-    out.nameEnd = cursor += nameLength
+    cursor += nameLength
+    out.nameEnd = cursor
     const methodLength = readUint(bytes, end)
     out.methodAt = cursor
-    out.methodEnd = cursor += methodLength
+    cursor += methodLength
+    out.methodEnd = cursor
     if (cursor > end) throw malformed('names run past the end')
   } else {
     out.method = bytes[cursor++] as number
@@ -252,7 +254,8 @@ export function decodeCommandHeader(bytes: Uint8Array, start: number, end: numbe
 function readCaller(bytes: Uint8Array, end: number, out: CommandHeader): void {
   const length = readUint(bytes, end)
   out.callerAt = cursor
-  out.callerEnd = cursor += length
+  cursor += length
+  out.callerEnd = cursor
   if (cursor > end) throw malformed('the user runs past the end')
   out.authRevision = readUint(bytes, end)
 }

@@ -271,7 +271,10 @@ export function writeDocumentUpdate(writer: ByteWriter, revision: number, update
 /** The answer to documents.read; its bytes are views. Throws `MalformedFrame`, `UnsupportedFormat`. */
 export function decodeDocumentState(payload: Uint8Array): DocumentState {
   const reader = new ByteReader(payload)
-  const [revision, created, changed, lease] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()]
+  const revision = reader.uint()
+  const created = reader.uint()
+  const changed = reader.uint()
+  const lease = reader.uint()
   const bits = reader.u8()
   const base = (bits & 1) === 0 ? undefined : decodeDocumentBase(reader.blob())
   const updates = readList(reader, () => ({ revision: reader.uint(), update: reader.blob() }))

@@ -35,8 +35,14 @@ export function holdKey(name: string): string {
 /** The key of an update, by the key of the document's base and the revision at which it was merged. */
 export function updateKey(base: string, revision: number): string {
   const high = Math.floor(revision / 0x1_0000_0000)
-  const [a, b, c, d] = [high >>> 24, (high >>> 16) & 0xff, (high >>> 8) & 0xff, high & 0xff]
-  const [e, f, g, h] = [(revision >>> 24) & 0xff, (revision >>> 16) & 0xff, (revision >>> 8) & 0xff, revision & 0xff]
+  const a = high >>> 24
+  const b = (high >>> 16) & 0xff
+  const c = (high >>> 8) & 0xff
+  const d = high & 0xff
+  const e = (revision >>> 24) & 0xff
+  const f = (revision >>> 16) & 0xff
+  const g = (revision >>> 8) & 0xff
+  const h = revision & 0xff
   return base.slice(0, -baseMark.length) + updateMark + String.fromCharCode(a, b, c, d, e, f, g, h)
 }
 

@@ -98,7 +98,9 @@ export const statements = {
   begin(fields: Fields): Begin {
     const members = ids(fields, 'members')
     if (members.length === 0) throw malformed()
-    const [cluster, round, isNew] = [short(fields.bytes('cluster')), fields.count('round'), fields.isTrue('isNew')]
+    const cluster = short(fields.bytes('cluster'))
+    const round = fields.count('round')
+    const isNew = fields.isTrue('isNew')
     return { cluster, round, members, isNew }
   },
   enter: (fields: Fields): Entry => ({

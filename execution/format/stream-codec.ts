@@ -145,7 +145,9 @@ export function writeGroupArgs(writer: ByteWriter, { stream, group, held, number
 
 /** Reads what `move` and `bury` begin with. Throws `MalformedFrame`. */
 export function readGroupArgs(reader: ByteReader): GroupArgs & { readonly isBegin: boolean } {
-  const [stream, group, bits] = [reader.blob(), reader.blob(), reader.u8()]
+  const stream = reader.blob()
+  const group = reader.blob()
+  const bits = reader.u8()
   if (bits > (moveBits.held | moveBits.begin | moveBits.number)) throw malformed(`options ${bits}`)
   const held = (bits & moveBits.held) === 0 ? undefined : { ...readResource(reader), token: reader.uint() }
   return {

@@ -134,7 +134,9 @@ export function writeStreamHead(writer: ByteWriter, head: StreamHead, events: nu
 
 /** The head of the answer to `read`, and how many events follow. Throws `MalformedFrame`. */
 export function readStreamHead(reader: ByteReader): StreamHead & { readonly count: number } {
-  const [number, partitions, first] = [reader.uint(), reader.uint(), reader.uint()]
+  const number = reader.uint()
+  const partitions = reader.uint()
+  const first = reader.uint()
   return {
     number,
     partitions,
@@ -151,7 +153,8 @@ export function decodeStreamReading(payload: Uint8Array): StreamRead {
   const reader = new ByteReader(payload)
   const { count, ...head } = readStreamHead(reader)
   const events = readList(reader, count, () => {
-    const [sequence, atMs] = [reader.uint(), reader.uint()]
+    const sequence = reader.uint()
+    const atMs = reader.uint()
     return { sequence, atMs, ...readStreamRecord(reader) }
   })
   reader.finish()
@@ -257,7 +260,9 @@ function writeRow(writer: ByteWriter, { number, first, next, bytes, groups }: St
 }
 
 function readRow(reader: ByteReader): StreamRow {
-  const [number, first, next] = [reader.uint(), reader.uint(), reader.uint()]
+  const number = reader.uint()
+  const first = reader.uint()
+  const next = reader.uint()
   return { number, first, next, bytes: reader.uint(), groups: reader.uint() }
 }
 

@@ -41,7 +41,10 @@ export class EventPlaces {
   read(reader: ByteReader): void {
     this.at = reader.at
     const bits = readEventBits(reader)
-    this.keyAt = this.keyEnd = this.idAt = this.idEnd = -1
+    this.keyAt = -1
+    this.keyEnd = -1
+    this.idAt = -1
+    this.idEnd = -1
     if ((bits & eventBits.key) !== 0) {
       const length = reader.uint()
       this.keyAt = reader.pass(length)

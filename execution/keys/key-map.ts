@@ -55,7 +55,8 @@ export class KeyMap {
   set(entry: KeyEntry): void {
     const { key } = entry
     const at = hashOf(key) >>> (32 - partBits)
-    const part = (this.parts[at] ??= new Map<string, KeyEntry>())
+    this.parts[at] ??= new Map<string, KeyEntry>()
+    const part = this.parts[at]
     part.set(key, entry)
     this.size++
   }

@@ -49,7 +49,10 @@ export function checkRangeRequest(state: State, limits: MachineLimits, request: 
   if (keys > most) throw tooMany('rangeScanKeys', most, `the range holds ${keys} keys`)
   if (request.sort !== 'value') return
   let bytes = 0
-  visitRange(state, bounds, revision, false, (record) => (bytes += state.records.length(record)) <= limits.rangeBytes)
+  visitRange(state, bounds, revision, false, (record) => {
+    bytes += state.records.length(record)
+    return bytes <= limits.rangeBytes
+  })
   if (bytes > limits.rangeBytes) throw tooMany('rangeBytes', limits.rangeBytes, 'a range ordered by value is longer')
 }
 

@@ -21,6 +21,8 @@ export class Slab {
       this.bytes = new Uint8Array(this.count * this.pieceBytes)
       this.at = 0
     }
-    return this.bytes.subarray(this.at, (this.at += this.pieceBytes))
+    const start = this.at
+    this.at += this.pieceBytes
+    return this.bytes.subarray(start, this.at)
   }
 }

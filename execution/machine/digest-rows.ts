@@ -50,7 +50,8 @@ export class DigestRows {
   }
 
   private put(row: Uint8Array, from: Shelf, depth: number): void {
-    let [shelf, at] = [from, depth]
+    let shelf = from
+    let at = depth
     for (; shelf.halves !== undefined; at++) shelf = shelf.halves[bitOf(row, at)]
     if (shelf.length === this.shelfBytes) {
       const rows = this.lastOf(shelf)

@@ -161,7 +161,8 @@ export class Modules {
     let place = this.places.get(name)
     if (place !== undefined) return place
     const print = this.options.print && ((text: string): void => void this.printed.push([text, name]))
-    this.places.set(name, (place = { name, base: this.base, print }))
+    place = { name, base: this.base, print }
+    this.places.set(name, place)
     return place
   }
 }

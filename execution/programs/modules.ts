@@ -18,7 +18,9 @@ export function runModules(modules: Modules, method: number, args: Uint8Array, l
   }
   if (modules.isInCode(name)) throw inCode(name)
   if (method === moduleMethods.rollback) return okResult(encodeValue(told(versions.rollback(name, logTime))))
-  const [module, methods, inMs] = [fields.bytes('module'), fields.texts('methods'), fields.count('delayMs')]
+  const module = fields.bytes('module')
+  const methods = fields.texts('methods')
+  const inMs = fields.count('delayMs')
   const isFit = module.length <= moduleLimits.bytes && methods.length <= moduleLimits.methods
   // Without a delay, a call in the same entry would find the module unprepared.
   if (!isFit || !methods.every(isMethodName) || inMs < 1 || inMs > moduleLimits.delayMs) {

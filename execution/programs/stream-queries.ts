@@ -54,7 +54,8 @@ function read(streams: Streams, bytes: Uint8Array): Uint8Array {
 function status(streams: Streams, bytes: Uint8Array): Uint8Array {
   const args = decodeStreamStatus(bytes)
   const stream = streams.find(checkStreamName(args.stream))
-  const [only, after] = [latin1(args.group), latin1(args.after)]
+  const only = latin1(args.group)
+  const after = latin1(args.after)
   const groups = [...(stream?.groups ?? [])].filter(([name]) => (only === '' ? name > after : name === only))
   groups.sort(([a], [b]) => (a < b ? -1 : 1))
   const found = groups.slice(0, groupsPerPage).map(([name, places]) => ({ name: fromLatin1(name), places }))
@@ -66,7 +67,8 @@ function status(streams: Streams, bytes: Uint8Array): Uint8Array {
 
 function list(streams: Streams, bytes: Uint8Array): Uint8Array {
   const args = decodeStreamList(bytes)
-  const [prefix, after] = [latin1(args.prefix), latin1(args.after)]
+  const prefix = latin1(args.prefix)
+  const after = latin1(args.after)
   const all = streams.all().filter(({ name }) => name > after && name.startsWith(prefix))
   const page = all.slice(0, Math.min(args.limit || streamsPerPage, streamsPerPage))
   const writer = new ByteWriter(256)

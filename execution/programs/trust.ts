@@ -60,8 +60,11 @@ function run(trust: Trust, auth: Auth, method: number, fields: Fields, times: Ti
       return { number }
     }
     case trustMethods.admit: {
-      const [number, endMs] = [fields.count('number'), fields.count('endMs')]
-      const [hash, taker, device] = [fields.bytes('hash'), fields.bytes('taker'), fields.bytes('device')]
+      const number = fields.count('number')
+      const endMs = fields.count('endMs')
+      const hash = fields.bytes('hash')
+      const taker = fields.bytes('taker')
+      const device = fields.bytes('device')
       const { kind, name, learner, serial } = trust.admit({ number, hash, taker, endMs, device }, times)
       return { kind, name, learner, serial }
     }
@@ -91,8 +94,11 @@ function run(trust: Trust, auth: Auth, method: number, fields: Fields, times: Ti
 }
 
 function found(trust: Trust, auth: Auth, fields: Fields, times: Times): Value {
-  const [epoch, signingKey] = [fields.count('epoch'), fields.bytes('signingKey')]
-  const [certificate, key, required] = [fields.bytes('certificate'), fields.bytes('key'), fields.isTrue('required')]
+  const epoch = fields.count('epoch')
+  const signingKey = fields.bytes('signingKey')
+  const certificate = fields.bytes('certificate')
+  const key = fields.bytes('key')
+  const required = fields.isTrue('required')
   const isNext = epoch === (trust.authority?.epoch ?? 0) + 1
   if (isNext && signingKey.length > 0 && !auth.enabled) {
     if (!auth.users.has(root)) auth.addUser(root, emptyBytes)

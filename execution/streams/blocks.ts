@@ -158,7 +158,8 @@ function parse(bytes: Uint8Array): { stream: number; head: Head; runs: Runs; has
   return stored('a block of a stream', () => {
     const reader = new ByteReader(bytes)
     if (reader.u8() !== format) throw new NitroError('MalformedFrame', 'an unknown format')
-    const [id, stream] = [reader.uint(), reader.uint()]
+    const id = reader.uint()
+    const stream = reader.uint()
     const head = { id, first: reader.uint(), lastAtMs: reader.uint(), lastLogMs: reader.uint() }
     const hash = hash128(bytes.subarray(0, reader.at))
     const runs = { first: head.first, bytes: bytes.subarray(reader.at) }

@@ -51,14 +51,16 @@ export class OpenEnd implements Runs {
   clear(first: number): void {
     this.first = first
     this.memory = emptyBytes
-    this.length = this.storedBytes = 0
+    this.length = 0
+    this.storedBytes = 0
     this.hash.fill(0)
   }
 
   /** Takes over what is on disk. */
   loaded(bytes: Uint8Array, pieces: number): void {
     this.memory = bytes
-    this.length = this.storedBytes = bytes.length
+    this.length = bytes.length
+    this.storedBytes = bytes.length
     this.storedPieces = pieces
   }
 

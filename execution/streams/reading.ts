@@ -50,7 +50,8 @@ export class Reading {
   private firstBlock(): number {
     const { blocks, end } = this.stream
     const { byTime, from } = this.args
-    let [low, high] = [0, blocks.length]
+    let low = 0
+    let high = blocks.length
     while (low < high) {
       const middle = (low + high) >>> 1
       const isBefore = byTime

@@ -136,7 +136,8 @@ export class Streams {
     this.retain(stream, times.logTime)
     const reader = new ByteReader(bytes)
     // The events from `from` on that wait to become a run.
-    let [from, waiting] = [0, 0]
+    let from = 0
+    let waiting = 0
     for (let left = count; left > 0; left--) {
       event.read(reader)
       const sequence = stream.next + waiting
@@ -210,7 +211,8 @@ export class Streams {
   /** The sequence that the id of the event at hand has already. If it has none, it gets `sequence`, and the answer is 0. */
   private knownAs(stream: Stream, bytes: Uint8Array, sequence: number): number {
     const { event } = this
-    const ids = (stream.ids ??= new RecentIds(this.sizes.ids))
+    stream.ids ??= new RecentIds(this.sizes.ids)
+    const ids = stream.ids
     const id = idAt(bytes, event.idAt, event.idEnd)
     const known = ids.sequenceOf(id)
     // The ids of dropped events do not count: a start would not find them.

@@ -160,7 +160,9 @@ function read(key: string, fields: Fields): TrustRecord {
     case 'i':
       return { kind: 'invite', invite: readInvite(fields) }
     case 'h': {
-      const [serial, endMs, revoked] = [fields.count('serial'), fields.count('endMs'), fields.count('revoked')]
+      const serial = fields.count('serial')
+      const endMs = fields.count('endMs')
+      const revoked = fields.count('revoked')
       return { kind: 'holder', holder: { name: text(fromLatin1(name)), serial, endMs, revoked } }
     }
     case 'd': {

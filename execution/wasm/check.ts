@@ -79,7 +79,8 @@ export class Checker {
     }
     this.locals = [...takes]
     for (let groups = reader.count('groups of locals', locals); groups > 0; groups--) {
-      const [count, type] = [reader.u32(), valueType(reader)]
+      const count = reader.u32()
+      const type = valueType(reader)
       if (this.locals.length + count > locals) reader.refuse(`more than ${locals} locals; build with optimization`)
       for (let left = count; left > 0; left--) this.locals.push(type)
     }
@@ -198,7 +199,8 @@ export class Checker {
   }
 
   private enter(block: Block): void {
-    this.blocks.push((this.block = block))
+    this.block = block
+    this.blocks.push(this.block)
     for (const type of block.takes) this.push(type)
   }
 
@@ -259,7 +261,10 @@ export class Checker {
 
   private variable(code: number): void {
     const { reader } = this
-    if (code === op.drop) return void this.pop(anyType)
+    if (code === op.drop) {
+      this.pop(anyType)
+      return
+    }
     if (code === op.select || code === op.typedSelect) return this.select(code)
     if (code < op.localGet) reader.refuse(refusalOf(code))
     if (code <= op.localTee) {

@@ -94,13 +94,17 @@ export class Call {
   /** Undefined if there is none of this name, or it is null. */
   argument(name: string): Value | undefined {
     if (this.args === undefined && !isQuickToDecode(this.encoded)) throw tooManyValues
-    const args = (this.args ??= decodeValue(this.encoded))
+    this.args ??= decodeValue(this.encoded)
+    const args = this.args
     return isMap(args) && Object.hasOwn(args, name) ? (args[name] ?? undefined) : undefined
   }
 
   give(value: Value): void {
     if (this.field === undefined) this.fields = undefined
-    else (this.fields ??= new Map()).set(this.field, value)
+    else {
+      this.fields ??= new Map()
+      this.fields.set(this.field, value)
+    }
     this.value = value
     this.field = undefined
   }

@@ -137,7 +137,8 @@ export class Instance {
     if (from >= to) return
     const { image, imageAt, memory } = this
     memory.fill(0, from, to)
-    const [first, last] = [Math.max(from, imageAt), Math.min(to, imageAt + image.length)]
+    const first = Math.max(from, imageAt)
+    const last = Math.min(to, imageAt + image.length)
     if (first < last) memory.set(image.subarray(first - imageAt, last - imageAt), first)
     this.spent += (to - from) >> bulkShift
   }

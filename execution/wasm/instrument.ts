@@ -48,7 +48,8 @@ export class Instrumenter {
 
   /** Throws a `Flaw`. */
   constructor(module: Sections, added: Additions, reader: Reader, type: Signature, out: Code) {
-    const checker = (this.checker = new Checker(module, reader, type))
+    const checker = new Checker(module, reader, type)
+    this.checker = checker
     this.reader = reader
     this.out = out
     this.added = added
@@ -185,7 +186,9 @@ export class Instrumenter {
   /** An address that wraps around with its offset marks a place in vain, since the store traps. */
   private beforeStore(type: number): void {
     const { added, checker, first, out } = this
-    const [address, low, span] = [first + scratch.address, first + scratch.low, first + scratch.span]
+    const address = first + scratch.address
+    const low = first + scratch.low
+    const span = first + scratch.span
     if (type === f32 || type === f64) this.canonical(type)
     out.set(this.valueOf(type)).tee(address).get(address)
     if (checker.offset !== 0) out.int(checker.offset).op(op.add).tee(address)
@@ -199,7 +202,9 @@ export class Instrumenter {
   /** A copy or a fill that does not fit writes nothing. */
   private beforeBulk(code: number): void {
     const { added, first, fuel, out } = this
-    const [address, source, length] = [first + scratch.address, first + scratch.source, first + scratch.length]
+    const address = first + scratch.address
+    const source = first + scratch.source
+    const length = first + scratch.length
     out.set(length)
     if (code === op.memoryCopy) this.chargeIfFar(0)
     out.set(source).tee(address)

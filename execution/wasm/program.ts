@@ -24,7 +24,8 @@ export class ModuleProgram implements Runnable {
   /** Throws `HostFailed`. */
   constructor(wasm: Wasm, compiled: object, module: Sections, methods: readonly string[]) {
     const instance = new Instance(wasm, compiled, { nitro: this.host.functions }, module)
-    this.instance = this.host.instance = instance
+    this.instance = instance
+    this.host.instance = instance
     this.methods = new Map(methods.map((name) => [name, instance.exported(name)]))
   }
 
@@ -38,7 +39,8 @@ export class ModuleProgram implements Runnable {
       host.print = place.print
     }
     const folder = new Folder(this.home, times, isQuery)
-    const call = (host.current = new Call(folder, args))
+    const call = new Call(folder, args)
+    host.current = call
     let result: Uint8Array
     this.failure = undefined
     try {

@@ -167,7 +167,9 @@ export class Sections {
   }
 
   private import(reader: Reader): Sections['imports'][number] {
-    const [byte, module, name] = [reader.at, reader.name(), reader.name()]
+    const byte = reader.at
+    const module = reader.name()
+    const name = reader.name()
     if (reader.u8() !== exportKinds.function) {
       const advice = name === '__linear_memory' ? 'this is an object file, so link it' : 'build without --import-memory'
       reader.refuse(`${shown(`${module}.${name}`)} is imported and no function; ${advice}`)
@@ -199,7 +201,10 @@ export class Sections {
     const counts = [functions.length, table === undefined ? 0 : 1, memory === undefined ? 0 : 1, globals.length]
     const names = new Set<string>()
     this.exports = reader.vector('exports', this.limits.exports, () => {
-      const [byte, name, kind, index] = [reader.at, reader.name(), reader.u8(), reader.u32()]
+      const byte = reader.at
+      const name = reader.name()
+      const kind = reader.u8()
+      const index = reader.u32()
       if (index >= (counts[kind] ?? 0)) reader.malformed(`${shown(name)} is exported and not there`)
       if (names.has(name)) reader.malformed(`${shown(name)} is exported twice`)
       if (name.startsWith('~')) reader.refuse(`the export ${shown(name)} begins with ~; give it another name`)
@@ -258,7 +263,8 @@ function sizeAt(reader: Reader): Size {
 
 function global(reader: Reader): Global {
   const from = reader.at
-  const [type, mutability] = [valueType(reader), reader.u8()]
+  const type = valueType(reader)
+  const mutability = reader.u8()
   if (mutability > 1) reader.malformed('a global is neither constant nor mutable')
   constant(reader, type)
   return { type, isMutable: mutability === 1, bytes: reader.bytes.subarray(from, reader.at) }
@@ -296,10 +302,12 @@ export function shown(name: string): string {
 export function functionName({ bytes, exports }: Sections, index: number): string | undefined {
   try {
     for (const reader = new Reader(bytes, headerBytes); !reader.isDone;) {
-      const [id, content] = [reader.u8(), reader.sized()]
+      const id = reader.u8()
+      const content = reader.sized()
       if (id !== sectionIds.custom || content.name() !== 'name') continue
       while (!content.isDone) {
-        const [kind, names] = [content.u8(), content.sized()]
+        const kind = content.u8()
+        const names = content.sized()
         for (let left = kind === 1 ? names.u32() : 0; left > 0; left--) {
           if (names.u32() === index) return names.name()
           names.sized()

@@ -88,7 +88,8 @@ export class Gossip {
   constructor(options: GossipOptions) {
     this.options = options
     const { id, address, label, metrics, keptBytes: capacityBytes = meshLimits.keptBytes } = options
-    const neighbours = (this.neighbours = new Neighbours(metrics, () => this.flushLater()))
+    const neighbours = new Neighbours(metrics, () => this.flushLater())
+    this.neighbours = neighbours
     this.protocols = new Map(
       options.protocols.map((one) => [keyOf(one), new RunningProtocol(one, { ...options, neighbours })]),
     )
@@ -101,12 +102,14 @@ export class Gossip {
       protocols: [...this.protocols.keys()],
       links: [],
     }
-    const members = (this.members = new Members(own, neighbours, {
+    const members = new Members(own, neighbours, {
       joined: (card) => this.joined(card),
       gone: (card, isDead) => this.gone(card, isDead),
       accused: () => this.probes.slowDown(),
-    }))
-    const routes = (this.routes = new Routes(members))
+    })
+    this.members = members
+    const routes = new Routes(members)
+    this.routes = routes
     const hangUp = (one: string): void => this.unlink(one)
     const failed = (one: string): void => {
       metrics.add('nitrostate_mesh_probes_failed_total')

@@ -45,13 +45,19 @@ export class Neighbours {
   flood(message: Message, knows: (id: string) => boolean): void {
     let bytes: Uint8Array | undefined
     for (const neighbour of this.all.values()) {
-      if (!knows(neighbour.id)) this.add(neighbour, (bytes ??= encode(meshMessage, message)))
+      if (!knows(neighbour.id)) {
+        bytes ??= encode(meshMessage, message)
+        this.add(neighbour, bytes)
+      }
     }
   }
 
   private add(neighbour: Neighbour, message: Uint8Array): void {
     let out = this.unsent.get(neighbour)
-    if (out === undefined) this.unsent.set(neighbour, (out = new ByteWriter(message.length + 4)))
+    if (out === undefined) {
+      out = new ByteWriter(message.length + 4)
+      this.unsent.set(neighbour, out)
+    }
     out.raw(message)
     if (out.length >= fullBytes) this.seal(neighbour, out)
     else if (!this.isFlushing) this.wake()

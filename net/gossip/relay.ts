@@ -204,7 +204,8 @@ export class Relay {
     const bytes = seats * (overheadBytes + room.length)
     guest.bytes += bytes
     this.seatsBytes += bytes
-    this.parts.metrics.set('nitrostate_mesh_seats', (this.seats += seats))
+    this.seats += seats
+    this.parts.metrics.set('nitrostate_mesh_seats', this.seats)
   }
 
   private vacate(guest: Guest, room: string): void {

@@ -152,8 +152,10 @@ export class Rumors {
         origin.latestMs = Math.max(origin.latestMs, rumor.bornMs)
         this.news.push(rumor)
         this.parts.neighbours.wake()
-      } else if (floor > origin.next && !origin.wanted.has(origin.next)) origin.next = origin.floor = floor
-      else return
+      } else if (floor > origin.next && !origin.wanted.has(origin.next)) {
+        origin.next = floor
+        origin.floor = floor
+      } else return
     }
   }
 

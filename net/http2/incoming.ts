@@ -80,7 +80,8 @@ export class Incoming {
   /** The stream is over. */
   close(): void {
     const { held } = this
-    this.hasEnded = this.isSilent = true
+    this.hasEnded = true
+    this.isSilent = true
     this.held = undefined
     if (held !== undefined) this.home.giveBack(held.length)
   }
@@ -103,7 +104,10 @@ export class Incoming {
     this.hasEnded = isEnd
     if (at < end) {
       if (this.listener !== undefined && !this.isPaused) this.hear(bytes.subarray(at, end))
-      else (this.held ??= new ByteWriter(end - at)).raw(bytes.subarray(at, end))
+      else {
+        this.held ??= new ByteWriter(end - at)
+        this.held.raw(bytes.subarray(at, end))
+      }
     }
     if (isEnd) this.home.end(this)
     return true

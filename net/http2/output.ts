@@ -111,7 +111,8 @@ export class Output {
     if (piece !== undefined) this.used.push(piece)
     const next = this.pieces.take(piece === undefined)
     this.piece = next
-    this.start = this.at = 0
+    this.start = 0
+    this.at = 0
     return next
   }
 

@@ -33,7 +33,10 @@ export class SeenBlocks {
   keep(bytes: Uint8Array, at: number, end: number, list: HeaderList): void {
     if (end - at > this.blockBytesMax) return
     const one = { bytes: new Uint8Array(bytes.subarray(at, end)), list }
-    if (this.blocks.length < this.blocksMax) return void this.blocks.push(one)
+    if (this.blocks.length < this.blocksMax) {
+      this.blocks.push(one)
+      return
+    }
     this.blocks[this.oldest] = one
     this.oldest = (this.oldest + 1) % this.blocksMax
   }

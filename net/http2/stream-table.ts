@@ -51,7 +51,8 @@ export class StreamTable<T extends Numbered> {
       ids[kept] = one.id
       places[kept++] = one
     }
-    ids.length = places.length = kept
+    ids.length = kept
+    places.length = kept
   }
 
   /** The index of a number; -1 if it is not there. */

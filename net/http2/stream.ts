@@ -233,7 +233,9 @@ export class Http2Stream implements Sending {
     const { home } = this
     this.isGone = true
     this.count(-this.unsentBytes)
-    this.unsent = this.head = this.tail = undefined
+    this.unsent = undefined
+    this.head = undefined
+    this.tail = undefined
     this.request.close()
     home.leave(this, isReset)
   }

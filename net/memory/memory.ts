@@ -224,7 +224,8 @@ export class MemoryNetwork {
           else connect()
           return
         }
-        const [dialer, listener] = [encryption as Encryption, port.encryption as Encryption]
+        const dialer = encryption as Encryption
+        const listener = port.encryption as Encryption
         void prepare([dialer, listener]).then(() => {
           if (settled || this.ports.get(formatAddress(target.host, target.port)) !== port) return
           const ends = shakeHands(dialer, listener, this.options.random)

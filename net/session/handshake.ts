@@ -161,7 +161,8 @@ const owners = { peer: 'a node', client: 'a node', service: 'an app', device: 'a
 
 /** Apps link with apps only, and meshes with meshes: calls mean nothing to a node, nor commands to an app. */
 function misfit(acceptor: Hello, dialer: Hello, address: string): NitroError | undefined {
-  const [owner, wanted] = [owners[acceptor.role], owners[dialer.role]]
+  const owner = owners[acceptor.role]
+  const wanted = owners[dialer.role]
   if (owner === wanted) return undefined
   const what = owner === owners.peer ? `${owner} of a cluster` : owner
   return new NitroError('InvalidArgument', `${address} belongs to ${what}, not to ${wanted}`)

@@ -87,7 +87,9 @@ export class Outbox {
   written(): void {
     const { arena, first } = this
     if (this.bytes > 0 || this.block !== arena.block || this.end !== arena.at) return
-    this.start = this.end = arena.at = first
+    this.start = first
+    this.end = first
+    arena.at = first
   }
 
   /** Writes what comes before a frame of `length` bytes. */
@@ -120,7 +122,9 @@ export class Outbox {
     if (this.block === arena.block && this.end === arena.at) return
     this.closeSegment()
     this.block = arena.block
-    this.first = this.start = this.end = arena.at
+    this.first = arena.at
+    this.start = arena.at
+    this.end = arena.at
   }
 
   protected commit(bytes: number): void {

@@ -19,7 +19,8 @@ export class Pace {
 
   constructor(scheduler: Scheduler, linesMax: number = linesPerTurn) {
     this.scheduler = scheduler
-    this.linesMax = this.left = linesMax
+    this.linesMax = linesMax
+    this.left = linesMax
   }
 
   /** Returns how many of these bytes may be passed on in this turn. */

@@ -79,7 +79,8 @@ export class PlainFrames {
         if (at > from) this.pass(chunk.subarray(from, at))
         // Not the Buffer itself: its `slice` does not copy, and a receiver of a Uint8Array relies on a copy.
         this.options.deliver(new Uint8Array(chunk.buffer, chunk.byteOffset + end, payload))
-        at = from = end + payload
+        from = end + payload
+        at = from
       } else this.give(chunk, at, end)
     }
     const upTo = this.given ? length : at

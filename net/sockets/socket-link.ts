@@ -118,11 +118,17 @@ export abstract class SocketLink implements Link {
   }
 
   hold(): void {
-    if (!this.flushing) this.held = this.flushing = true
+    if (!this.flushing) {
+      this.held = true
+      this.flushing = true
+    }
   }
 
   flush(): void {
-    if (this.held) this.held = this.flushing = false
+    if (this.held) {
+      this.held = false
+      this.flushing = false
+    }
     if (this.outbox.bytes === 0) return
     const chunks = this.outbox.take()
     if (!this.isOpen()) return

@@ -5,7 +5,8 @@ import { wsTransport, type WsTransportOptions } from './ws.ts'
 
 /** Makes the transport. It holds no resources until it listens or dials. */
 export function socketTransport(options: WsTransportOptions): Transport {
-  const [web, bare] = [wsTransport(options), tcpTransport(options)]
+  const web = wsTransport(options)
+  const bare = tcpTransport(options)
   const of = (address: string): Transport => (address.startsWith(tcpPrefix) ? bare : web)
   return {
     listen: (address, accept) => of(address).listen(address, accept),

@@ -151,7 +151,10 @@ export class TlsListener {
   private contextOf(shown: ListenerCredentials | undefined): SecureContext | undefined {
     if (shown === undefined) return undefined
     let context = this.contexts.get(shown)
-    if (context === undefined) this.contexts.set(shown, (context = createSecureContext(contextOptions(shown))))
+    if (context === undefined) {
+      context = createSecureContext(contextOptions(shown))
+      this.contexts.set(shown, context)
+    }
     return context
   }
 }
@@ -204,7 +207,10 @@ export class TlsDialer {
   /** The dialer for an encryption. All who share the encryption share its sessions, too. */
   static of(encryption: Encryption): TlsDialer {
     let dialer = dialers.get(encryption)
-    if (dialer === undefined) dialers.set(encryption, (dialer = new TlsDialer(encryption)))
+    if (dialer === undefined) {
+      dialer = new TlsDialer(encryption)
+      dialers.set(encryption, dialer)
+    }
     return dialer
   }
 

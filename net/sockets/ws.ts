@@ -260,7 +260,8 @@ export function upgrades(server: Server, settings: LinkSettings, takers: Upgrade
     const socket = duplex instanceof PacedSocket ? duplex.release() : (duplex as Socket)
     if (!offersWebSocket(request)) {
       server.emit('connection', asPlain(request, socket, head))
-      return void socket.resume()
+      socket.resume()
+      return
     }
     // Until `ws` takes the socket over, a reset must not become an uncaught error.
     const ignore = (): void => {}

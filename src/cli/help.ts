@@ -36,7 +36,10 @@ for output without colours.
 /** Gives the help of a command this layout, and its standard entries the words of this program. `wantsAll` counts for the root. */
 export function layOutHelp(command: Command, wantsAll: boolean): void {
   command.helpOption('-h, --help', 'print this help')
-  if (command.parent === null) return void command.configureHelp(wantsAll ? wholePage : { formatHelp: firstPage })
+  if (command.parent === null) {
+    command.configureHelp(wantsAll ? wholePage : { formatHelp: firstPage })
+    return
+  }
   if (command.commands.length > 0) command.helpCommand('help [command]', 'print help for a command')
   command.configureHelp({
     subcommandTerm: (one) => one.name(),

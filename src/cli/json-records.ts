@@ -109,8 +109,11 @@ class Cutter {
   private take(end: string): JsonText {
     const taken = { text: this.parts.join('') + end, line: this.begun }
     this.parts = []
-    this.begun = this.depth = this.last = 0
-    this.inText = this.escaped = false
+    this.begun = 0
+    this.depth = 0
+    this.last = 0
+    this.inText = false
+    this.escaped = false
     return taken
   }
 }

@@ -53,7 +53,8 @@ export function verifyBeacon(chain: BeaconChain, beacon: Beacon): boolean {
 
 /** Whether a signature in G2 is that of a message under a key in G1. */
 function isLongSignature(signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean {
-  const [signed, signer] = [readPoint(bls.G2.Point, signature), readPoint(bls.G1.Point, key)]
+  const signed = readPoint(bls.G2.Point, signature)
+  const signer = readPoint(bls.G1.Point, key)
   if (signed === undefined || signer === undefined || signer.is0()) return false
   return bls.longSignatures.verify(signed, bls.longSignatures.hash(message, chainedSuite), signer)
 }

@@ -62,7 +62,8 @@ export function readCoordinates(bytes: Uint8Array): G1 | undefined {
  * bits.
  */
 export function writeSignature(point: G1): Uint8Array {
-  const [compressed, greaterY] = [0x80, 0x20]
+  const compressed = 0x80
+  const greaterY = 0x20
   const { x, y } = point.toAffine()
   const bytes = Fp.toBytes(x)
   bytes[0] = present(bytes[0], 'a byte') | compressed | (y > Fp.neg(y) ? greaterY : 0)
@@ -113,7 +114,8 @@ export function verifierOf(key: G2): Verifier {
   const lines = linesOf(key)
   return (signature, hashed) => {
     if (signature.is0() || hashed.is0()) return signature.is0() && hashed.is0()
-    const [s, h] = [signature.toAffine(), hashed.toAffine()]
+    const s = signature.toAffine()
+    const h = hashed.toAffine()
     const product = bls.millerLoopBatch([
       [generatorLines, s.x, s.y],
       [lines, h.x, h.y],

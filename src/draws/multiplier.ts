@@ -33,7 +33,8 @@ function chosen(table: readonly G1[], digit: number): G1 {
 /** The points must be in the group. */
 export function multiplierBy(secret: bigint): (point: G1) => G1 {
   const rest = Fr.create(secret - offset - offset * lambda)
-  const [low, high] = [digitsOf(rest % lambda), digitsOf(rest / lambda)]
+  const low = digitsOf(rest % lambda)
+  const high = digitsOf(rest / lambda)
   return (point) => {
     const table = [point]
     while (table.length < tableLength) table.push(point.add(table.at(-1) as G1))

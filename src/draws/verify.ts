@@ -35,7 +35,8 @@ export function verifyDraw(key: string, name: string | Uint8Array, draw: ShownDr
 
 /** Whether a signature in G1 is that of a message under a key in G2. */
 export function isShortSignature(signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean {
-  const [signed, signer] = [readPoint(bls.G1.Point, signature), readPoint(bls.G2.Point, key)]
+  const signed = readPoint(bls.G1.Point, signature)
+  const signer = readPoint(bls.G2.Point, key)
   if (signed === undefined || signer === undefined || signer.is0()) return false
   return bls.shortSignatures.verify(signed, bls.shortSignatures.hash(message, drawSuite), signer)
 }

@@ -35,7 +35,10 @@ export const nodeCertificates: Certificates = {
   },
   isIssuedBy(certificate, authority) {
     let issuer = authorities.get(authority)
-    if (issuer === undefined) authorities.set(authority, (issuer = parse(authority)))
+    if (issuer === undefined) {
+      issuer = parse(authority)
+      authorities.set(authority, issuer)
+    }
     const one = parse(certificate)
     return one.checkIssued(issuer) && one.verify(issuer.publicKey)
   },

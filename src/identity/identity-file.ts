@@ -44,7 +44,9 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
       throw new NitroError('UnsupportedFormat', `the identity file ${path} is of a later release`)
     }
     const bytes = (name: string): Uint8Array => Uint8Array.from(Buffer.from(fields.text(name), 'base64'))
-    const [key, certificate, authority] = [bytes('key'), bytes('certificate'), bytes('authority')]
+    const key = bytes('key')
+    const certificate = bytes('certificate')
+    const authority = bytes('authority')
     // Otherwise a damaged file would look like a cluster that is away.
     createPrivateKey({ key: Buffer.from(key), format: 'der', type: 'pkcs8' })
     for (const one of [certificate, authority]) new X509Certificate(one)

@@ -55,7 +55,8 @@ export async function openMeshAt(place: MeshPlace, settings: MeshSettings): Prom
   const accept = (link: Link): void => (mesh === undefined ? link.close() : void mesh.links.accept(link))
   try {
     if (settings.listen !== undefined) listener = await place.transport.listen(settings.listen, accept)
-    return (mesh = new OpenMesh(place, settings, listener))
+    mesh = new OpenMesh(place, settings, listener)
+    return mesh
   } catch (error) {
     place.close?.()
     await listener?.close()
@@ -84,7 +85,7 @@ class OpenMesh implements Mesh {
     this.listener = listener
     const shown = new Map<string, Value>()
     const onlookers = new Set<(change: PresenceChange) => void>()
-    const gossip = (this.gossip = new Gossip({
+    const gossip = new Gossip({
       ...settings,
       id: this.id,
       address: settings.advertise ?? dialable(this.address),
@@ -98,7 +99,8 @@ class OpenMesh implements Mesh {
         else shown.set(member, value)
         this.tell(onlookers, { id: member, value })
       },
-    }))
+    })
+    this.gossip = gossip
     this.presence = {
       id: this.id,
       set: (value) => gossip.show(value),

@@ -71,7 +71,9 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
     throw new NitroError('InvalidArgument', message)
   }
   let hadDrawKey = false
-  const trust = await trustIn(files, file, crypto, (key, value) => void (hadDrawKey ||= holdsDrawKey(key, value)))
+  const trust = await trustIn(files, file, crypto, (key, value) => {
+    hadDrawKey ||= holdsDrawKey(key, value)
+  })
   // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
   const secret = options.keys === undefined ? undefined : await secretOf(trust, options.keys, files)
   await files.makeDirectory(dataDir)

@@ -123,7 +123,9 @@ export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise
 
 async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<void> {
   let heads = await Promise.all(feeds.map(async (feed) => ({ feed, lines: await feed.next() })))
-  while ((heads = heads.filter(({ lines }) => lines.length > 0)).length > 0) {
+  for (;;) {
+    heads = heads.filter(({ lines }) => lines.length > 0)
+    if (heads.length === 0) return
     // No runner has a line yet to come that is older than the last which it has given.
     const safeAt = Math.min(...heads.map(({ lines }) => lines.at(-1)?.at ?? 0))
     await take(
@@ -223,7 +225,8 @@ class Feed {
   private caughtUp(): void {
     const { since = 0 } = this.question
     if (!this.wasCaughtUp) this.goOnAt(this.hasLines ? since + 1 : Math.max(since, Math.floor(this.beganAt)))
-    this.isCaughtUp = this.wasCaughtUp = true
+    this.isCaughtUp = true
+    this.wasCaughtUp = true
   }
 
   private goOnAt(since: number): void {

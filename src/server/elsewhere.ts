@@ -22,7 +22,8 @@ export function warnIfElsewhere(options: ServerOptions, bound: string, logger: L
 
 /** Names are not looked up: one is believed unless only one of the two hosts is this machine's own. */
 function mayLeadTo(known: string, address: string): boolean {
-  const [from, to] = [parseAddress(known), parseAddress(address)]
+  const from = parseAddress(known)
+  const to = parseAddress(address)
   if (from.port !== to.port) return false
   if (from.host === to.host || isWildcard(to.host)) return true
   return [from, to].some(({ host }) => !/^[\d.]+$|:/.test(host)) && isLoopback(from.host) === isLoopback(to.host)

@@ -35,7 +35,9 @@ export function processHost(colors: boolean): ServerHost {
   return {
     environment: process.env,
     writeError: (text) => error.write(Buffer.from(text)),
-    onDropped: (tell) => void (tellDropped = tell),
+    onDropped: (tell) => {
+      tellDropped = tell
+    },
     errorIsTerminal: process.stderr.isTTY,
     colors,
     stops: processStops,

@@ -81,7 +81,8 @@ export class LateReader {
       // If the reader has gone, the lines are discarded: that must not end the process.
       this.current = new Uint8Array(0)
       this.lines = []
-      this.keptBytes = this.lost = 0
+      this.keptBytes = 0
+      this.lost = 0
     }
     const { lost } = this
     this.lost = 0

@@ -26,7 +26,11 @@ export function isNpmShell(
 
 /** Calls `then` once `isGone` holds. Returns a function that stops looking. */
 export function whenGone(scheduler: Scheduler, isGone: () => boolean, then: () => void): () => void {
-  const look = (): Timer => scheduler.after(lookMs, () => (isGone() ? then() : void (timer = look())))
+  const look = (): Timer =>
+    scheduler.after(lookMs, () => {
+      if (isGone()) then()
+      else timer = look()
+    })
   let timer = look()
   return () => timer.cancel()
 }

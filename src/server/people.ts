@@ -31,7 +31,8 @@ const options = { timeoutMs: answerMs }
 const routes: Readonly<Record<string, Route>> = {
   async '/v1/login'(auth, fields, address) {
     if (fields.has('device')) {
-      const [device, challenge] = [fields.text('device'), fields.text('challenge')]
+      const device = fields.text('device')
+      const challenge = fields.text('challenge')
       return auth.devices.login(device, challenge, bytesOf(fields, 'signature'), options)
     }
     const user = fields.text('user')
@@ -138,7 +139,8 @@ function bodyOf(request: IncomingMessage, scheduler: Scheduler): Promise<Fields>
 function pointOf(key: Fields): Uint8Array {
   if (key.text('kty') !== 'EC' || key.text('crv') !== 'P-256') throw invalid('key must be a JSON Web Key on P-256')
   if (key.has('d')) throw invalid('key has its private half in it: hand in the public half, and make another key')
-  const [x, y] = [bytesOf(key, 'x'), bytesOf(key, 'y')]
+  const x = bytesOf(key, 'x')
+  const y = bytesOf(key, 'y')
   if (x.length === coordinateBytes && y.length === coordinateBytes) return Buffer.concat([x, y])
   throw invalid(`x and y must have ${coordinateBytes} bytes`)
 }

@@ -18,7 +18,8 @@ export function addressesOf(listen: number | string): Candidates {
   if (first === '') throw wrong(listen)
   // As in other languages, ":8080" is every address of the machine.
   const start = `${scheme}${host === '' ? '0.0.0.0' : host}:`
-  const [from, to] = [portOf(first, listen), portOf(last, listen)]
+  const from = portOf(first, listen)
+  const to = portOf(last, listen)
   if (from > to) throw wrong(listen)
   return Array.from({ length: to - from + 1 }, (_, at) => `${start}${from + at}`)
 }

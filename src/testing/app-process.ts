@@ -151,7 +151,8 @@ export class AppProcess {
     if (!this.running) return
     this.process.kill()
     this.machine.left(this.name)
-    this.starting = this.opened = undefined
+    this.starting = undefined
+    this.opened = undefined
     this.breakOff(new NitroError('Closed', `${this.name} ended before its app had started`))
     this.ended?.resolve()
     this.ended = undefined

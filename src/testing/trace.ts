@@ -105,7 +105,10 @@ export class Trace {
   /** The number of a name, in the order of first use. So the hash covers numbers, not texts, but it still depends on the order of names. */
   private nameOf(name: string): number {
     let number = this.names.get(name)
-    if (number === undefined) this.names.set(name, (number = this.names.size))
+    if (number === undefined) {
+      number = this.names.size
+      this.names.set(name, number)
+    }
     return number
   }
 }

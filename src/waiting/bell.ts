@@ -26,7 +26,9 @@ export class Bell {
   /** Resolves at a ring, after `ms` milliseconds, or when the signal aborts. */
   async sleep(ms = Infinity, signal?: AbortSignal): Promise<void> {
     if (!this.hasRung && signal?.aborted !== true) {
-      const woken = new Promise<void>((resolve) => void (this.wake = resolve))
+      const woken = new Promise<void>((resolve) => {
+        this.wake = resolve
+      })
       const timer = ms === Infinity ? undefined : this.scheduler.after(Math.max(0, ms), this.ring)
       const detach = onAbort(signal, this.ring)
       await woken

@@ -109,7 +109,10 @@ async function callEndpoint(
   const endpoint = endpointName(service, typed)
   const contract = await contractOf(guest, service, endpoint)
   if (wantsHelp(flags, contract?.input ?? {})) {
-    if (contract === undefined) return void (await describe(guest, service))
+    if (contract === undefined) {
+      await describe(guest, service)
+      return
+    }
     return context.stdout.write(endpointHelp(`${context.invocation} call ${service} ${endpoint}`, contract))
   }
   const own = command.optsWithGlobals<{ readonly json?: string; readonly timeout?: number }>()

@@ -81,7 +81,8 @@ function printLogs(context: CliContext, command: Command, question: LogsQuestion
     const isKnown = (await client.store.get(wantedKey(question), { consistency: 'committed' })) !== undefined
     const unknown = `there is no service ${name} in ${namespace}`
     if (!isKnown && follow) await note(context, `${unknown}; its lines will follow when it is run`)
-    let [hasLines, isWhole] = [false, true]
+    let hasLines = false
+    let isWhole = true
     const take = (lines: readonly OfHost<LogLine>[]): Promise<void> => {
       hasLines = true
       return print(context, output, lines)

@@ -70,7 +70,9 @@ async function release(
   if (isNew && guess === 'port')
     await note(context, `${service.name} is taken for a program that listens on PORT; --kind says otherwise.`)
   let sentKb = 0
-  const sent = (bytes: number): void => void (sentKb = Math.ceil(bytes / 1000))
+  const sent = (bytes: number): void => {
+    sentKb = Math.ceil(bytes / 1000)
+  }
   const progress = showProgress(context, 'uploads kB', () => sentKb, Math.ceil((packed?.bytes.length ?? 0) / 1000))
   const change = isNew ? { ...settings, kind: guess } : settings
   const written = deploy(site, service, change, { by, packed, sent })
@@ -93,7 +95,9 @@ export async function runAtEachSave(
     if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation, { words: ['run'] }))
     else if (!(error instanceof DOMException)) throw error
   }
-  let [last, over, underWay] = ['', new AbortController(), Promise.resolve()]
+  let last = ''
+  let over = new AbortController()
+  let underWay = Promise.resolve()
   try {
     do {
       try {

@@ -19,7 +19,8 @@ export interface Scope {
 const programs = programPermissionKey('')
 
 export function scopeOf(permission: Pick<Permission, 'key' | 'rangeEnd'>): Scope {
-  const [key, end] = [latin1(permission.key), latin1(permission.rangeEnd ?? new Uint8Array())]
+  const key = latin1(permission.key)
+  const end = latin1(permission.rangeEnd ?? new Uint8Array())
   const called = calledBy(permission.key, permission.rangeEnd)
   if (called !== undefined) return { kind: 'service', key: called }
   if (end === '')

@@ -189,7 +189,8 @@ function NewKey({ prefix }: { readonly prefix: string }): VNode {
   const isOpen = allowedSpans(session, 'write', folderOf(prefix)).some((one) =>
     readable.some((other) => overlap(one, other).length > 0),
   )
-  const [key, value] = [keyOf(typed), bytesIn(draft)]
+  const key = keyOf(typed)
+  const value = bytesIn(draft)
   const run = async (): Promise<void> => {
     if (value === undefined) throw noBytes()
     if (!mayChange(session, key)) throw new NitroError('PermissionDenied', `you may not read and write ${typed}`)

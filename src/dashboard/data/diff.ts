@@ -15,7 +15,8 @@ export interface Splice {
 
 export function spliceOf<T>(before: ArrayLike<T>, after: ArrayLike<T>): Splice {
   const most = Math.min(before.length, after.length)
-  let [at, rest] = [0, 0]
+  let at = 0
+  let rest = 0
   while (at < most && before[at] === after[at]) at++
   while (rest < most - at && before[before.length - 1 - rest] === after[after.length - 1 - rest]) rest++
   return { at, removed: before.length - at - rest, added: after.length - at - rest }
@@ -35,7 +36,8 @@ const marked = (kind: DiffLine['kind'], lines: readonly string[]): DiffLine[] =>
 export function diffLines(before: string, after: string, pairsMax = 1 << 20): readonly DiffLine[] {
   const [old = [], fresh = []] = [before, after].map((text) => (text === '' ? [] : text.split('\n')))
   const { at, removed, added } = spliceOf(old, fresh)
-  const [from, to] = [old.slice(at, at + removed), fresh.slice(at, at + added)]
+  const from = old.slice(at, at + removed)
+  const to = fresh.slice(at, at + added)
   const between = removed * added > pairsMax ? [...marked('removed', from), ...marked('added', to)] : aligned(from, to)
   return [...marked('same', old.slice(0, at)), ...between, ...marked('same', old.slice(at + removed))]
 }
@@ -52,7 +54,8 @@ function aligned(from: readonly string[], to: readonly string[]): DiffLine[] {
     }
   }
   const lines: DiffLine[] = []
-  let [i, j] = [0, 0]
+  let i = 0
+  let j = 0
   while (i < from.length && j < to.length) {
     const kind = from[i] === to[j] ? 'same' : common(i + 1, j) >= common(i, j + 1) ? 'removed' : 'added'
     lines.push({ kind, text: (kind === 'added' ? to[j] : from[i]) as string })

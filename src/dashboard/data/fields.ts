@@ -106,7 +106,8 @@ export function assign(doc: Places, { maps, name, kind, value: before }: DocFiel
   if (!Array.isArray(value)) throw wrong('a list, such as ["a", "b"]')
   const [old, fresh] = [before, value] as [readonly Value[], readonly Value[]]
   if (kind === 'addWinsSet' || kind === 'removeWinsSet') {
-    const [had, has] = [new Set(old.map(valueText)), new Set(fresh.map(valueText))]
+    const had = new Set(old.map(valueText))
+    const has = new Set(fresh.map(valueText))
     for (const one of old) if (!has.has(valueText(one))) at[kind](name).remove(one)
     for (const one of fresh) if (!had.has(valueText(one))) at[kind](name).add(one)
     return

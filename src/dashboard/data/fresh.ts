@@ -61,9 +61,11 @@ export function usePolled<T>(
   const live = useLive<T>(async ({ signal, show, fail }) => {
     let last: T | undefined
     while (!signal.aborted) {
-      const waiting = (hurry.current = new AbortController())
+      const waiting = new AbortController()
+      hurry.current = waiting
       try {
-        const value = (last = await read(signal, last))
+        const value = await read(signal, last)
+        last = value
         show(() => value)
       } catch (error) {
         fail(error)

@@ -80,7 +80,8 @@ export function allowedSpans({ isRoot, permissions }: User, wish: 'read' | 'writ
   if (isRoot) return [all]
   if (prefix.startsWith('\0') && !isProductKey(prefix)) return []
   const spans = permissions.flatMap(({ access, key, rangeEnd }) => {
-    const [start, end] = [latin1(key), latin1(rangeEnd ?? new Uint8Array())]
+    const start = latin1(key)
+    const end = latin1(rangeEnd ?? new Uint8Array())
     if (!access.includes(wish) || (isProductKey(prefix) && !isProductKey(start))) return []
     return overlap(all, { start, end: end === '\0' ? undefined : end === '' ? `${start}\0` : end })
   })

@@ -30,7 +30,9 @@ export function useDocument(name: string, mayRead: boolean): Live<Opened> {
       const close = (): void => void doc.close().catch(() => undefined)
       if (signal.aborted) return close()
       signal.addEventListener('abort', close)
-      let [isDeleted, refusal, fields]: [boolean, unknown, readonly DocField[]] = [false, undefined, []]
+      let isDeleted = false
+      let refusal: unknown
+      let fields: readonly DocField[] = []
       const look = (): Opened => {
         const found = isDeleted ? [] : fieldsOf(doc, rowsAtOnce + 1)
         // A document leaves empty texts out, but who has just emptied one wants to type on.

@@ -79,7 +79,8 @@ const lineLengthMax = 2000
 
 export function Difference({ before, after }: { readonly before: Uint8Array; readonly after: Uint8Array }): VNode {
   const lines = useMemo(() => {
-    const [one, other] = [formsOf(before)[0], formsOf(after)[0]]
+    const one = formsOf(before)[0]
+    const other = formsOf(after)[0]
     const form = one === other ? one : one === 'bytes' || other === 'bytes' ? 'bytes' : 'text'
     // JSON that differs only in its spaces looks the same once it is indented.
     const isSpacing = form === 'json' && shown(before, form) === shown(after, form)

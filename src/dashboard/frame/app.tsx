@@ -54,12 +54,18 @@ async function start(show: Show): Promise<void> {
       const answer = await fetch('settings.json')
       if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
       settings = (await answer.json()) as DashboardSettings
-      if (kept.kind !== 'device' || kept.token === undefined) return void run(show, settings, await enter(login))
+      if (kept.kind !== 'device' || kept.token === undefined) {
+        run(show, settings, await enter(login))
+        return
+      }
       // A device needs a majority to log in. Its last token does not.
-      const visit = await enter(login, devicePatienceMs).catch((error: unknown) =>
-        isRefusal(error) ? Promise.reject(error) : enter((login = kept)),
-      )
-      return void run(show, settings, visit)
+      const visit = await enter(login, devicePatienceMs).catch((error: unknown) => {
+        if (isRefusal(error)) throw error
+        login = kept
+        return enter(login)
+      })
+      run(show, settings, visit)
+      return
     } catch (error) {
       if (settings !== undefined && isRefusal(error)) {
         forgetLogin(login, false)

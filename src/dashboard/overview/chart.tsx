@@ -18,7 +18,8 @@ export interface ChartProps {
   readonly least: number
 }
 
-const [width, height] = [300, 64]
+const width = 300
+const height = 64
 const spanMinMs = 20_000
 
 /** The stretches without gaps, each as its `x,y` pairs. */

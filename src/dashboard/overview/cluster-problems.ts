@@ -111,7 +111,8 @@ function absence(member: Member, spare: number): readonly Finding[] {
     return [{ id: `silent/${name}`, tone: 'warn', what: `${name} does not answer this page`, follows, helps }]
   }
   if (incarnation === '') {
-    const [what, follows] = [`The place of ${name} waits for its server`, 'It has no copy of the data yet.']
+    const what = `The place of ${name} waits for its server`
+    const follows = 'It has no copy of the data yet.'
     const helps = 'Start that server with --join, or give the place up.'
     return [{ id, tone: 'warn', what, follows, helps, command: ['nitrostate', 'member', 'remove', name] }]
   }

@@ -104,7 +104,8 @@ function ofService({ name, ready, wanted, condition }: Service, run: ServiceStat
     ]
   }
   if (condition === 'down' || condition === 'degraded') {
-    const [what, follows] = [`${name} ${ready === 0 ? 'is down' : 'lacks instances'}`, `${count}.`]
+    const what = `${name} ${ready === 0 ? 'is down' : 'lacks instances'}`
+    const follows = `${count}.`
     return [
       {
         ...common,

@@ -33,7 +33,8 @@ export function useLive<T>(source: (feed: Feed<T>) => Promise<void>, inputs: rea
     const ending = new AbortController()
     const { signal } = ending
     let next: (() => T) | undefined
-    let [error, at]: [unknown, number] = [undefined, 0]
+    let error: unknown
+    let at = 0
     const paint = (): void => {
       if (signal.aborted) return
       held.live = { value: next === undefined ? held.live.value : next(), error, at }
@@ -41,7 +42,9 @@ export function useLive<T>(source: (feed: Feed<T>) => Promise<void>, inputs: rea
       setPaints((paints) => paints + 1)
     }
     const show = (make: () => T): void => {
-      ;[next, error, at] = [make, undefined, systemClock.wallMs()]
+      next = make
+      error = undefined
+      at = systemClock.wallMs()
       painter.ask(paint)
     }
     const fail = (thrown: unknown): void => {

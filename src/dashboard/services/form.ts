@@ -32,7 +32,11 @@ export function inputOf(fields: readonly FormField[], typed: ReadonlyMap<string,
   for (const field of fields) {
     const text = typed.get(field.name) ?? ''
     if (field.kind === 'text' ? text === '' && !field.isRequired : text.trim() === '') continue
-    const holder = field.path.slice(0, -1).reduce((outer, name) => (outer[name] ??= empty()) as Members, input)
+    let holder = input
+    for (const name of field.path.slice(0, -1)) {
+      holder[name] ??= empty()
+      holder = holder[name] as Members
+    }
     holder[field.path.at(-1) as string] = valueOf(field, text)
   }
   return input

@@ -19,14 +19,17 @@ interface Shown {
   readonly silent: ReadonlyMap<string, string>
 }
 
-const [linesAtFirst, linesKept, charactersKept] = [200, 500, 2000]
+const linesAtFirst = 200
+const linesKept = 500
+const charactersKept = 2000
 const againMs = 2000
 
 async function follow(session: Session, name: string, { signal, show }: Feed<Shown>): Promise<void> {
   const response = await read(session, 'logs', { name, tail: String(linesAtFirst), follow: '' }, signal)
   const silent = new Map<string, string>()
   let lines: Shown['lines'] = []
-  let [rest, number] = ['', 0]
+  let rest = ''
+  let number = 0
   show(() => ({ lines, silent }))
   for await (const text of textsOf(response)) {
     const whole = (rest + text).split('\n')

@@ -18,7 +18,8 @@ export interface Rates {
 }
 
 const everyMs = 2000
-const [readingsKept, totalsKept] = [6, 60]
+const readingsKept = 6
+const totalsKept = 60
 const none: Rates = { byService: undefined, totals: [] }
 const RatesContext = createContext(none)
 
@@ -34,7 +35,9 @@ export function RatesProvider({ children }: { readonly children: ComponentChildr
         const asked = read(session, 'traffic', {}, signal).then((answer) => answer.json() as Promise<DashboardTraffic>)
         const traffic = await asked.catch(() => undefined)
         const at = systemClock.wallMs()
-        const [first, last, now] = [readings[0], readings.at(-1), traffic && { ...traffic, at }]
+        const first = readings[0]
+        const last = readings.at(-1)
+        const now = traffic && { ...traffic, at }
         const value = last && now && [...ratesOf(last, now).values()].reduce((sum, one) => sum + one.perSecond, 0)
         totals = [...totals, { at, value }].slice(-totalsKept)
         readings = now === undefined ? [] : [...readings, now].slice(1 - readingsKept)

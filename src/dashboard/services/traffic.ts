@@ -22,7 +22,10 @@ export function ratesOf(before: Reading, after: Reading): ReadonlyMap<string, Ra
       const made = grown.some((count) => count < 0) ? counts : grown
       const total = made.reduce((sum, count) => sum + count, 0)
       let passed = 0
-      const step = made.findIndex((count) => (passed += count) >= 0.99 * total)
+      const step = made.findIndex((count) => {
+        passed += count
+        return passed >= 0.99 * total
+      })
       const p99Ms = total === 0 ? undefined : (after.boundsMs[step] ?? Infinity)
       return [name, { perSecond: (total * 1000) / Math.max(1, after.at - before.at), p99Ms }]
     }),

@@ -66,7 +66,9 @@ export async function stay({ login, client, who, ending }: Visit, changed: (who:
       const now = await whoIs(client)
       if (signal.aborted) return
       keepLogin(login, client.token)
-      if (known !== (known = JSON.stringify(now))) changed(now)
+      const before = known
+      known = JSON.stringify(now)
+      if (known !== before) changed(now)
     } catch (error) {
       // A token that was replaced meanwhile says nothing of the new one.
       if (isRefusal(error) && (client.token === token || client.token === undefined)) ending.abort(error)

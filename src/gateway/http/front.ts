@@ -77,7 +77,9 @@ export class Front {
       const status = response.headersSent || response.statusCode === 101 ? response.statusCode : leftStatus
       metrics.answered(whose, status, clock.monotonicMs() - sinceMs)
     })
-    return (service) => void (whose = service)
+    return (service) => {
+      whose = service
+    }
   }
 
   /** Whatever is wrong with a request is told by the door, in the form that its caller knows. */

@@ -42,7 +42,10 @@ export class GatewayMetrics {
     const labels = labelsOf(namespace, name)
     count(this.requests, `${labels},status="${status}"`)
     let durations = this.durations.get(labels)
-    if (durations === undefined) this.durations.set(labels, (durations = { counts: [], seconds: 0 }))
+    if (durations === undefined) {
+      durations = { counts: [], seconds: 0 }
+      this.durations.set(labels, durations)
+    }
     const at = buckets.findIndex((seconds) => tookMs <= seconds * 1000)
     durations.counts[at] = (durations.counts[at] ?? 0) + 1
     durations.seconds += tookMs / 1000
@@ -102,8 +105,9 @@ function family(name: MetricName, samples: readonly string[]): string {
 
 function histogram([labels, { counts, seconds }]: readonly [string, Durations]): readonly string[] {
   let sum = 0
-  const below = buckets.map(
-    (bound, at) => `_bucket{${labels},le="${bound === Infinity ? '+Inf' : bound}"} ${(sum += counts[at] ?? 0)}`,
-  )
+  const below = buckets.map((bound, at) => {
+    sum += counts[at] ?? 0
+    return `_bucket{${labels},le="${bound === Infinity ? '+Inf' : bound}"} ${sum}`
+  })
   return [...below, `_sum{${labels}} ${seconds}`, `_count{${labels}} ${sum}`]
 }

@@ -75,7 +75,8 @@ export class Audit {
     const timer = this.options.scheduler.after(refusalsEveryMs, () => this.endMinute?.())
     this.endMinute = () => {
       timer.cancel()
-      this.endMinute = this.refusals = undefined
+      this.endMinute = undefined
+      this.refusals = undefined
       this.tellMissed()
     }
   }

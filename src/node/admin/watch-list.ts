@@ -10,7 +10,9 @@ const keyBytesMax = 512
 
 export function watchList(watches: Iterable<OpenWatch>, listed = listedMax): WatchList {
   let worst: OpenWatch[] = []
-  let [count, slow, least] = [0, 0, -1]
+  let count = 0
+  let slow = 0
+  let least = -1
   const cut = (): OpenWatch[] => worst.sort((one, other) => other.behind - one.behind).slice(0, listed)
   for (const watch of watches) {
     count++

@@ -36,7 +36,8 @@ export function signJwt(
   { user, authRevision, endMs }: TokenClaims,
   times: { readonly nowMs: number; readonly endMs: number },
 ): string {
-  const [iat, exp] = [Math.floor(times.nowMs / 1_000), Math.floor(times.endMs / 1_000)]
+  const iat = Math.floor(times.nowMs / 1_000)
+  const exp = Math.floor(times.endMs / 1_000)
   const claims = { iss: issuer, sub: user, aud: audience, iat, exp, rev: authRevision, end: endMs }
   const signed = `${textOf({ alg: 'ES256', typ: 'JWT', kid: shown.kid })}.${textOf(claims)}`
   return `${signed}.${base64url(pair.sign(utf8(signed)))}`

@@ -241,7 +241,10 @@ export class ConnectionLogin {
       this.hadUser = principal.user !== ''
       return { ...principal }
     }
-    if (name === 'challenge') return { challenge: (this.challenge = this.auth.newChallenge()) }
+    if (name === 'challenge') {
+      this.challenge = this.auth.newChallenge()
+      return { challenge: this.challenge }
+    }
     if (name === 'owner') return this.provenOwner(params)
     if (name === 'namespaceKey' && this.isOverheard) {
       throw new NitroError('EncryptionRequired', 'the key of a namespace travels only over an encrypted connection')

@@ -289,7 +289,8 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     let principal = this.certifiedUsers.get(user)
     if (principal?.authRevision !== auth.revision) {
       if (this.certifiedUsers.size >= certifiedUsersMax) this.certifiedUsers.clear()
-      this.certifiedUsers.set(user, (principal = { user, authRevision: auth.revision }))
+      principal = { user, authRevision: auth.revision }
+      this.certifiedUsers.set(user, principal)
     }
     return principal
   }

@@ -23,7 +23,8 @@ export function sharedRights(gateNow: () => Gate | undefined, logins: SharedLogi
   const readers = new Map<string, string>()
   let bytes = 0
   const remember = (room: string, user: string): void => {
-    if ((bytes += readerBytes + room.length) > readersBytesMax) {
+    bytes += readerBytes + room.length
+    if (bytes > readersBytesMax) {
       readers.clear()
       bytes = 0
     }

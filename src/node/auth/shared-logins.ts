@@ -126,7 +126,10 @@ export class SharedLogins {
   /** The numbers of the logins that might be refused if they were shown again. */
   private lapsed(): number[] {
     const numbers: number[] = []
-    for (const [number, one] of this.entered) if ((one.hasLapsed ||= !this.holds(one))) numbers.push(number)
+    for (const [number, one] of this.entered) {
+      one.hasLapsed ||= !this.holds(one)
+      if (one.hasLapsed) numbers.push(number)
+    }
     return numbers
   }
 

@@ -117,7 +117,9 @@ export class NodeEncryption implements Encryption {
 
   private port: PlainPort | undefined
 
-  readonly listening = (port: PlainPort): void => void (this.port = port)
+  readonly listening = (port: PlainPort): void => {
+    this.port = port
+  }
 
   /** Open connections in plain text. */
   get plainConnections(): number {

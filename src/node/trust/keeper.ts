@@ -158,7 +158,8 @@ export class TrustKeeper {
     const { name, address } = replica.options
     const hosts = new Set([parseAddress(address).host, 'localhost', '127.0.0.1', '::1'])
     const { key, publicKey } = certificates.newKey()
-    const [nowMs, endMs] = [wallMs(), authority.endOf(memberTtlMs)]
+    const nowMs = wallMs()
+    const endMs = authority.endOf(memberTtlMs)
     // No log is asked for a number: a member must be able to show something while it is alone.
     const wish = { holder: `member/${name}`, publicKey, serial: Math.floor(nowMs), endMs, hosts: [...hosts] }
     const own = await authority.issue(wish)

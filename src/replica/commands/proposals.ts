@@ -76,7 +76,10 @@ export class Proposals {
 
   private queueOf(owner: CommandOwner): Waiting {
     let queue = this.queues.get(owner)
-    if (queue === undefined) this.queues.set(owner, (queue = { owner, commands: [], tags: [], at: 0 }))
+    if (queue === undefined) {
+      queue = { owner, commands: [], tags: [], at: 0 }
+      this.queues.set(owner, queue)
+    }
     this.latest = queue
     return queue
   }

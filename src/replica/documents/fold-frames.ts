@@ -55,7 +55,10 @@ export function decodeFoldFrame(payload: Uint8Array): { readonly ask: FoldAsk } 
   const type = reader.u8()
   const id = reader.uint()
   if (type === 0) {
-    const [key, created, after, upTo] = [reader.blob(), reader.uint(), reader.uint(), reader.uint()]
+    const key = reader.blob()
+    const created = reader.uint()
+    const after = reader.uint()
+    const upTo = reader.uint()
     const ask = { id, key, created, after, upTo, document: reader.blob() }
     reader.finish()
     return { ask }

@@ -74,7 +74,8 @@ export class Folder {
       return
     }
     const nowMs = ports.clock.monotonicMs()
-    const leading = (this.leading ??= { due: new DueDocuments(ports.clock, timing), queue: [], lookAtMs: nowMs })
+    this.leading ??= { due: new DueDocuments(ports.clock, timing), queue: [], lookAtMs: nowMs }
+    const leading = this.leading
     if (nowMs >= leading.lookAtMs) {
       leading.lookAtMs = nowMs + lookEveryMs
       leading.queue = leading.due.among(known.unfolded())

@@ -46,7 +46,8 @@ export class Folds {
     const known = documents()
     if (nowMs < this.measureAtMs || known === undefined) return
     this.measureAtMs = nowMs + measureEveryMs
-    let [updates, bytes] = [0, 0]
+    let updates = 0
+    let bytes = 0
     for (const document of known.unfolded()) {
       updates += document.updates
       bytes += document.updateBytes

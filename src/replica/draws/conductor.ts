@@ -67,7 +67,8 @@ export class Conductor {
     const isLost = ({ shared }: Ceremony): boolean => {
       if (shared === null) return false
       const needsIt = (ids: readonly number[]): boolean => ids.includes(member) && ids.length === thresholdOf(shared)
-      const [holders, members] = [seat.holdersOf(shared), seat.meant(member)]
+      const holders = seat.holdersOf(shared)
+      const members = seat.meant(member)
       // A holder that is away may never come back. But if most members are, the change is refused for that.
       return needsIt(holders) || (needsIt(near(holders)) && near(members).length >= thresholdOf({ members }))
     }

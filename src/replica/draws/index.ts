@@ -37,7 +37,8 @@ export class Drawing {
   private toldRound: number | undefined
 
   constructor(options: DrawsOptions, sharing: Sharing) {
-    const seat = (this.seat = new Seat(options, sharing))
+    const seat = new Seat(options, sharing)
+    this.seat = seat
     this.own = new OwnShares(seat, new ShareFile(options.ports.files, options.home.options.dataDir))
     this.signer = new Signer(seat, this.own)
     this.collector = new Collector(seat, this.signer)

@@ -38,7 +38,8 @@ export function whyNoDraw(seat: Seat, waiting: number): string {
   }
   const away = holders.filter((id) => !seat.isNear(id))
   if (!seat.reaches(shared)) return `${needs} (${namesOf(seat, holders)}), and ${namesOf(seat, away)} can't be reached`
-  const [self, unable] = [seat.nameOf(seat.self), seat.unable || seat.diskFailure]
+  const self = seat.nameOf(seat.self)
+  const unable = seat.unable || seat.diskFailure
   if (unable !== '' && holders.includes(seat.self)) return `${needs}, and ${unable} on ${self}`
   const queue = waiting > 1 ? `; ${waiting} names wait at ${self}` : ''
   return `${needs} (${namesOf(seat, holders)}), and too few have signed in time${queue}`

@@ -128,7 +128,8 @@ function sameFounders(a: readonly Founder[], b: readonly Founder[]): boolean {
     a.length === b.length &&
     a.every((founder, at) => {
       const other = b[at] as Founder
-      const [keys, otherKeys] = [founder.keys ?? emptyBytes, other.keys ?? emptyBytes]
+      const keys = founder.keys ?? emptyBytes
+      const otherKeys = other.keys ?? emptyBytes
       return (
         founder.name === other.name && equalBytes(founder.incarnation, other.incarnation) && equalBytes(keys, otherKeys)
       )

@@ -21,7 +21,10 @@ const read = new WeakMap<Hello, ProgramSet>()
 /** What the sender of a hello can run; empty if the hello does not say it. */
 export function offerOf(hello: Hello): ProgramSet {
   let offer = read.get(hello)
-  if (offer === undefined) read.set(hello, (offer = readOffer(hello)))
+  if (offer === undefined) {
+    offer = readOffer(hello)
+    read.set(hello, offer)
+  }
   return offer
 }
 

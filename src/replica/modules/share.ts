@@ -83,7 +83,10 @@ export class Share {
 
   private accountOf(name: string): Account {
     let account = this.accounts.get(name)
-    if (account === undefined) this.accounts.set(name, (account = new Account()))
+    if (account === undefined) {
+      account = new Account()
+      this.accounts.set(name, account)
+    }
     return account
   }
 

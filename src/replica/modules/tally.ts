@@ -29,8 +29,10 @@ export class Tally {
     if (this.names.size < namesMax) this.names.add(program)
     const name = this.names.has(program) ? program : '(others)'
     let counts = this.counts.get(name)
-    if (counts === undefined)
-      this.counts.set(name, (counts = { outcomes: new Map(), fuel: 0, ms: 0, waits: 0, refused: 0 }))
+    if (counts === undefined) {
+      counts = { outcomes: new Map(), fuel: 0, ms: 0, waits: 0, refused: 0 }
+      this.counts.set(name, counts)
+    }
     return counts
   }
 

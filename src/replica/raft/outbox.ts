@@ -85,7 +85,10 @@ export class Outbox {
     const channel: PeerChannel = message.type === 'MsgApp' ? 'bulk' : 'control'
     const key = `${message.to}${channel}`
     let pending = this.pending.get(key)
-    if (pending === undefined) this.pending.set(key, (pending = new Pending(message.to, channel, this.asideBytesMin)))
+    if (pending === undefined) {
+      pending = new Pending(message.to, channel, this.asideBytesMin)
+      this.pending.set(key, pending)
+    }
     const { writer } = pending
     if (pending.count === 0) writer.f64(logTimeMs)
     pending.count++

@@ -175,7 +175,8 @@ export class Proposer {
     if (owner === undefined) {
       const { peers, ports } = this.options
       const answer = (results: Uint8Array): boolean => peers.send(from, 'bulk', frameKinds.forwardResult, results)
-      this.followers.set(from, (owner = new ForwardedOwner(answer, ports.scheduler)))
+      owner = new ForwardedOwner(answer, ports.scheduler)
+      this.followers.set(from, owner)
     }
     return owner
   }

@@ -270,7 +270,9 @@ export class Batches implements Omit<Content, 'change'> {
 
   /** Learns what final blocks have ordered that follow each other, up to one that is known here; `areAll` since the founding. */
   recall(blocks: readonly Block[], areAll: boolean): void {
-    const [unknownUntil, first, last] = [this.done.get(unknownId), blocks[0], blocks.at(-1)]
+    const unknownUntil = this.done.get(unknownId)
+    const first = blocks[0]
+    const last = blocks.at(-1)
     if (unknownUntil === undefined || first === undefined || last === undefined) return
     if (first.parentView >= unknownUntil || last.view < unknownUntil) return
     this.missed(areAll ? undefined : first.parentView)

@@ -116,7 +116,8 @@ export class Electorate {
     this.epochs = epochs
     this.changes.ended()
     this.save().catch((error: unknown) => events.failed(error))
-    const [base, configuration] = [epochs.baseOf(epochs.newest), epochs.tableOf(epochs.newest)]
+    const base = epochs.baseOf(epochs.newest)
+    const configuration = epochs.tableOf(epochs.newest)
     if (base !== undefined && configuration !== undefined) peers.heard({ index: base.nextIndex - 1, configuration })
   }
 

@@ -116,7 +116,8 @@ export class Epochs {
    */
   areBelieved(members: readonly number[], index: number): boolean {
     const { newest } = this
-    const [before, voters] = [this.votersOf(newest - 1), this.votersOf()]
+    const before = this.votersOf(newest - 1)
+    const voters = this.votersOf()
     const present = members.filter((id) => voters.includes(id))
     if (present.length > faultyOf(voters.length)) return true
     const stayed = present.filter((id) => before.includes(id))

@@ -152,7 +152,8 @@ function writeProof(writer: ByteWriter, proof: Contradiction): void {
 }
 
 function readProof(reader: ByteReader): Contradiction {
-  const [one, other] = [readVote(reader), readVote(reader)]
+  const one = readVote(reader)
+  const other = readVote(reader)
   if (excludeEachOther(one, other)) return [one, other]
   throw new NitroError('MalformedFrame', 'two votes that go together are no evidence')
 }

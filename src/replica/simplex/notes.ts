@@ -176,8 +176,12 @@ function encodeBase(reservedUntil: number, { base, recent }: Standpoint): Uint8A
 
 function readStandpoint(reader: ByteReader): Standpoint {
   const epoch = reader.uint()
-  const [view, hash, nextIndex] = [reader.u64(), latin1(reader.raw(32)), reader.u64()]
-  const [logTime, wallTime, proof] = [reader.u64(), reader.u64(), reader.blob()]
+  const view = reader.u64()
+  const hash = latin1(reader.raw(32))
+  const nextIndex = reader.u64()
+  const logTime = reader.u64()
+  const wallTime = reader.u64()
+  const proof = reader.blob()
   const certificate = proof.length === 0 ? undefined : decodeCertificate(proof)
   const recent = new Map<string, number>()
   for (let left = reader.uint(); left > 0; left--) recent.set(latin1(reader.raw(32)), reader.u64())

@@ -114,7 +114,8 @@ export class Post {
   private letterTo(member: MemberId): ByteWriter {
     let letter = this.open.get(member)
     if (letter === undefined) {
-      this.open.set(member, (letter = new ByteWriter(640)))
+      letter = new ByteWriter(640)
+      this.open.set(member, letter)
       letter.u8(kinds.messages)
     }
     for (const message of this.heldBlocks.take(member, this.options.core())) writeMessage(letter, message)
@@ -123,7 +124,8 @@ export class Post {
 
   /** Sends what was added, and what was held back for long enough. */
   flush(): void {
-    const [core, nowMs] = [this.options.core(), this.options.nowMs()]
+    const core = this.options.core()
+    const nowMs = this.options.nowMs()
     for (const to of this.heldBlocks.due(nowMs, (one) => core?.crews.needsBatches(one, core.view) !== false))
       this.letterTo(to)
     for (const { to, vote } of this.held.due(nowMs)) writeMessage(this.letterTo(to), { type: 'vote', vote })
@@ -167,7 +169,9 @@ export class Post {
 
   /** The leader gets it first, as the others wait for its block anyway. */
   batch(to: MemberId, bytes: Uint8Array): void {
-    const [payload, receivers, leader] = [framed(kinds.batch, bytes), this.receivers(to), this.options.core()?.leader]
+    const payload = framed(kinds.batch, bytes)
+    const receivers = this.receivers(to)
+    const leader = this.options.core()?.leader
     for (const one of receivers) if (one === leader) this.tell(one, 'bulk', payload)
     for (const one of receivers) if (one !== leader) this.tell(one, 'bulk', payload)
   }

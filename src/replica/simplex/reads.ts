@@ -96,7 +96,8 @@ export class Reads {
       this.asked.set(from, nonce)
       return
     }
-    const [view, signature] = [reader.u64(), reader.raw(signatureBytes)]
+    const view = reader.u64()
+    const signature = reader.raw(signatureBytes)
     reader.finish()
     const { question } = this
     if (question === undefined || !equalBytes(nonce, question.nonce)) return

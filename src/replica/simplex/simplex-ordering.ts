@@ -429,7 +429,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.electorate.jumped(machine)
     this.states.jumped()
     if (appliedIndex <= this.committer.index) return
-    this.committer.index = this.jump.landedAt = appliedIndex
+    this.committer.index = appliedIndex
+    this.jump.landedAt = appliedIndex
     this.finalLog.restart(appliedIndex, appliedTerm)
   }
 

@@ -112,7 +112,10 @@ export class Cohort {
   add(watcher: Watcher): void {
     const { group } = watcher
     let same = this.members.get(group)
-    if (same === undefined) this.members.set(group, (same = new Set()))
+    if (same === undefined) {
+      same = new Set()
+      this.members.set(group, same)
+    }
     same.add(watcher)
     if (watcher.midway) this.midway.add(group)
     watcher.midway = false
@@ -192,7 +195,10 @@ export class Cohort {
     const take = (group: Group): void => {
       if (!members.has(group)) return
       let draft = drafts.get(group)
-      if (draft === undefined) drafts.set(group, (draft = new Draft(event)))
+      if (draft === undefined) {
+        draft = new Draft(event)
+        drafts.set(group, draft)
+      }
       const bytes = encoded.bytes(event, draft.lastRevision !== event.revision, group.spec.previous)
       draft.writer.raw(bytes)
       draft.lastRevision = event.revision

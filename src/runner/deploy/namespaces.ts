@@ -17,7 +17,8 @@ function developerPermissions(namespace: string): readonly PermissionInput[] {
   const all =
     (access: Access) =>
     (key: string): PermissionInput => ({ access, key, rangeEnd: prefixEnd(key) })
-  const [own, product] = [`\0n${namespace}/`, `\0n${at.ownNamespace}/`]
+  const own = `\0n${namespace}/`
+  const product = `\0n${at.ownNamespace}/`
   const deployed = [at.wantedPrefix, at.allReleasesPrefix, at.sourcesPrefix, at.claimsPrefix, at.removedPrefix]
   const kept = ['settings/', 'streams/', 'records/'].map((part) => own + part)
   const seen = [at.hostsPrefix, at.drainedPrefix, at.placedPrefix(), at.namespacesPrefix, `${product}services/runner/`]

@@ -99,7 +99,8 @@ function stateOf(
 
 function instancesOf(entries: Iterable<Entry>): readonly Instance[] {
   const instances = [...entries].flatMap((entry) => {
-    const [place, report] = [reportedAt(entry.keyText()), valueOf(readReport, entry)]
+    const place = reportedAt(entry.keyText())
+    const report = valueOf(readReport, entry)
     return place === undefined || report === undefined ? [] : [{ ...report, ...place }]
   })
   return instances.sort((a, b) => a.instance - b.instance)

@@ -155,7 +155,8 @@ class OneHost implements RunningHost {
   private async tidy(): Promise<void> {
     const { preparer, logger } = this.ports
     if (this.isTidy || this.isTidying) return
-    this.isTidy = this.isTidying = true
+    this.isTidy = true
+    this.isTidying = true
     const used = [...this.instances.values()].map(({ place, placed }) => ({ place, number: placed.release }))
     await preparer.keepOnly(used).catch((error: unknown) => {
       logger.warn({ reason: messageOf(error) }, 'cannot delete releases that are no longer run')

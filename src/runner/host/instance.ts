@@ -173,11 +173,13 @@ export class Instance {
     const { ports, apps } = this.around
     const { place, placed } = this
     this.log.begin()
-    const startId = (this.startId = hex(ports.random.bytes(startIdBytes)))
+    const startId = hex(ports.random.bytes(startIdBytes))
+    this.startId = startId
     const [release, prepared] = (await this.prepare(startId)) ?? []
     if (release === undefined || prepared === undefined) return
     try {
-      const port = (this.port = release.kind === 'port' ? await this.around.freePort() : 0)
+      const port = release.kind === 'port' ? await this.around.freePort() : 0
+      this.port = port
       if (this.stop.signal.aborted || !this.around.mayStart()) return
       this.log.say(`starting release ${placed.release}`)
       const { ended, mark } = await launch(ports, { place, placed, release, prepared, apps, port, startId })
@@ -198,7 +200,8 @@ export class Instance {
     const { signal } = this.stop
     if (this.report === undefined) this.tell('installing')
     try {
-      const release = (this.release ??= await fetchRelease(ports, place, placed.release, signal))
+      this.release ??= await fetchRelease(ports, place, placed.release, signal)
+      const release = this.release
       const say = (line: string): void => this.log.say(line)
       const marks = { [tagVariable]: tagOf(ports.machine.id, place, startId) }
       return [release, await ports.preparer.prepare({ place, number: placed.release, release, signal, say, marks })]
@@ -237,7 +240,8 @@ export class Instance {
     await this.finish(group, ready?.address ?? '')
     const end = group.end()
     if (this.isLeft || end === undefined) return
-    this.group = this.startId = undefined
+    this.group = undefined
+    this.startId = undefined
     this.isOutgrown = false
     this.last = end
     this.log.flush()
@@ -267,7 +271,10 @@ export class Instance {
         }
         const isSlow = stand.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
         if (isSlow) this.log.say(readiness.awaited())
-        if (isSlow) [this.lines, slowAtMs] = [this.log.lastLines(), Infinity]
+        if (isSlow) {
+          this.lines = this.log.lastLines()
+          slowAtMs = Infinity
+        }
         if (isSlow || this.report?.state !== stand.state) this.tell(stand.state)
         await this.bell.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)
       }

@@ -82,7 +82,8 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
   })
   const pen = { store, leader, signal, wrote: following.wrote.bind(following) }
   try {
-    let [clusterId, askedAt] = ['', -1]
+    let clusterId = ''
+    let askedAt = -1
     for (let againAtMs = Infinity, restMs = gatherMs; ;) {
       await changes.sleep(againAtMs - clock.monotonicMs(), signal)
       await pause(scheduler, restMs, signal)

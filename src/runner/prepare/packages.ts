@@ -162,7 +162,8 @@ async function linkTree(from: string, to: string, signal: AbortSignal): Promise<
   signal.throwIfAborted()
   await mkdir(to)
   for (const entry of await readdir(from, { withFileTypes: true })) {
-    const [source, copy] = [join(from, entry.name), join(to, entry.name)]
+    const source = join(from, entry.name)
+    const copy = join(to, entry.name)
     if (entry.isDirectory()) await linkTree(source, copy, signal)
     else if (entry.isSymbolicLink()) await symlink(await readlink(source), copy)
     else await link(source, copy)

@@ -42,7 +42,8 @@ export async function openCode(typed: string, signal?: AbortSignal): Promise<Cod
   const scratch = await mkdtemp(join(tmpdir(), 'nitrostate-run-'))
   const close = (): Promise<void> => rm(scratch, { recursive: true, force: true })
   try {
-    const [work, directory] = [join(scratch, 'work'), join(scratch, 'code')]
+    const work = join(scratch, 'work')
+    const directory = join(scratch, 'code')
     await mkdir(work)
     return { ...(await pin(directory, { directory: work, signal })), directory, close }
   } catch (error) {

@@ -75,7 +75,8 @@ export class TarReader {
       const head = await this.whole(block)
       if (head.every((byte) => byte === 0)) return undefined
       const number = (at: number, length: number): number => Number.parseInt(textAt(head, at, length), 8)
-      const [bytes, flag] = [number(124, 12), textAt(head, 156, 1) || typeFlags.file]
+      const bytes = number(124, 12)
+      const flag = textAt(head, 156, 1) || typeFlags.file
       if (number(148, 8) !== checksumOf(head) || !(bytes >= 0)) throw malformed('a header is damaged')
       if ('xgLK'.includes(flag)) {
         if (bytes > extensionBytesMax) throw malformed('a name is too long')

@@ -63,7 +63,8 @@ export async function runTool(tool: 'git' | 'npm', args: readonly string[], opti
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   const lines: string[] = []
-  let [answer, why] = ['', '']
+  let answer = ''
+  let why = ''
   for (const stream of [child.stdout, child.stderr]) {
     eachLine(stream, (line) => {
       if (stream === child.stdout) answer = line

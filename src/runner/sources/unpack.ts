@@ -47,7 +47,8 @@ async function writeFiles(
   { strip = 0, signal, limits = runLimits }: UnpackOptions,
 ): Promise<readonly TarEntry[]> {
   const links: TarEntry[] = []
-  let [count, bytes] = [0, 0]
+  let count = 0
+  let bytes = 0
   for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
     signal?.throwIfAborted()
     if (++count > limits.filesMax) throw refused(`it has more than ${limits.filesMax} files`)

@@ -54,7 +54,8 @@ export class LogFile {
   private open(): number {
     const { layout, place, limits } = this
     mkdirSync(layout.logsOf(place), { recursive: true, mode: 0o700 })
-    const file = (this.file = openSync(layout.log(place, 0), 'a+', 0o600))
+    const file = openSync(layout.log(place, 0), 'a+', 0o600)
+    this.file = file
     const [last] = linesBackwards(file, fstatSync(file).size, limits.blockBytes)
     this.size = last?.end ?? 0
     ftruncateSync(file, this.size)

@@ -50,7 +50,10 @@ class Cursor {
         const line = storedLine(bytes)
         if (line?.text === undefined) continue
         this.newestAt ||= line.at
-        if (count === tail || line.at < since || signal.aborted) return void (this.position = end)
+        if (count === tail || line.at < since || signal.aborted) {
+          this.position = end
+          return
+        }
         if (++count % turnLinesMax === 0) await pause(scheduler, 0, signal)
       }
     }

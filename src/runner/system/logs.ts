@@ -61,7 +61,9 @@ export class Logs {
       flush: () => this.use(open, (copy) => copy.endLines()),
       begin: () => this.begin(open),
       lastLines: () => (unsaid === undefined ? (this.use(open, (copy) => caughtUp(copy).lastLines()) ?? []) : [unsaid]),
-      close: (isForGood) => void (open.isEnded = isForGood),
+      close: (isForGood) => {
+        open.isEnded = isForGood
+      },
     }
   }
 
@@ -78,7 +80,8 @@ export class Logs {
 
   private use<T>(open: Open, use: (copy: LogCopy) => T): T | undefined {
     try {
-      return use((open.copy ??= new LogCopy(open.place, this.options)))
+      open.copy ??= new LogCopy(open.place, this.options)
+      return use(open.copy)
     } catch (error) {
       const facts = { instance: stemOf(open.place), reason: messageOf(error) }
       if (!open.isFailing) this.options.logger.error(facts, 'cannot write a log; the output waits in its file')

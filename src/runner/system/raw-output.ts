@@ -63,7 +63,10 @@ export class RawOutput {
   /** The next lines; none if there is no whole one. Bytes that are no UTF-8 become U+FFFD. */
   read(size: number): readonly RawLine[] {
     // A script that writes to /dev/stdout with ">" has emptied the file.
-    if (size < this.copied) this.copied = this.freed = 0
+    if (size < this.copied) {
+      this.copied = 0
+      this.freed = 0
+    }
     const { copied, limits } = this
     if (size <= copied || size === this.idleAt) return []
     const block = readAt(this.file, copied, Math.min(size - copied, limits.blockBytes))
@@ -106,7 +109,8 @@ export class RawOutput {
     }
     if (this.size > copied && copied - this.freed < limits.fileBytesMax) return false
     ftruncateSync(this.file, 0)
-    this.copied = this.freed = 0
+    this.copied = 0
+    this.freed = 0
     this.idleAt = -1
     this.canPunch = true
     return true

@@ -69,7 +69,8 @@ export async function sendToAll<R extends Reachable>(sending: Sending<R>): Promi
     }
   }
   for (const [queue, members] of queues) results.push(toOne(members, queue))
-  let [delivered, failed] = [0, 0]
+  let delivered = 0
+  let failed = 0
   for (const result of await Promise.all(results)) {
     delivered += result.delivered
     failed += result.failed

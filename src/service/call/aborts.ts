@@ -20,7 +20,10 @@ export class Aborts {
   join(signal: AbortSignal, call: Abortable): void {
     const joined = this.callsOf.get(signal) ?? this.listen(signal)
     if (joined.one === undefined) joined.one = call
-    else if (joined.one !== call) (joined.others ??= new Set()).add(call)
+    else if (joined.one !== call) {
+      joined.others ??= new Set()
+      joined.others.add(call)
+    }
   }
 
   private listen(signal: AbortSignal): Joined {

@@ -37,8 +37,10 @@ export function byLoad(from: readonly Callee[], draws: Draws, nowMs: number): Ca
   if (length < 2) return from[0]
   const first = draws.below(length)
   const second = (first + 1 + draws.below(length - 1)) % length
-  const [one, other] = [from[first] as Callee, from[second] as Callee]
-  const [oneMs, otherMs] = [latencyOf(one, nowMs), latencyOf(other, nowMs)]
+  const one = from[first] as Callee
+  const other = from[second] as Callee
+  const oneMs = latencyOf(one, nowMs)
+  const otherMs = latencyOf(other, nowMs)
   // Nothing is known of a new instance, so it counts as fast as the other one.
   const oneCost = (one.calls + 1) * Math.max(oneMs || otherMs, noticeableMs)
   const otherCost = (other.calls + 1) * Math.max(otherMs || oneMs, noticeableMs)

@@ -167,7 +167,8 @@ export class Callees implements ConnectionOwner {
 
   close(): void {
     for (const { connection } of this.all) connection.owners.delete(this)
-    this.all = this.usable = []
+    this.usable = []
+    this.all = this.usable
   }
 }
 

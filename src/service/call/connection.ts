@@ -97,7 +97,8 @@ export class Connection {
       return this.refused(new NitroError('Unavailable', `${this.to.address} takes no calls`))
     }
     this.isDialling = false
-    this.isOut = this.isLeaving = false
+    this.isOut = false
+    this.isLeaving = false
     this.pauseMs = 0
     this.line = line
     this.usedMs = this.ports.clock.monotonicMs()

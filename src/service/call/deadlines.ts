@@ -58,7 +58,9 @@ export class Deadlines {
     if (before === undefined) moment.first = after
     else before.after = after
     if (after !== undefined) after.before = before
-    due.moment = due.before = due.after = undefined
+    due.moment = undefined
+    due.before = undefined
+    due.after = undefined
   }
 
   private momentAt(atMs: number, nowMs: number): Moment {

@@ -85,7 +85,8 @@ class Service {
   }
 
   private open(): void {
-    const opening = (this.opening = {})
+    const opening = {}
+    this.opening = opening
     this.follow(opening).catch((error: unknown) => {
       if (this.opening !== opening) return
       this.end()

@@ -31,7 +31,8 @@ export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> 
 
   /** The reader leaves, which ends the call at the other side, too. */
   return(): Promise<IteratorResult<T>> {
-    this.hasBegun = this.hasLeft = true
+    this.hasBegun = true
+    this.hasLeft = true
     this.stopped(undefined)
     this.queue.clear()
     return Promise.resolve({ done: true, value: undefined })

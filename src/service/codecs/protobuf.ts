@@ -130,7 +130,10 @@ function complete(type: Type, value: unknown): unknown {
   // Google's own types have a JSON of their own, which is always whole.
   if (type.fullName.startsWith('.google.protobuf.') || typeof value !== 'object' || value === null) return value
   let plan = plans.get(type)
-  if (plan === undefined) plans.set(type, (plan = type.fieldsArray.map(planOf)))
+  if (plan === undefined) {
+    plan = type.fieldsArray.map(planOf)
+    plans.set(type, plan)
+  }
   const message = value as Record<string, unknown>
   for (const { name, absent, inner, holds } of plan) {
     const one = message[name]

@@ -152,7 +152,10 @@ class FollowedConfig<T> implements Config<T> {
     while (!this.stop.signal.aborted) {
       const { accepted, changed } = this
       if (accepted === seen) await changed
-      else yield ((seen = accepted) as Accepted<T>).value
+      else {
+        seen = accepted
+        yield (accepted as Accepted<T>).value
+      }
     }
   }
 

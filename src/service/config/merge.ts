@@ -40,7 +40,9 @@ export function treeOf(values: Iterable<readonly [path: readonly string[], value
     let branch = tree
     for (const name of path.slice(0, -1)) {
       const next = childOf(branch, name)
-      branch = isBranch(next) ? next : (branch[name] = {})
+      const child = isBranch(next) ? next : {}
+      if (child !== next) branch[name] = child
+      branch = child
     }
     const last = path.at(-1)
     if (last !== undefined) branch[last] = value

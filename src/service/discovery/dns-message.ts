@@ -211,7 +211,8 @@ class PacketReader {
         const target = (size & 0x3f) * 0x100 + this.u8()
         if (target >= pieceStart) throw malformed('a pointer leads forward')
         back ??= this.at
-        this.at = pieceStart = target
+        this.at = target
+        pieceStart = target
         continue
       }
       if (size > labelBytesMax) throw malformed('a label of an unknown kind')

@@ -101,7 +101,8 @@ class MdnsSource implements Source {
   /** Begins to ask. Rejects if there is no socket. */
   private listen(): Promise<void> {
     this.heard ??= this.begin().catch((error: unknown) => {
-      this.heard = this.opened = undefined
+      this.heard = undefined
+      this.opened = undefined
       throw error
     })
     return this.heard

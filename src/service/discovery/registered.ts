@@ -54,7 +54,10 @@ export class Registered implements Registration {
         pauses.reset()
         await this.endLost()
         await ended(session, signal)
-        if (!signal.aborted) [this.lost, this.session] = [session, undefined]
+        if (!signal.aborted) {
+          this.lost = session
+          this.session = undefined
+        }
       } catch (error) {
         await this.leave()
         const passes = isNitroError(error) && (error.retryable || error.code === 'LeaseNotFound')

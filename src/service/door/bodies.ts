@@ -59,7 +59,8 @@ export class Bodies {
     const refuse = (error: NitroError): void => {
       if (!this.arriving.has(one)) return
       done()
-      first = more = undefined
+      first = undefined
+      more = undefined
       taker.fail(error)
     }
     const one: Arriving = { sinceMs: this.options.clock.monotonicMs(), fail: refuse }

@@ -49,7 +49,8 @@ class Held {
 
   take(): Buffer {
     const { first, more } = this
-    this.first = this.more = undefined
+    this.first = undefined
+    this.more = undefined
     return more === undefined
       ? (first ?? Buffer.alloc(0))
       : Buffer.from(more.bytes.buffer, more.bytes.byteOffset, more.length)

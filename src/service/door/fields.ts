@@ -70,7 +70,10 @@ function plant(root: Branch, name: string, text: string): void {
       break
     }
     let next = at.below.get(word)
-    if (next === undefined) at.below.set(word, (next = branch()))
+    if (next === undefined) {
+      next = branch()
+      at.below.set(word, next)
+    }
     at = next
   }
   at.texts.push(text)

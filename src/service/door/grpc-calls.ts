@@ -180,7 +180,10 @@ class GrpcArrival implements Arrival {
 
   whenGone(run: (error: NitroError) => void): void {
     this.wire.closed(() => run(left()))
-    if (this.inbox !== undefined) (this.whenBroken ??= []).push(run)
+    if (this.inbox !== undefined) {
+      this.whenBroken ??= []
+      this.whenBroken.push(run)
+    }
   }
 
   /** The caller has sent what is no message. */

@@ -127,7 +127,13 @@ class ClaimedCalls implements ClosableOnce {
     try {
       const answer = await handle(claim.txn)
       if (claim.isLost) return undefined
-      return claim.answer ?? (await claim.keep(answer).catch((error: unknown) => (unclear(error), answer)))
+      return (
+        claim.answer ??
+        (await claim.keep(answer).catch((error: unknown) => {
+          unclear(error)
+          return answer
+        }))
+      )
     } catch (error) {
       if (claim.isLost) return undefined
       const noted = claim.answer ?? (await claim.free().catch(unclear))

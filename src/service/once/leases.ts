@@ -48,7 +48,8 @@ export class AnswerLeases {
         lease.bytes += bytes
         return lease.id
       }
-      await (this.granting ??= this.grant().finally(() => (this.granting = undefined)))
+      this.granting ??= this.grant().finally(() => (this.granting = undefined))
+      await this.granting
     }
   }
 
@@ -110,7 +111,11 @@ export class ClaimSessions {
   async take(): Promise<Seat> {
     // Whether the session is held is only a hint: the log decides whether a claim counts.
     if (this.current?.session.state === 'lost') this.retire(this.current)
-    const epoch = this.current ?? (await (this.opening ??= this.begin().finally(() => (this.opening = undefined))))
+    let epoch = this.current
+    if (epoch === undefined) {
+      this.opening ??= this.begin().finally(() => (this.opening = undefined))
+      epoch = await this.opening
+    }
     this.idle?.cancel()
     epoch.claims++
     let isSeated = true
@@ -138,7 +143,8 @@ export class ClaimSessions {
     const { session } = await this.ports.state()
     const epoch = { session: await session(), claims: 0 }
     this.open.add(epoch)
-    return (this.current = epoch)
+    this.current = epoch
+    return epoch
   }
 
   private retire(epoch: Epoch): void {

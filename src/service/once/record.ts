@@ -65,7 +65,8 @@ export function decodeRecord(bytes: Uint8Array): OnceRecord {
   const reader = new ByteReader(bytes)
   const state = states[reader.u8()]
   if (state === undefined) throw new NitroError('MalformedFrame', 'an idempotency key of an unknown kind')
-  const [lease, claim] = [reader.uint(), reader.uint()]
+  const lease = reader.uint()
+  const claim = reader.uint()
   const input = reader.raw(hashBytesCount).slice()
   return { state, lease, claim, input, answer: reader.raw(reader.remaining).slice() }
 }

@@ -63,7 +63,8 @@ async function sorted(table: Table, layout: Layout, query: Query): Promise<reado
 async function* walk(table: Table, { base, within }: Way, query: Query): AsyncGenerator<Match, void> {
   const { after, reverse, limit } = query
   // The empty id is that of the layout.
-  let [start, end] = [within || '\0', within + behindAll]
+  let start = within || '\0'
+  let end = within + behindAll
   if (after !== undefined && reverse && after < end) end = after
   if (after !== undefined && !reverse && after >= start) start = `${after}\0`
   const span = { start: base + start, end: base + end, reverse, limit }

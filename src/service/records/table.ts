@@ -80,7 +80,8 @@ export class Table {
       const decided = decide(before)
       if (decided === before) return
       const after = decided && { ...decided, indexed: layout.fields.length }
-      const [old, keys] = [entriesOf(id, before, layout), entriesOf(id, after, layout)]
+      const old = entriesOf(id, before, layout)
+      const keys = entriesOf(id, after, layout)
       const isDone = await store.change({
         id,
         stamp: row?.stamp,
@@ -127,7 +128,8 @@ export class Table {
       const wanted = next(layout)
       if (wanted === undefined) {
         if (layout === undefined) throw new NitroError('NotFound', `the table ${this.name} was deleted meanwhile`)
-        return (this.known = layout)
+        this.known = layout
+        return layout
       }
       const bytes = encodeLayout(wanted)
       await store.change({ id: layoutId, stamp: row?.stamp, layout: undefined, bytes, added: [], removed: [] })
@@ -140,7 +142,8 @@ export class Table {
     for (;;) {
       const layout = await this.layoutWith(declared)
       if (needed.every((field) => layout.fields.indexOf(field) < layout.whole)) return layout
-      await (this.filling ??= this.fill(layout.fields).finally(() => (this.filling = undefined)))
+      this.filling ??= this.fill(layout.fields).finally(() => (this.filling = undefined))
+      await this.filling
     }
   }
 

@@ -104,7 +104,8 @@ class AskedRights implements ClusterRights {
     let number = this.numbers.get(text)
     if (number === undefined) {
       dropOldest(this.numbers, this.answersMax)
-      this.numbers.set(text, (number = this.nextNumber++))
+      number = this.nextNumber++
+      this.numbers.set(text, number)
     }
     return number
   }

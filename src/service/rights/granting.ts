@@ -9,7 +9,8 @@ import type { CallPermission } from './permission.ts'
  * `InvalidArgument`, and what `auth.roleGrantPermission` throws.
  */
 export async function allowCalls(auth: Auth, role: string, what: string, options?: RequestOptions): Promise<void> {
-  const [call, find] = [callPermission(what), findPermission(what)]
+  const call = callPermission(what)
+  const find = findPermission(what)
   const { permissions } = await auth.roleGet(role, options)
   const access = permissions.find((one) => isSame(one, find))?.access
   // A grant replaces the one for the same keys, and services write their own entries.
@@ -21,7 +22,8 @@ export async function allowCalls(auth: Auth, role: string, what: string, options
 
 /** Undoes {@link allowCalls}, for the same `what`. Throws `InvalidArgument`, and what `auth.roleRevokePermission` throws. */
 export async function forbidCalls(auth: Auth, role: string, what: string, options?: RequestOptions): Promise<void> {
-  const [call, find] = [callPermission(what), findPermission(what)]
+  const call = callPermission(what)
+  const find = findPermission(what)
   await auth.roleRevokePermission(role, call.key, call.rangeEnd, options)
   const { permissions } = await auth.roleGet(role, options)
   if (permissions.some((one) => isSame(one, find) && one.access === 'read') && !isNeeded(permissions, find)) {

@@ -89,7 +89,10 @@ class CertifiedLinks implements Links {
     if (isUnix(address) || (user === undefined && isHere(address))) return undefined
     const accepted = user ?? `${this.namespace}/`
     let encryption = this.dialed.get(accepted)
-    if (encryption === undefined) this.dialed.set(accepted, (encryption = this.only(accepted)))
+    if (encryption === undefined) {
+      encryption = this.only(accepted)
+      this.dialed.set(accepted, encryption)
+    }
     return encryption
   }
 

@@ -68,7 +68,10 @@ export class HandledCall implements Ambient {
   /** Calls `run` when nobody waits for an answer any more, at once if that is so already. */
   whenGivenUp(run: (why: NitroError) => void): void {
     if (this.givenUp !== undefined) return run(this.givenUp)
-    if (this.listeners !== undefined) return void this.listeners.push(run)
+    if (this.listeners !== undefined) {
+      this.listeners.push(run)
+      return
+    }
     this.listeners = [run]
     this.arrival.whenGone((error) => this.giveUp(error))
   }

@@ -45,7 +45,8 @@ export class Seals {
     const reader = new ByteReader(sealed)
     const version = reader.u8()
     if (version !== format) throw new NitroError('UnsupportedFormat', `a secret of format ${version}`)
-    const [id, nonce] = [reader.raw(keyIdBytes), reader.raw(nonceBytes)]
+    const id = reader.raw(keyIdBytes)
+    const nonce = reader.raw(nonceBytes)
     const key = this.known !== undefined && equalBytes(this.known.id, id) ? this.known : await this.fetch()
     if (!equalBytes(key.id, id)) {
       throw new NitroError('DataCorrupt', 'the secret is of an earlier authority of the cluster: it must be set anew')
@@ -59,6 +60,7 @@ export class Seals {
   private async fetch(): Promise<Key> {
     const key = await this.ports.namespaceKey()
     const id = deriveKey(key, 'nitrostate settings id').subarray(0, keyIdBytes)
-    return (this.known = { bytes: deriveKey(key, 'nitrostate settings'), id })
+    this.known = { bytes: deriveKey(key, 'nitrostate settings'), id }
+    return this.known
   }
 }

@@ -160,7 +160,8 @@ export class GroupConsumer implements Consumer {
     { name: stream, number, partitions }: StreamStatus,
   ): Promise<void> {
     const { facts, persistence } = this
-    const [leaving, left] = [new AbortController(), new AbortController()]
+    const leaving = new AbortController()
+    const left = new AbortController()
     const startOver = (why: unknown): void => leaving.abort(why)
     const broken = (why: unknown): void => {
       if (left.signal.aborted) return

@@ -73,7 +73,8 @@ export class Partition {
 
   constructor(work: Work, owned: OwnedItem) {
     const { owner, name, clock, state, stream, number, group } = work
-    const [partition, guard] = [Number(owned.item), owned.guard()]
+    const partition = Number(owned.item)
+    const guard = owned.guard()
     const lost = (): void => this.giveUp(new NitroError('LockLost', `the grant of partition ${partition} is over`))
     this.work = work
     this.owned = owned

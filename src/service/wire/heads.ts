@@ -59,7 +59,10 @@ export class HeadWriter {
     let number = 0
     if (this.count < routesMax && service.length + endpoint.length + codec.length <= routeCharsMax) {
       number = ++this.count
-      if (routes === undefined) this.routes.set(endpoint, (routes = []))
+      if (routes === undefined) {
+        routes = []
+        this.routes.set(endpoint, routes)
+      }
       routes.push({ service, endpoint, codec, number })
     }
     writer.uint(number)

@@ -31,7 +31,8 @@ export class Sending {
 
   constructor(to: CallOutlet, creditBytes: number, waitingMax: number) {
     this.to = to
-    this.creditBytes = this.room = creditBytes
+    this.creditBytes = creditBytes
+    this.room = creditBytes
     this.waitingMax = waitingMax
   }
 
@@ -100,7 +101,8 @@ export class Sending {
 
   private release(): void {
     const { wake } = this
-    this.patience = this.wake = undefined
+    this.patience = undefined
+    this.wake = undefined
     wake?.()
   }
 
@@ -124,7 +126,8 @@ export class Receiving {
 
   constructor(to: CallOutlet, creditBytes: number) {
     this.to = to
-    this.creditBytes = this.room = creditBytes
+    this.creditBytes = creditBytes
+    this.room = creditBytes
   }
 
   /** A message came. Throws `MalformedFrame` if there was no credit for it. */

@@ -58,7 +58,10 @@ const known = new WeakMap<Uint8Array, KeyObject>()
 
 function verifying(publicKeys: Uint8Array): KeyObject {
   let key = known.get(publicKeys)
-  if (key === undefined) known.set(publicKeys, (key = publicKey('ed25519', publicKeys.subarray(0, publicBytes))))
+  if (key === undefined) {
+    key = publicKey('ed25519', publicKeys.subarray(0, publicBytes))
+    known.set(publicKeys, key)
+  }
   return key
 }
 

@@ -67,7 +67,8 @@ export class RetainedBytes {
     if (piece !== undefined && this.at + length <= this.pieceBytes) return piece
     if (piece?.count === 0) this.giveBack(piece)
     this.at = 0
-    return (this.piece = this.spare.pop() ?? { bytes: new Uint8Array(this.pieceBytes), count: 0 })
+    this.piece = this.spare.pop() ?? { bytes: new Uint8Array(this.pieceBytes), count: 0 }
+    return this.piece
   }
 
   private free(piece: Piece | undefined): void {

@@ -61,7 +61,8 @@ class Inode {
     if (!this.mayCrash) return
     // Bytes that were added since the last sync are in dirty sectors.
     this.durable.resize(this.current.length)
-    const [current, durable] = [this.current.view, this.durable.view]
+    const current = this.current.view
+    const durable = this.durable.view
     for (const sector of this.dirty) {
       const start = sector * sectorBytes
       if (start < durable.length) durable.set(current.subarray(start, start + sectorBytes), start)
@@ -148,7 +149,8 @@ export class MemoryFiles implements Files {
     const [directory, name] = split(path)
     const inode = this.directories.get(directory)?.names.get(name)
     if (inode === undefined) throw notFound('damage', path)
-    const [current, durable] = [inode.current.view, inode.durable.view]
+    const current = inode.current.view
+    const durable = inode.durable.view
     const before = durable.slice()
     change(durable)
     for (let at = 0; at < durable.length && at < current.length; at++) {

@@ -11,7 +11,8 @@ export class GrowingBytes {
   /** Takes `bytes` over without a copy. */
   constructor(bytes: Uint8Array = emptyBytes) {
     this.room = bytes
-    this.size = this.used = bytes.length
+    this.size = bytes.length
+    this.used = bytes.length
   }
 
   get length(): number {

@@ -96,7 +96,9 @@ export function decodeHead(bytes: Uint8Array): SnapshotHead {
     const found = reader.u8()
     if (found !== format) throw new NitroError('UnsupportedFormat', `the snapshot has format ${found}`)
     const clusterId = reader.raw(32).slice()
-    const [index, term, revision] = [reader.u64(), reader.u64(), reader.u64()]
+    const index = reader.u64()
+    const term = reader.u64()
+    const revision = reader.u64()
     const configuration = reader.blob().slice()
     reader.finish()
     return { clusterId, index, term, revision, configuration }

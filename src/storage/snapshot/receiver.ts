@@ -84,7 +84,8 @@ export class SnapshotReceiver {
     let at = 0
     while (stream.length - at >= recordHeaderBytes) {
       const reader = new ByteReader(stream, at)
-      const [keyLength, valueLength] = [reader.u32(), reader.u32()]
+      const keyLength = reader.u32()
+      const valueLength = reader.u32()
       if (keyLength > recordBytesMax || valueLength > recordBytesMax) throw invalid('a record is too long')
       if (reader.remaining < keyLength + valueLength) break
       const change = { key: reader.raw(keyLength).slice(), value: reader.raw(valueLength).slice() }

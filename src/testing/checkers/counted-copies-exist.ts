@@ -23,7 +23,10 @@ export class CountedCopiesExist implements Checker {
     const one = this.logs.of(node)
     if (type !== 'MsgAppResp' || reject || one?.role !== 'leader' || from === one.raftId) return
     let heard = this.heard.get(node)
-    if (heard === undefined) this.heard.set(node, (heard = new Set()))
+    if (heard === undefined) {
+      heard = new Set()
+      this.heard.set(node, heard)
+    }
     heard.add(from)
   }
 

@@ -79,7 +79,8 @@ export class OneHistory implements Checker {
 
   /** The records of `[start, end)` at a revision, in key order. */
   range(start: string, end: string, revision: number): KeyedRecord[] {
-    const keys = (this.keys ??= [...this.states.keys()].sort())
+    this.keys ??= [...this.states.keys()].sort()
+    const keys = this.keys
     const found: KeyedRecord[] = []
     for (const key of keys) {
       if (key >= end) break
@@ -188,7 +189,8 @@ export class OneHistory implements Checker {
     }
     let states = this.states.get(key)
     if (states === undefined) {
-      this.states.set(key, (states = []))
+      states = []
+      this.states.set(key, states)
       this.keys = undefined
     }
     states.push({ key, value, createRevision, modRevision: revision, version, lease, gone })

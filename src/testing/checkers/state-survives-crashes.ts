@@ -49,7 +49,8 @@ export class StateSurvivesCrashes implements Checker {
   private lifeOf(node: string): Life {
     let life = this.lives.get(node)
     if (life === undefined) {
-      this.lives.set(node, (life = { opened: false, loaded: false, wasWhole: false, damaged: false }))
+      life = { opened: false, loaded: false, wasWhole: false, damaged: false }
+      this.lives.set(node, life)
     }
     return life
   }

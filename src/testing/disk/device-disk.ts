@@ -25,7 +25,8 @@ export class DeviceDisk {
   /** Opens the disk for one life of the device. */
   open(life: Life): DocumentStorage {
     this.inner = new MemoryStorage(this.disk)
-    return (this.storage = new DeviceStorage(this.inner, life, this.random))
+    this.storage = new DeviceStorage(this.inner, life, this.random)
+    return this.storage
   }
 
   /** Whether all is written that the present process wanted to write. */
@@ -36,7 +37,8 @@ export class DeviceDisk {
   /** The process has ended, so nobody holds its lists any more. */
   release(): void {
     void this.inner?.close()
-    this.inner = this.storage = undefined
+    this.inner = undefined
+    this.storage = undefined
   }
 
   /** Replaces the disk by an empty one. Only while no process runs. */

@@ -70,7 +70,8 @@ export class Disks {
     const { log } = cluster.watched.draws
     const members = log.ceremony?.shared?.members ?? []
     const left = cluster.names.filter((name) => {
-      const [share, file] = [this.shareOf(name), cluster.member(name).disk.image().get(`${dataDir}/shares`)]
+      const share = this.shareOf(name)
+      const file = cluster.member(name).disk.image().get(`${dataDir}/shares`)
       if (share === undefined || file === undefined || !latin1(file).includes(latin1(share))) return false
       return new ByteReader(file, file.length - 4).u32() === checksum32(file, 0, file.length - 4)
     })

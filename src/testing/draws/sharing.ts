@@ -51,8 +51,11 @@ const partsOf = (share: bigint, names: readonly Uint8Array[]): Uint8Array =>
 
 function inverse(number: bigint): bigint {
   let result = 1n
-  for (let [base, left] = [number % prime, prime - 2n]; left > 0n; [base, left] = [(base * base) % prime, left >> 1n])
-    if (left % 2n === 1n) result = (result * base) % prime
+  let base = number % prime
+  for (let exponent = prime - 2n; exponent > 0n; exponent >>= 1n) {
+    if (exponent % 2n === 1n) result = (result * base) % prime
+    base = (base * base) % prime
+  }
   return result
 }
 
@@ -111,6 +114,8 @@ export function simulatedSharing(later: () => Promise<void> = () => Promise.reso
         sum(parts.map((one, i) => numberAt(one.parts, at * partBytes) * (weights[i] ?? 0n)))
       return { signatures: names.map((_, at) => bytesOf([signed(at)], sharedSignatureBytes)) }
     }),
-    close: () => void (isClosed = true),
+    close: () => {
+      isClosed = true
+    },
   }
 }

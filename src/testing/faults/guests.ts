@@ -1,6 +1,7 @@
 /** When clients and apps meet faults, and which. */
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
+import { itemAt } from '../weights.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The faults of one sort of processes. */
@@ -26,8 +27,8 @@ export function planGuestFaults<Kind extends PlannedFault['kind']>(
   if (total === 0) return planned
   const fromMs = Math.max(0, faultsMs - workMs)
   for (let atMs = fromMs + random.between(0, firstMs); atMs < faultsMs;) {
-    let at = random.between(0, total)
-    const kind = kinds.find((one) => (at -= weights[one]) < 0) ?? kinds[0]
+    const at = random.between(0, total)
+    const kind = itemAt(kinds, at, (one) => weights[one]) ?? kinds[0]
     planned.push({ number: before + planned.length + 1, atMs, kind, atLeader: false, lot: random.between(0, 1) })
     atMs += random.between(...pauseMs)
   }

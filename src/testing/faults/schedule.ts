@@ -27,6 +27,7 @@ import { runnerFaults } from './runners.ts'
 import { standardFaults } from './standard.ts'
 import { trustFaults } from './trust.ts'
 import { Thief } from '../trust/thief.ts'
+import { itemAt } from '../weights.ts'
 
 const ofMembers = { ...standardFaults, ...drawFaults }
 
@@ -54,8 +55,8 @@ export function planFaults(cluster: Cluster, knobs: Knobs): PlannedFault[] {
   const out: PlannedFault[] = []
   let atMs = random.between(0, knobs.pauseMs[0])
   while (atMs < knobs.faultsMs && total > 0) {
-    let at = random.between(0, total)
-    const kind = faultKinds.find((one) => (at -= knobs.weights[one]) < 0) ?? 'crash'
+    const at = random.between(0, total)
+    const kind = itemAt(faultKinds, at, (one) => knobs.weights[one]) ?? 'crash'
     const atLeader = random.chance(knobs.aimAtLeader)
     out.push({ number: out.length + 1, atMs, kind, atLeader, lot: random.between(0, 1) })
     atMs += random.between(...knobs.pauseMs)

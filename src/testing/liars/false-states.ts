@@ -21,7 +21,8 @@ export function falseSnapshots(): Lie {
         return [concatBytes([header, shortened(payload)])]
       if (header[1] !== frameKinds.snapshotChunk) return undefined
       const reader = new ByteReader(payload)
-      const [id, number] = [reader.uint(), reader.uint()]
+      const id = reader.uint()
+      const number = reader.uint()
       // The head is known when what follows it has come.
       if (number === 0) {
         const head = async (found: SnapshotHead): Promise<void> => {
@@ -63,7 +64,8 @@ function chunksOf(head: SnapshotHead): AsyncIterable<Uint8Array> {
   machine.finishLoad()
   machine.applyConfiguration(1, term, configuration)
   while (machine.appliedIndex < index - 1) machine.skipEntry(machine.appliedIndex + 1, term)
-  const [command, entry] = [new ByteWriter(64), new EntryBuilder()]
+  const command = new ByteWriter(64)
+  const entry = new EntryBuilder()
   writePut(command, undefined, utf8('false'), utf8('false'))
   entry.add(command.take())
   machine.startEntry(index, term, entry.finish(0, 0))

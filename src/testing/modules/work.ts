@@ -189,7 +189,8 @@ export class ModuleWork {
       const isRemoved = (one: Change): boolean => one.edition === undefined && one.revision <= revision
       if (last === undefined || (log.changesOf(name).findLast(isRemoved)?.revision ?? 0) > last.revision) continue
       const { count, edition, time } = (await programs.call(name, 'add', { id: 0 })) as Found
-      const [due, calls] = [log.inForce(name, revision, time)?.edition, log.countAt(name, revision)]
+      const due = log.inForce(name, revision, time)?.edition
+      const calls = log.countAt(name, revision)
       if (edition !== due)
         report('the version in force answers', `restored: ${name} has edition ${edition}, not ${due}`)
       if (count !== calls) report('modules count each call once', `restored: ${name} finds ${count} of ${calls} calls`)

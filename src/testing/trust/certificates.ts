@@ -71,6 +71,8 @@ function encode({ holder, publicKey, issuer, serial, startMs, endMs }: Content):
 function decode(certificate: Uint8Array): Content {
   const reader = new ByteReader(certificate)
   if (reader.u16() !== magic) throw new NitroError('CertificateInvalid', 'this is no certificate of the simulation')
-  const [holder, publicKey, issuer] = [reader.string(), reader.blob(), reader.blob()]
+  const holder = reader.string()
+  const publicKey = reader.blob()
+  const issuer = reader.blob()
   return { holder, publicKey, issuer, serial: reader.uint(), startMs: reader.uint(), endMs: reader.uint() }
 }

@@ -10,6 +10,7 @@ import type { History } from '../checkers/history.ts'
 import type { ClusterClient } from '../cluster-options.ts'
 import type { Cluster } from '../cluster.ts'
 import type { SeededRandom } from '../random.ts'
+import { itemAt } from '../weights.ts'
 import { Desk } from './desk.ts'
 import { Turn } from './operation.ts'
 import type { TurnWorld, WorkloadOperation } from './operation.ts'
@@ -114,8 +115,8 @@ export class Workload {
 
   private draw(): WorkloadOperation {
     const { operations } = this.options
-    let at = this.random.between(0, this.weightSum)
-    return operations.find(({ weight }) => (at -= weight) < 0) ?? (operations[0] as WorkloadOperation)
+    const at = this.random.between(0, this.weightSum)
+    return itemAt(operations, at, ({ weight }) => weight) ?? (operations[0] as WorkloadOperation)
   }
 
   private deadline(last: boolean): RequestOptions {

@@ -127,10 +127,14 @@ function firstOf(addresses: readonly string[], options: PassOnOptions): Promise<
   return new Promise((resolve, reject) => {
     const race = new AbortController()
     const errors: unknown[] = []
-    let [started, failed] = [0, 0]
+    let started = 0
+    let failed = 0
     let stagger: Timer | undefined
     const won = (socket: Socket): void => {
-      if (race.signal.aborted) return void socket.destroy()
+      if (race.signal.aborted) {
+        socket.destroy()
+        return
+      }
       stagger?.cancel()
       race.abort()
       resolve(socket)

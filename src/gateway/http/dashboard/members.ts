@@ -39,7 +39,9 @@ export class Members {
     this.askedMs = clock.monotonicMs()
     this.asking = client.admin
       .members({ timeoutMs })
-      .then((table) => void (this.table = table), ignore)
+      .then((table) => {
+        this.table = table
+      }, ignore)
       .finally(() => (this.asking = undefined))
     return this.asking
   }

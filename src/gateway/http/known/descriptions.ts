@@ -58,7 +58,8 @@ export class Descriptions {
       const description = checked(service, await this.app.call(service, describeEndpoint, undefined, options))
       kept.endpoints = new Map(description.endpoints.map((one) => [one.name, one]))
       kept.describedAt = changes
-      return (kept.description = description)
+      kept.description = description
+      return description
     } catch (error) {
       if (kept.description !== undefined) return kept.description
       throw notRun(error)

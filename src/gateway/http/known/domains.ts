@@ -22,7 +22,8 @@ export class Domains {
   }
 
   changed(before: KnownService | undefined, now: KnownService | undefined): void {
-    const [old, fresh] = [this.domainOf(before), this.domainOf(now)]
+    const old = this.domainOf(before)
+    const fresh = this.domainOf(now)
     if (old !== undefined) {
       const others = this.claims.get(old)?.filter((one) => one !== before) ?? []
       if (others.length === 0) this.claims.delete(old)

@@ -110,7 +110,9 @@ export class Namespace {
     this.callers = new Callers(ports, name)
     this.descriptions = new Descriptions(this.app, () => (this.found = undefined))
     this.first = Promise.all([this.wanted, this.kinds, this.reports, this.registry].map(({ first }) => first)).then(
-      () => void (this.isKnown = true),
+      () => {
+        this.isKnown = true
+      },
     )
   }
 
@@ -149,7 +151,8 @@ export class Namespace {
       this.services.delete(name)
       this.descriptions.forget(name)
     } else this.services.set(name, now)
-    this.byPlain = this.found = undefined
+    this.byPlain = undefined
+    this.found = undefined
     this.changed(before, now)
   }
 

@@ -38,7 +38,8 @@ export class DocumentsConverge implements DocumentListener {
 
 /** What differs, for people. */
 function differing(here: DocumentValues, there: DocumentValues): string {
-  const [mine, theirs] = [changesIn(here), changesIn(there)]
+  const mine = changesIn(here)
+  const theirs = changesIn(there)
   const missing = theirs.filter((change) => !mine.includes(change))
   const more = mine.filter((change) => !theirs.includes(change))
   if (missing.length + more.length > 0) return `it lacks [${missing.join(' ')}] and has [${more.join(' ')}] in addition`

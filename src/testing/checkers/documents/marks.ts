@@ -35,7 +35,8 @@ export function hasChange(doc: DocumentValues, change: string): boolean {
 
 /** What counts wrongly in a document; undefined for nothing. */
 export function miscounted(doc: DocumentValues): string | undefined {
-  const [changes, counted] = [changeCount(doc), Number(doc.counter(countName).value)]
+  const changes = changeCount(doc)
+  const counted = Number(doc.counter(countName).value)
   if (changes !== counted) return `${changes} changes count ${counted} times`
   const filled = Number(doc.counter(filledName).value)
   if (filled > 1) return `it was filled ${filled} times`

@@ -59,7 +59,9 @@ export class DrawLog implements Picture {
 
   applied(node: string, { index }: Entry, machine: Machine): void {
     if (this.nodes.get(node)?.machine !== machine) this.nodes.set(node, { machine, version: 0 })
-    const [known, draws, isFirst] = [this.nodes.get(node), drawsOf(machine), index > this.index]
+    const known = this.nodes.get(node)
+    const draws = drawsOf(machine)
+    const isFirst = index > this.index
     if (isFirst) this.index = index
     if (known === undefined || draws === undefined || draws.version === known.version) return
     known.version = draws.version

@@ -55,7 +55,8 @@ export class OneValue {
 
 /** What is wrong with a draw, if these are the keys of the log. */
 export function falseIn(name: string, { value, proof }: Draw, keys: readonly string[]): string | undefined {
-  const [signature, key] = [proof.subarray(0, sharedSignatureBytes), proof.subarray(sharedSignatureBytes)]
+  const signature = proof.subarray(0, sharedSignatureBytes)
+  const key = proof.subarray(sharedSignatureBytes)
   if (!keys.includes(hex(key))) return 'a key that the log never had'
   if (!equalBytes(signature, signatureOf(key, utf8(name)))) return 'a false signature'
   return equalBytes(value, nodeCrypto.sha256(signature)) ? undefined : 'a value that is not the hash of its signature'

@@ -54,7 +54,10 @@ export class ModuleAnswers implements Picture {
   got(request: Request, outcome: { readonly found: Found } | Refusal): void {
     const what = described(request)
     const { newest } = this.log
-    if ('code' in outcome) return void this.waiting.push(() => this.refused(request, outcome, newest))
+    if ('code' in outcome) {
+      this.waiting.push(() => this.refused(request, outcome, newest))
+      return
+    }
     const { found } = outcome
     const [broken, code] = dueFailure(request) ?? []
     if (broken !== undefined) this.report(broken, `${what} has succeeded, and not failed with ${code}`)

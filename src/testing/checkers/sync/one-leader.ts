@@ -50,7 +50,10 @@ export class OneLeader implements Checker, SyncListener {
     const all = this.beliefs.get(resource) ?? []
     this.beliefs.set(resource, all)
     let mine = all.find((one) => one.token === token && one.label === label)
-    if (mine === undefined) all.push((mine = { client, label, token, fromMs: atMs, untilMs: atMs }))
+    if (mine === undefined) {
+      mine = { client, label, token, fromMs: atMs, untilMs: atMs }
+      all.push(mine)
+    }
     mine.untilMs = atMs
     for (const other of all) {
       if (other === mine || other.untilMs < mine.fromMs || other.fromMs > mine.untilMs) continue

@@ -35,13 +35,15 @@ const strike: Edit = (doc, _change, random) => {
   const body = doc.text('body')
   const starts = wordStarts(body.toString())
   const word = position(random, starts.length - 1)
-  const [from, to] = [starts[word], starts[word + 1]]
+  const from = starts[word]
+  const to = starts[word + 1]
   if (from !== undefined && to !== undefined) body.delete(from, to - from)
 }
 
 const mark: Edit = (doc, change, random) => {
   const body = doc.text('body')
-  const [from, to] = [random.pick(wordStarts(body.toString())), body.length]
+  const from = random.pick(wordStarts(body.toString()))
+  const to = body.length
   if (from < to) body.mark(from, to, random.pick(['bold', 'link']), random.chance(0.7) ? change : null)
 }
 

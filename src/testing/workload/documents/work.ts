@@ -10,6 +10,7 @@ import type { ClientProcess } from '../../client-process.ts'
 import type { Cluster } from '../../cluster.ts'
 import { DeviceDisk } from '../../disk/device-disk.ts'
 import type { Knobs } from '../../knobs.ts'
+import { itemAt } from '../../weights.ts'
 import { documentOperations } from './changes.ts'
 import type { DocumentOperation } from './changes.ts'
 import { Pen, documentNames } from './pen.ts'
@@ -83,7 +84,8 @@ export class DocumentWork {
   /** One life of a process. */
   private async live(office: Office): Promise<void> {
     office.pen = undefined
-    const pen = (office.pen = new Pen(office.client, await this.connected(office.client), this.world))
+    const pen = new Pen(office.client, await this.connected(office.client), this.world)
+    office.pen = pen
     for (let i = 0; i < workers; i++) void this.work(office, pen)
   }
 
@@ -108,8 +110,8 @@ export class DocumentWork {
   }
 
   private draw(): DocumentOperation {
-    let at = this.world.random.between(0, weightSum)
-    return documentOperations.find(({ weight }) => (at -= weight) < 0) ?? (documentOperations[0] as DocumentOperation)
+    const at = this.world.random.between(0, weightSum)
+    return itemAt(documentOperations, at, ({ weight }) => weight) ?? (documentOperations[0] as DocumentOperation)
   }
 
   /** After the faults, has everybody open all documents and waits until they are those of the log. Ends the processes. */

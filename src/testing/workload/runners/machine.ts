@@ -53,7 +53,8 @@ export class RunnerMachine {
 
   /** Resumes or starts the runner, and calls off the faults that wait. */
   wake(): void {
-    this.atNext.start = this.atNext.write = undefined
+    this.atNext.start = undefined
+    this.atNext.write = undefined
     this.runner.resume()
     this.runner.start()
   }
@@ -145,7 +146,8 @@ export class RunnerMachine {
 
   private machine(): Machine {
     const { records, system, lastId: formerId } = this
-    const id = (this.lastId = `${this.name}boot${system.boot}`)
+    const id = `${this.name}boot${system.boot}`
+    this.lastId = id
     return {
       id,
       formerId,

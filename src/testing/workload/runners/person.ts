@@ -111,7 +111,8 @@ export class Person {
 
   private async tried(act: (store: Store) => Promise<unknown>): Promise<boolean> {
     try {
-      await act((this.store ??= (await this.process.connect()).store))
+      this.store ??= (await this.process.connect()).store
+      await act(this.store)
       return true
     } catch (error) {
       if (!isNitroError(error)) throw error

@@ -9,6 +9,7 @@ import type { Cluster } from '../../cluster.ts'
 import { restartInTurn } from '../../faults/apps.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../process.ts'
+import { itemAt } from '../../weights.ts'
 import { Supervisor, appTraits } from '../apps.ts'
 import { serviceOperations } from './calls.ts'
 import type { Caller } from './calls.ts'
@@ -109,8 +110,8 @@ export class ServiceWork {
   }
 
   private draw(): (typeof serviceOperations)[number] {
-    let at = this.world.random.between(0, weightSum)
-    return serviceOperations.find(({ weight }) => (at -= weight) < 0) ?? (serviceOperations[0] as never)
+    const at = this.world.random.between(0, weightSum)
+    return itemAt(serviceOperations, at, ({ weight }) => weight) ?? (serviceOperations[0] as never)
   }
 
   private async list({ name, app, world }: Caller): Promise<void> {

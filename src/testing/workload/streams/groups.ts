@@ -62,7 +62,10 @@ async function handle(worker: Worker, of: Group, { sequence, value }: Event<stri
 async function writeEffect({ world, streams, source }: Worker, event: Handling, context: Context): Promise<void> {
   const effect = context.txn().then(put(effectKey(event), source))
   const options = !world.isCalm && world.random.chance(0.03) ? { timeoutMs: world.random.between(1, 20) } : {}
-  if (world.random.chance(0.8)) return void (await effect.commit(options))
+  if (world.random.chance(0.8)) {
+    await effect.commit(options)
+    return
+  }
   const wish = { stream: 'ticks', count: 1, key: 'bills', id: undefined } as const
   await recorded(world, wish, undefined, async ([value = '']) => {
     const { results } = await effect.then(streams.ticks.appended(value, wish)).commit(options)

@@ -8,6 +8,7 @@ import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../process.ts'
 import { StreamPicture } from '../../reached/stream-picture.ts'
+import { itemAt } from '../../weights.ts'
 import { Supervisor, appTraits } from '../apps.ts'
 import { consume, groups } from './groups.ts'
 import { followSettings, newsOperations, shownSettings, subscribe } from './news.ts'
@@ -107,8 +108,8 @@ export class StreamWork {
   }
 
   private draw(): StreamOperation {
-    let at = this.world.random.between(0, weightSum)
-    return operations.find(({ weight }) => (at -= weight) < 0) ?? (operations[0] as never)
+    const at = this.world.random.between(0, weightSum)
+    return itemAt(operations, at, ({ weight }) => weight) ?? (operations[0] as never)
   }
 
   /** After the faults: lets the groups come to the end, reads all streams and the settings, and ends all apps. */

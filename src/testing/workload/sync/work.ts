@@ -9,6 +9,7 @@ import { holderBound } from '../../../store/index.ts'
 import type { ClientProcess } from '../../client-process.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'
+import { itemAt } from '../../weights.ts'
 import { leadOperation, observeOperation } from './elections.ts'
 import { Hand, ttlsMs } from './hand.ts'
 import type { SyncOperation, SyncWorld } from './hand.ts'
@@ -136,8 +137,8 @@ export class SyncWork {
   }
 
   private draw(): SyncOperation {
-    let at = this.world.random.between(0, weightSum)
-    return operations.find(({ weight }) => (at -= weight) < 0) ?? lockOperation
+    const at = this.world.random.between(0, weightSum)
+    return itemAt(operations, at, ({ weight }) => weight) ?? lockOperation
   }
 
   /** After the faults, checks that nothing is left held and that observers know it. Lets time pass, and ends the clients. */
