@@ -76,7 +76,8 @@ export class Follower {
   }
 
   private delivered(handle: WatchHandle, delivery: WatchDelivery): void {
-    if (this.backlog !== undefined && (this.backlog += delivery.sizeBytes) > catchUpBytes) {
+    if (this.backlog !== undefined) this.backlog += delivery.sizeBytes
+    if (this.backlog !== undefined && this.backlog > catchUpBytes) {
       this.close()
       this.owner.behind()
       return

@@ -127,13 +127,11 @@ class ClaimedCalls implements ClosableOnce {
     try {
       const answer = await handle(claim.txn)
       if (claim.isLost) return undefined
-      return (
-        claim.answer ??
-        (await claim.keep(answer).catch((error: unknown) => {
-          unclear(error)
-          return answer
-        }))
-      )
+      if (claim.answer !== undefined) return claim.answer
+      return await claim.keep(answer).catch((error: unknown) => {
+        unclear(error)
+        return answer
+      })
     } catch (error) {
       if (claim.isLost) return undefined
       const noted = claim.answer ?? (await claim.free().catch(unclear))

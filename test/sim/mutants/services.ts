@@ -68,8 +68,8 @@ export const services: readonly Mutant[] = [
       },
       {
         file: onceFile,
-        find: '      return claim.answer ?? (await claim.keep(answer).catch((error: unknown) => (unclear(error), answer)))\n',
-        replace: '      return claim.answer ?? answer\n',
+        find: 'return await claim.keep(answer).catch(',
+        replace: 'return await Promise.resolve(answer).catch(',
       },
     ],
     breaks: ['keyed effects are there once'],
