@@ -55,7 +55,7 @@ async function start(show: Show): Promise<void> {
       if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
       settings = (await answer.json()) as DashboardSettings
       if (kept.kind !== 'device' || kept.token === undefined) {
-        run(show, settings, await enter(login))
+        void run(show, settings, await enter(login))
         return
       }
       // A device needs a majority to log in. Its last token does not.
@@ -64,7 +64,7 @@ async function start(show: Show): Promise<void> {
         login = kept
         return enter(login)
       })
-      run(show, settings, visit)
+      void run(show, settings, visit)
       return
     } catch (error) {
       if (settings !== undefined && isRefusal(error)) {
