@@ -1,49 +1,42 @@
 import { expect, test } from 'vitest'
-import { root } from '../sources.ts'
-import { judge as judgeWith } from './judge.ts'
-import type { TestReport, Verdict } from './judge.ts'
+import { judge } from './judge.ts'
+import type { TestReport } from './judge.ts'
 
-const release = 26
-const titles = ['test/b.test.ts: one', 'test/b.test.ts: other: with a colon']
-
-const judge = (report: TestReport, root: string, on: number, maySkip: boolean): Verdict =>
-  judgeWith(report, root, on, maySkip, { [release]: titles })
-
-/** A report in which the tests that are known to fail end as `status`, and one more as `other`. */
-function reportOf(status: string, other: string): TestReport {
-  const known = titles.map((title) => {
-    const [file = '', fullName = ''] = title.split(/: (.*)/)
-    return { name: `/clone/${file}`, status, assertionResults: [{ fullName, status }] }
-  })
+/** A report of one test that passed, and of another file whose tests ended as given. */
+function reportOf(file: string, status: string, ...tests: string[]): TestReport {
   return {
     testResults: [
-      ...known,
-      { name: '/clone/a.test.ts', status: other, assertionResults: [{ fullName: 'a', status: other }] },
+      { name: '/clone/good.test.ts', status: 'passed', assertionResults: [{ fullName: 'good', status: 'passed' }] },
+      { name: `/clone/${file}`, status, assertionResults: tests.map((ended) => ({ fullName: 'a', status: ended })) },
     ],
   }
 }
 
-test('a run is good when just those tests fail that are known to', () => {
-  const verdict = judge(reportOf('failed', 'passed'), '/clone', release, false)
-  expect(verdict).toEqual({ passed: 1, failed: 0, skipped: 0, known: titles.length, problems: [] })
-  expect(judge(reportOf('failed', 'passed'), '/clone', 1, false).failed).toBe(titles.length)
+test('a run is good when all tests pass', () => {
+  const verdict = judge(reportOf('a.test.ts', 'passed', 'passed'), '/clone', false)
+  expect(verdict).toEqual({ passed: 2, failed: 0, skipped: 0, problems: [] })
 })
 
-test('a run is bad when another test fails, or one that is known to fail passes or is gone', () => {
-  expect(judge(reportOf('failed', 'failed'), '/clone', release, false).problems).toContain('failed: a.test.ts: a')
-  expect(judge(reportOf('passed', 'passed'), '/clone', release, false).failed).toBe(titles.length)
-  expect(judge({ testResults: [] }, '/clone', release, false).failed).toBe(titles.length)
+test('a run is bad when a test fails, when a file fails outside its tests, or when no test has passed', () => {
+  expect(judge(reportOf('a.test.ts', 'failed', 'failed'), '/clone', false)).toMatchObject({
+    failed: 1,
+    problems: ['failed: a.test.ts: a'],
+  })
+  expect(judge(reportOf('a.test.ts', 'failed'), '/clone', false)).toMatchObject({
+    failed: 1,
+    problems: ['failed: a.test.ts'],
+  })
+  expect(judge({ testResults: [] }, '/clone', false).problems).toEqual(['no test has passed'])
 })
 
-test('what is known to fail in a file of the other half of the tests is not missed', () => {
-  const { testResults } = reportOf('failed', 'passed')
-  const failures = { [release]: ['test/tidy.test.ts: one'] }
-  expect(judgeWith({ testResults: testResults.slice(-1) }, root, release, false, failures).problems).toEqual([])
+test('a test may be skipped only where the test data is missing', () => {
+  const report = reportOf('a.test.ts', 'passed', 'skipped')
+  expect(judge(report, '/clone', true)).toMatchObject({ skipped: 1, problems: [] })
+  expect(judge(report, '/clone', false).problems).toEqual(['must not be skipped: a.test.ts: a'])
 })
 
-test('a test may be skipped only where its data is missing', () => {
-  expect(judge(reportOf('failed', 'skipped'), '/clone', release, true).skipped).toBe(1)
-  expect(judge(reportOf('failed', 'skipped'), '/clone', release, false).problems).toContain(
-    'skipped although its data is there: a.test.ts: a',
-  )
+test('h2spec may always be skipped, but may not fail', () => {
+  const file = 'test/net/http2/h2spec.test.ts'
+  expect(judge(reportOf(file, 'passed', 'skipped'), '/clone', false)).toMatchObject({ skipped: 1, problems: [] })
+  expect(judge(reportOf(file, 'failed', 'failed'), '/clone', false).failed).toBe(1)
 })

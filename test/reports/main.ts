@@ -1,30 +1,16 @@
 /**
- * Judges a run of the tests.
- *
- * ```
- * npm run test:judge -- RELEASE REPORT COUNTS
- * ```
- * RELEASE is the number of the Node that ran them, REPORT what vitest's JSON reporter wrote; `passed failed skipped` is added
- * as a line to the file COUNTS. The exit code is 1 if anything is not as it should be.
+ * Judges a run of the tests for the scripts in `.ci/`. Its two arguments are the file that vitest's JSON reporter wrote, and a file to which
+ * the line `passed failed skipped` is added. The exit code is 1 if a test failed or was skipped without a reason.
  */
 import { appendFileSync, readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import { scriptArgs } from '../../bench/harness/usage.ts'
+import { root } from '../sources.ts'
 import { judge } from './judge.ts'
 import type { TestReport } from './judge.ts'
 
-const { positionals } = scriptArgs('test/reports/main.ts', { allowPositionals: true })
-const [release, reportFile, countsFile] = positionals
-if (release === undefined || reportFile === undefined || countsFile === undefined) {
-  process.stderr.write('usage: npm run test:judge -- RELEASE REPORT COUNTS\n')
-  process.exit(2)
-}
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const [reportFile = '', countsFile = ''] = process.argv.slice(2)
 const report = JSON.parse(readFileSync(reportFile, 'utf8')) as TestReport
 const maySkip = process.env['NITROSTATE_TEST_DATA'] === undefined
-const { passed, failed, skipped, known, problems } = judge(report, root, Number(release), maySkip)
+const { passed, failed, skipped, problems } = judge(report, root, maySkip)
 for (const problem of problems) process.stdout.write(`${problem}\n`)
-const alsoKnown = known === 0 ? '' : `, ${known} failed as is known`
-process.stdout.write(`Node ${release}: ${passed} tests passed, ${failed} failed, ${skipped} skipped${alsoKnown}\n`)
 appendFileSync(countsFile, `${passed} ${failed} ${skipped}\n`)
 process.exitCode = problems.length === 0 ? 0 : 1
