@@ -1,6 +1,6 @@
 /** Values that merge: the public list. */
 export { Doc } from './doc/doc.ts'
-export type { DocOptions, Version } from './doc/plain-doc.ts'
+export type { DocOptions, Version } from './doc/doc.ts'
 export type { Change, Origin } from './doc/core.ts'
 export { patchesBetween } from './doc/patches-between.ts'
 export { differenceOf } from './doc/difference.ts'

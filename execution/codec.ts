@@ -1,6 +1,6 @@
 /**
- * The codecs and limits that a client needs to speak to the machine, without the machine itself. What web pages load later is not
- * listed here: `format/document-codec.ts` and `format/stream-query-codec.ts`.
+ * The codecs and limits that a client needs to speak to the machine, without the machine itself. Documents, draws, modules and
+ * the queries of streams have their own codec files in `format/`.
  */
 export { answerBytes, answerLength, writeAnswer } from './format/answer-codec.ts'
 export type { Answer } from './format/answer-codec.ts'

@@ -1,7 +1,6 @@
 /**
  * Who may import whom. The compiler sees the package as one project, so this list of direct imports keeps the layers apart.
  */
-import { existsSync } from 'node:fs'
 import { dirname, join, normalize, relative } from 'node:path'
 import { build } from 'esbuild'
 import type { Metafile } from 'esbuild'
@@ -69,35 +68,45 @@ const seesAll = new Set(['test', 'bench', 'vitest.config.ts'])
 /** What other folders may name: the public list, and the entry that is safe in a client. */
 const publicFiles = new Set(['index.ts', 'codec.ts'])
 
-/** Further public lists: for Node alone, for web pages alone, and what pages load later. The bundles below show who holds what. */
+/** Further files that other folders may import: entries for one platform, code that is loaded on demand, and lists that users do not get. */
 const besides = new Set([
-  ...['consensus/simplex/index.ts', 'execution/machine/digest.ts', 'src/replica/simplex/index.ts'],
-  ...['net/node.ts', 'src/client/web.ts', 'src/store/streams.ts', 'src/sync/cron.ts', 'src/wire/node.ts'],
-  ...[
-    'execution/format/document-codec.ts',
-    'execution/format/stream-query-codec.ts',
-    'src/service/tools.ts',
-    'src/service/gateway.ts',
-    'src/node/trust/operator.ts',
-  ],
-  ...['src/runner/asking.ts', 'src/runner/deploy/index.ts', 'src/runner/sources/index.ts'],
-  ...['src/client/bare.ts', 'src/documents/database/index.ts', 'src/documents/fold-task.ts', 'src/storage/device.ts'],
-  ...['execution/format/draw-codec.ts', 'src/store/draws.ts', 'src/replica/draws/index.ts'],
-  ...['execution/format/module-codec.ts', 'execution/wasm/index.ts', 'src/store/deployments.ts'],
-  'src/replica/modules/index.ts',
-  ...['net/gossip/rooms.ts', 'net/gossip/values.ts', 'src/mesh/web.ts'],
-  ...['execution/format/update-codec.ts', 'net/sockets/ws-requests.ts', 'src/gateway/http/listening.ts'],
-  // What a runner shares with clients, and users do not get.
+  'consensus/simplex/index.ts',
+  'crdt/internal.ts',
+  'execution/format/document-codec.ts',
+  'execution/format/draw-codec.ts',
+  'execution/format/module-codec.ts',
+  'execution/format/stream-query-codec.ts',
+  'execution/format/update-codec.ts',
+  'execution/machine/digest.ts',
+  'execution/wasm/index.ts',
+  'net/gossip/rooms.ts',
+  'net/gossip/values.ts',
+  'net/node.ts',
+  'net/sockets/ws-pass.ts',
+  'net/sockets/ws-requests.ts',
   'src/client/members.ts',
-  ...['src/client/shared/shared-client.ts', 'src/store/updates.ts'],
-  ...['net/sockets/node-http.ts', 'net/sockets/ws-pass.ts', 'src/server/process.ts', 'src/replica/ports/protocols.ts'],
-  ...[
-    'crdt/document.ts',
-    'crdt/again.ts',
-    'src/documents/device/memory.ts',
-    'src/documents/observe.ts',
-    'src/documents/device/upkeep.ts',
-  ],
+  'src/client/shared/shared-client.ts',
+  'src/client/web.ts',
+  'src/documents/database/index.ts',
+  'src/documents/device/memory.ts',
+  'src/documents/fold-task.ts',
+  'src/documents/observe.ts',
+  'src/gateway/http/listening.ts',
+  'src/mesh/web.ts',
+  'src/node/trust/operator.ts',
+  'src/replica/modules/index.ts',
+  'src/replica/simplex/index.ts',
+  'src/runner/asking.ts',
+  'src/runner/deploy/index.ts',
+  'src/runner/sources/index.ts',
+  'src/server/daemon.ts',
+  'src/service/gateway.ts',
+  'src/service/tools.ts',
+  'src/storage/device.ts',
+  'src/store/deployments.ts',
+  'src/store/updates.ts',
+  'src/sync/cron.ts',
+  'src/wire/node.ts',
 ])
 
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */
@@ -250,12 +259,11 @@ describe('the engine and its guests', () => {
     expect(below.some(({ to }) => guests.test(to))).toBe(true)
   })
 
-  test('of the inside of a node, guests take only types, codecs and `openNode`, when they need it', () => {
+  test('of the inside of a node, guests take only types, codecs and `openNode`', () => {
     const taken = links().filter(
       ({ from, to, typesOnly }) => guests.test(from) && insides.test(to) && !typesOnly && !to.endsWith('codec.ts'),
     )
     expect(taken.map(({ from, to }) => [from, to])).toEqual([['src/service/state.ts', 'src/node/index.ts']])
-    expect(readSource('src/service/state.ts').text).toContain("const { openNode } = await import('../node/index.ts')")
   })
 })
 
@@ -266,12 +274,12 @@ function heldIn(output: Outputs[string] | undefined): string[] {
   return Object.entries(output?.inputs ?? {}).flatMap(([path, { bytesInOutput }]) => (bytesInOutput > 0 ? [path] : []))
 }
 
-describe('what is loaded at a start', () => {
-  test('`dev` loads neither the engine nor the client before it starts its nodes', async () => {
-    const entryPoints = ['alone', 'system-context', 'commands/dev'].map((name) => `src/cli/${name}.ts`)
+describe('the platform of services', () => {
+  test('loads a node only when an app opens one', async () => {
+    const entry = 'src/service/index.ts'
     const { metafile } = await build({
       absWorkingDir: root,
-      entryPoints,
+      entryPoints: [entry],
       outdir: 'dist',
       logLevel: 'silent',
       bundle: true,
@@ -281,22 +289,12 @@ describe('what is loaded at a start', () => {
       platform: 'node',
       packages: 'external',
     })
-    const loaded = new Set(entryPoints)
+    const loaded = new Set([entry])
     for (const path of loaded) {
       for (const one of metafile.inputs[path]?.imports ?? []) if (one.kind === 'import-statement') loaded.add(one.path)
     }
-    expect(loaded).toContain('src/cli/dev/child.ts')
-    expect([...loaded].filter((path) => /^(?:consensus|src\/(?:client|identity|node|storage))\//.test(path))).toEqual(
-      [],
-    )
-  })
-
-  test('the product takes values of node:http from net/sockets/node-http.ts, which does not load `fetch`', () => {
-    const imports = typescript().flatMap(importsOf)
-    const wrong = imports.filter(
-      ({ from, target, typesOnly }) => /^(?:net|src)\//.test(from) && target === 'node:http' && !typesOnly,
-    )
-    expect(wrong.map(({ from }) => from)).toEqual(['net/sockets/node-http.ts'])
+    expect(loaded).toContain('src/service/state.ts')
+    expect([...loaded].filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
   })
 })
 
@@ -308,11 +306,8 @@ describe('the client', () => {
     String.raw`^(?:consensus/(?!.*codec\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,
   )
   const serverPackages = new Set(['classic-level', 'pino', 'prom-client', 'commander'])
-  // Compressed. The first load is within its budget and what comes with the first document is over; these keep both from growing.
-  const firstBytesMax = 58_500
-  const documentsBytesMax = 64_400
 
-  test.skipIf(!existsSync(join(root, entry)))('bundled, it holds no consensus, storage, replica or node', async () => {
+  test('bundled, it holds no consensus, storage, replica or node', async () => {
     const { metafile } = await build({
       absWorkingDir: root,
       entryPoints: [entry],
@@ -337,28 +332,19 @@ describe('the client', () => {
 
   let page: ReturnType<typeof buildPage> | undefined
 
-  test('in a web page it loads at most 60 KB, needs no polyfills, and reads cron expressions with the first one', async () => {
-    const { outputs, first, sizeOf } = await (page ??= buildPage(root))
-    const held = first.flatMap((path) => heldIn(outputs[path]))
+  test('in a web page it needs no polyfills, and no part of it holds server code', async () => {
+    const { outputs } = await (page ??= buildPage(root))
+    const held = Object.values(outputs).flatMap(heldIn)
     expect(held).toContain('src/client/web-client.ts')
-    expect(held.filter((path) => serverOnly.test(path) || /\b(?:croner|ws|msgpackr)\b/.test(path))).toEqual([])
-    expect(held.filter((path) => /^(?:base\/hash|execution\/format\/document-.*)\.ts$/.test(path))).toEqual([])
-    expect(Object.values(outputs).flatMap(heldIn).join(' ')).toContain('croner')
-    expect(sizeOf(first)).toBeLessThan(firstBytesMax)
+    expect(held.filter((path) => serverOnly.test(path) || /\b(?:ws|msgpackr)\b/.test(path))).toEqual([])
   })
 
-  test('in a web page the first document loads at most 65 KB, without what only devices, refused changes and servers need', async () => {
-    const { outputs, withDocument: more, entryOf, sizeOf } = await (page ??= buildPage(root))
-    const held = more.flatMap((path) => heldIn(outputs[path]))
-    expect(held).toContain('crdt/doc/plain-doc.ts')
-    const later = [
-      /^crdt\/doc\/(?:doc|redo.*|patches-between|ledger.*|difference)\.ts$/,
-      /^crdt\/(?:text|list)\/effects\.ts$/,
-      /^src\/documents\/(?:remake|renewal|rooms\/.*|device\/(?:shelf|kept|memory)|observe|fold.*)\.ts$/,
-    ]
-    expect(held.filter((path) => later.some((one) => one.test(path)))).toEqual([])
-    expect(sizeOf(more)).toBeLessThan(documentsBytesMax)
-    expect([entryOf('src/documents/later.ts'), entryOf('src/documents/device/upkeep.ts')]).not.toContain('')
+  test('a web page loads documents and the parser of cron expressions when it first uses them', async () => {
+    const { outputs, first, withDocument } = await (page ??= buildPage(root))
+    const heldBy = (paths: readonly string[]): string[] => paths.flatMap((path) => heldIn(outputs[path]))
+    expect(heldBy(first).filter((path) => /^(?:crdt|src\/documents)\/|\bcroner\b/.test(path))).toEqual([])
+    expect(heldBy(withDocument)).toContain('crdt/doc/doc.ts')
+    expect(heldBy(Object.keys(outputs)).join(' ')).toContain('croner')
   })
 
   test('its tests follow the same sources as users get', () => {

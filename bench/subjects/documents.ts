@@ -1,8 +1,8 @@
 /** Documents: what a merge costs the machine, and what a fold costs it and the thread that makes it. */
 import { utf8 } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
-import { Doc, Ledger } from '../../crdt/index.ts'
-import { encodeCommand, encodeFoldArgs, encodeMergeArgs, provideLedgers } from '../../execution/index.ts'
+import { Doc } from '../../crdt/index.ts'
+import { encodeCommand, encodeFoldArgs, encodeMergeArgs } from '../../execution/index.ts'
 import { compareFold, foldDocument } from '../../src/documents/fold.ts'
 import type { Measure, Subject } from '../harness/measure.ts'
 import { Stage, entryOf } from './stage.ts'
@@ -17,7 +17,6 @@ const wallMs = (): number => 1_700_000_000_000
 export const documentsSubject: Subject = {
   name: 'documents',
   async run(measure) {
-    provideLedgers(Ledger)
     await merges(measure)
     await folds(measure)
   },

@@ -1,4 +1,4 @@
-/** The fast reader of typing for a ledger, which has no document. Web pages need not load it. */
+/** The fast reader of typing for a ledger, which has no document. */
 import { updateVersion } from '../codec/update.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import { TypingReader } from './typing.ts'

@@ -6,7 +6,7 @@
  * bundles end. But nobody sees a part of one: so one has ended wherever another writer goes on, and at the end.
  */
 import type { CausalGraph } from '../graph/graph.ts'
-import type { PlainDoc as Doc, Version } from './plain-doc.ts'
+import type { Doc, Version } from './doc.ts'
 
 /** A quiet moment: the version, and how many events of the document it has. */
 export interface QuietMoment {

@@ -2,8 +2,7 @@
  * The ledgers of documents that were changed lately. A ledger follows from the document, so that it makes no difference to any answer
  * whether it is here.
  */
-import { assert } from '../../base/index.ts'
-import type { Ledger } from '../../crdt/index.ts'
+import { Ledger } from '../../crdt/index.ts'
 import { decodeDocumentBase } from '../format/document-codec.ts'
 import type { State } from '../keys/state.ts'
 import type { DocumentHead } from './documents.ts'
@@ -14,32 +13,15 @@ export interface LedgerType {
   of(document: Uint8Array): Ledger
 }
 
-let provided: LedgerType | undefined
-
-/** Stands for the answer of a command that waits for ledgers. */
-export const postponed = -1
-
 /**
- * Gives the machines of this process what they check updates with. It is code that only documents need and that takes a while to load, so
- * a process loads it with the first command about a document: until then such a command waits, see `Machine.awaitsLedgers`.
+ * Does nothing. Programs for release 0.2.0 had to call it before a machine applied commands about documents.
+ * @deprecated The machine imports `Ledger` itself.
  */
-export function provideLedgers(type: LedgerType): void {
-  provided = type
-}
-
-export function hasLedgers(): boolean {
-  return provided !== undefined
-}
-
-function ledgerType(): LedgerType {
-  assert(provided !== undefined, 'commands about documents wait for ledgers')
-  return provided
-}
+export function provideLedgers(_type: LedgerType): void {}
 
 /** The ledger of a document that was folded, or of an empty one. Throws `NotCanonical`, `UnsupportedFormat`. */
 export function ledgerOf(document: Uint8Array): Ledger {
-  const type = ledgerType()
-  return document.length === 0 ? new type() : type.of(document)
+  return document.length === 0 ? new Ledger() : Ledger.of(document)
 }
 
 interface Known {

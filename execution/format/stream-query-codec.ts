@@ -20,7 +20,6 @@ import { readStreamRecord } from './stream-record-codec.ts'
 import { readStreamSettings, writeStreamSettings } from './stream-set-codec.ts'
 import type { StreamSettings } from './stream-set-codec.ts'
 
-// Clients load these together with the queries.
 export { partitionOf } from './stream-record-codec.ts'
 export { decodeStreamSettings, encodeBuryArgs, encodeStreamRemove, encodeStreamSet } from './stream-set-codec.ts'
 

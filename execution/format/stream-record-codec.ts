@@ -1,4 +1,4 @@
-/** What only readers of events need, and a web page loads only when it uses streams. The format is in `stream-event-codec.ts`. */
+/** What only readers of events need. The format is in `stream-event-codec.ts`. */
 import { NitroError, checksum32 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { eventBits } from './stream-event-codec.ts'

@@ -15,7 +15,6 @@ import { Auth } from '../auth/auth.ts'
 import { MachineGate } from '../auth/machine-gate.ts'
 import type { Caller } from '../format/principal.ts'
 import { Builtins } from '../programs/builtins.ts'
-import { hasLedgers, postponed } from '../documents/ledgers.ts'
 import { CommandHeader, builtins, decodeCommandHeader } from '../format/command.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
 import { visitEvents } from '../keys/events.ts'
@@ -216,10 +215,7 @@ export class Machine {
     expire(leases, sync, limits)
   }
 
-  /**
-   * Executes one command and hands its answer out; false when the entry has no command left, or {@link awaitsLedgers}. Throws what the
-   * block reader threw.
-   */
+  /** Executes one command and hands its answer out; false when the entry has no command left. Throws what the block reader threw. */
   step(sink: AnswerSink): boolean {
     const { entry, position } = this
     assert(entry !== undefined, 'an entry has been started')
@@ -228,16 +224,18 @@ export class Machine {
     const start = this.at + 4
     const end = start + commandLengthAt(entry, this.at)
     const answer = this.execute(entry, start, end)
-    if (answer === postponed) return false
     this.at = end
     this.position = position + 1
     sink(position, answer)
     return true
   }
 
-  /** Whether the entry's next command waits for `provideLedgers`. */
+  /**
+   * Always false. In release 0.2.0 a command about a document waited for `provideLedgers`.
+   * @deprecated No command waits any more.
+   */
   get awaitsLedgers(): boolean {
-    return this.position < this.count
+    return false
   }
 
   /** Every command must have been executed. */
@@ -328,7 +326,6 @@ export class Machine {
     } catch (thrown) {
       return this.resultOf(thrown, false)
     }
-    if (header.program === builtins.documents && !hasLedgers()) return postponed
     const putOff = header.program === 0 ? this.programs.putOff(entry, header, this.entryIndex) : undefined
     if (putOff !== undefined) return putOff
     if (header.sessionAt < 0) return this.run(entry, header)

@@ -1,7 +1,7 @@
 /** Links over a socket that two processes share from the start, as parent and child do. No port is open, so nobody else can connect. */
+import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError, type Scheduler } from '../../base/index.ts'
-import { nodeHttp } from './node-http.ts'
 import type { Link } from '../link/transport.ts'
 import { dial } from './ws-dial.ts'
 import { linkSettings, upgrades } from './ws.ts'
@@ -12,7 +12,7 @@ const otherEnd = 'localhost:1'
 /** Makes a link at the end that waits for the other end's {@link dialOver}. Throws `ConnectionClosed` when the socket ends before. */
 export function acceptOver(socket: Socket, scheduler: Scheduler): Promise<Link> {
   return new Promise((resolve, reject) => {
-    const server = nodeHttp.createServer()
+    const server = createServer()
     socket.once('close', () => reject(new NitroError('ConnectionClosed', 'the other end left before there was a link')))
     upgrades(server, linkSettings({ scheduler }), { link: resolve })
     server.emit('connection', socket)

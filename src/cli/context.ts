@@ -2,7 +2,7 @@
 import type { Clock, Random, Scheduler } from '../../base/index.ts'
 import type { Transport } from '../../net/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
-import { decodeInput } from '../server/process.ts'
+import { decodeInput } from '../server/index.ts'
 import type { ChildRun } from './child.ts'
 import type { Obstacle } from './runnable.ts'
 

@@ -1,6 +1,6 @@
 /** Finds the command with which root can allow a refused request. */
 import type { ErrorDetails } from '../../base/index.ts'
-import { shellLine } from '../server/process.ts'
+import { shellLine } from '../server/index.ts'
 import { textOf } from './bytes-text.ts'
 
 /** Commands that read all keys with a given prefix. */

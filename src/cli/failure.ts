@@ -1,6 +1,6 @@
 /** The one form of a failure: `error: CODE: what happened`, and below it `hint: what to do next`, which names a command. */
 import { isNitroError, messageOf, type NitroError } from '../../base/index.ts'
-import { asTyped, namesCommand } from '../server/process.ts'
+import { asTyped, namesCommand } from '../server/index.ts'
 import { advice, lists, seeHelp } from './advice.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'

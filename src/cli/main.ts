@@ -12,13 +12,13 @@ if (args[0] === 'server' && requiresFaster && import.meta.url.endsWith('/src/cli
   createRequire(import.meta.url)('../server/daemon.js')
 // Loaded after `beginWithFlags`, which may start the process anew, so that these modules are not loaded twice.
 const { systemContext } = await import('./system-context.ts')
+const { runCli } = await import('./program.ts')
 
 /** If the reader closes the pipe early, as `head` does, that is no error. */
 process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1))
 process.stderr.on('error', () => {})
 
 const context = systemContext(fileURLToPath(import.meta.url))
-let code = await (await import('./alone.ts')).runAlone(args, context)
-code ??= await (await import('./program.ts')).runCli(args, context)
+const code = await runCli(args, context)
 await new Promise<void>((resolve) => process.stdout.write('', () => resolve()))
 process.exit(code)

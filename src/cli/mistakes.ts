@@ -1,7 +1,7 @@
 /** Advice after the message about an invalid or refused command line: the intended command, where to find it, or who can allow it. */
 import { type Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
-import { shellLine } from '../server/process.ts'
+import { shellLine } from '../server/index.ts'
 import { permissionHint } from './denied.ts'
 import { errorText, hintLine } from './failure.ts'
 import { habitOf } from './habits.ts'

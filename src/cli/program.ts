@@ -162,11 +162,11 @@ function withoutHelp(args: readonly string[], root: Command): readonly string[] 
 }
 
 /** Says why a command line has failed, and resolves with the exit code. */
-export async function tellFailure(
+async function tellFailure(
   error: unknown,
   args: readonly string[],
   context: CliContext,
-  root = buildProgram(context, 0),
+  root: Command,
 ): Promise<number> {
   const isUsage = error instanceof CommanderError
   if (isUsage && error.exitCode === 0) return exitCodes.ok

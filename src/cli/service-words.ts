@@ -5,6 +5,7 @@
 import { Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
 import { wantedKey } from '../runner/codec.ts'
+import { serviceName, servicePrefix } from '../service/tools.ts'
 import type { CliContext } from './context.ts'
 import { exitCodeFor, exitCodes } from './exit-codes.ts'
 import { isHabit } from './habits.ts'
@@ -140,7 +141,6 @@ export async function inTime<T>(context: CliContext, ask: (signal: AbortSignal) 
 /** A service is there if it has an instance, or is wanted. */
 async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 'absent' | 'refused' | 'no answer'> {
   try {
-    const { serviceName, servicePrefix } = await import('../service/tools.ts')
     const command = await commandOf(context, words.ours)
     const place = { namespace: namespaceOf(context, command), name: serviceName(words.service) }
     const { endpoints, login } = sharedOptions(context, command)

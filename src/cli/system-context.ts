@@ -3,7 +3,8 @@ import { existsSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import picocolors from 'picocolors'
 import { systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
-import { shellLine } from '../server/process.ts'
+import { connect } from '../client/index.ts'
+import { shellLine } from '../server/index.ts'
 import type { CliContext, InputStream, OutputStream } from './context.ts'
 import { runChild } from './run-child.ts'
 import { obstacleOf } from './runnable.ts'
@@ -21,10 +22,7 @@ export function systemContext(mainPath: string): CliContext {
     random: systemRandom,
     mainPath,
     ...invocationOf(mainPath),
-    async connect(options) {
-      const { connect } = await import('../client/index.ts')
-      return connect(options)
-    },
+    connect,
     obstacleOf,
     runChild,
     onInterrupt,

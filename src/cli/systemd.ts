@@ -3,7 +3,7 @@
  * needs `NotifyAccess=all` for that.
  */
 import { execFile } from 'node:child_process'
-import type { Notify } from '../server/process.ts'
+import type { Notify } from '../server/index.ts'
 import type { CliContext } from './context.ts'
 
 /** The tool waits 5 s at most until systemd has read the message. */

@@ -1,5 +1,5 @@
 /** The client: store, programs and cluster operations. It is connected to one node at a time, which can be any of several nodes. */
-import { NitroError, messageOf } from '../../base/index.ts'
+import { NitroError, messageOf, systemAsyncContext } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type {
@@ -16,11 +16,22 @@ import type {
   Sync,
   Trust,
 } from '../api/index.ts'
-import { LazyDocuments, createLeases, createStore } from '../store/index.ts'
-import type { StoreEngine } from '../store/index.ts'
+import {
+  EngineStore,
+  LazyDocuments,
+  Sessions,
+  createDraws,
+  createLeases,
+  createPrograms,
+  createStreams,
+} from '../store/index.ts'
+import type { DocumentsPorts, StoreEngine } from '../store/index.ts'
+import { createSync } from '../sync/index.ts'
+import type { EngineSync } from '../sync/index.ts'
 import { inTime, pause } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import type { CallParams, CallValue, CommandChannel, QueryChannel, WatchChannel } from '../wire/index.ts'
+import { createAdmin } from './admin.ts'
 import type { Agreement } from './agree/agree.ts'
 import { createAuth } from './auth.ts'
 import type { UserCalls } from './auth.ts'
@@ -32,10 +43,11 @@ import { ClientLogin } from './login/login.ts'
 import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
 import type { ClientSettings, ConnectOptions } from './options.ts'
-import type { BarePlatform, Platform } from './platform.ts'
+import type { Platform } from './platform.ts'
 import { clientIdentity } from './login/service-tls.ts'
 import type { ClientIdentity } from './login/service-tls.ts'
 import { readStream } from './stream.ts'
+import { createTrust } from './trust.ts'
 
 /** A connected client. It reconnects by itself; requests that are made while it is disconnected wait until their deadline. */
 export interface Client<List extends readonly Program[] = readonly []> {
@@ -68,21 +80,22 @@ export interface Client<List extends readonly Program[] = readonly []> {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** A client without the parts that stand on top of it. A page that needs no more than this has none of their code. */
-export type BareClient = Omit<Client, 'streams' | 'draws' | 'session' | 'sync' | 'programs'>
-
 /** Connects a client that runs on this platform; see `connect`. */
-export async function connectBareOn(platform: BarePlatform, options: ConnectOptions): Promise<BareClient> {
+export async function connectOn<const List extends readonly Program[] = readonly []>(
+  platform: Platform,
+  options: ConnectOptions<List>,
+): Promise<Client<List>> {
   const settings = checkOptions(options, platform)
-  return started(new RemoteClient(settings), settings)
+  const agreement = settings.agree ? platform.agree?.(settings) : undefined
+  return started(new RemoteClient<List>(settings, platform, options.programs, agreement), settings, agreement)
 }
 
 /** Resolves when the client may be used, and closes it if that fails. */
-export async function started<C extends RemoteClient>(
-  client: C,
+export async function started<List extends readonly Program[]>(
+  client: RemoteClient<List>,
   settings: ClientSettings,
   agreement?: Agreement,
-): Promise<C> {
+): Promise<Client<List>> {
   if (settings.storage !== undefined) {
     client.begin()
     return client
@@ -104,7 +117,7 @@ export async function callOnce(
   method: string,
   params: CallParams,
 ): Promise<CallValue> {
-  const client = new RemoteClient(checkOptions(options, platform))
+  const client = new RemoteClient(checkOptions(options, platform), platform, undefined)
   try {
     await client.connected()
     return await client.call(method, params)
@@ -119,9 +132,14 @@ const renewalPauseMs = 1_000
 /** What holders of certificates are told while their node does not know the present users yet. */
 const certifiedErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'UserEmpty'])
 
-export class RemoteClient implements BareClient {
+export class RemoteClient<List extends readonly Program[]> implements Client<List> {
   readonly store: Store
   readonly leases: Leases
+  readonly streams: EventStreams
+  readonly draws: Draws
+  readonly session: OpenSession
+  readonly sync: EngineSync
+  readonly programs: ProgramsOf<List>
   readonly admin: Admin
   readonly auth: Auth
   readonly trust: Trust
@@ -134,6 +152,7 @@ export class RemoteClient implements BareClient {
   private readonly watches: WatchSession
   private readonly calls: Calls
   private readonly documents: LazyDocuments
+  private readonly sessions: Sessions
   private readonly network = new ClientNetwork(() => this.connector.current !== undefined)
   private readonly streaming = new AbortController()
   private onUp: () => void = () => undefined
@@ -145,7 +164,7 @@ export class RemoteClient implements BareClient {
   private renewal: Timer | undefined
   private renewing: Promise<void> | undefined
 
-  constructor(settings: ClientSettings, agreement?: Agreement) {
+  constructor(settings: ClientSettings, platform: Platform, programs: List | undefined, agreement?: Agreement) {
     this.settings = settings
     this.agreement = agreement
     const { credentials } = settings
@@ -192,14 +211,15 @@ export class RemoteClient implements BareClient {
     }
     const { commandAs, ...engine } = agreement?.over(direct) ?? direct
     this.engine = engine
-    this.documents = new LazyDocuments(this.engine, {
+    const documentsPorts: DocumentsPorts = {
       ...common,
       logger: settings.logger,
       storage: settings.storage,
       network: this.network,
       lines: [line, settings.mesh],
-    })
-    this.store = createStore({ ...this.engine, commandAs }, common, this.documents)
+    }
+    this.documents = new LazyDocuments(engine, documentsPorts, platform.loadDocuments)
+    this.store = new EngineStore({ ...this.engine, commandAs }, common, this.documents)
     this.leases = createLeases(this.engine, settings.ports.scheduler)
     const calls: UserCalls = {
       read: (method, params, options) =>
@@ -208,9 +228,21 @@ export class RemoteClient implements BareClient {
         this.asUser('change', options, (given) => this.calls.change(method, params, given)),
     }
     this.auth = createAuth(calls)
-    this.trust = settings.trust(calls)
+    this.trust = createTrust(calls)
     this.identity = settings.identity && clientIdentity(settings.identity)
-    this.admin = settings.admin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
+    this.admin = createAdmin({ ...common, engine, calls: this.calls, openStream: (...args) => this.stream(...args) })
+    this.streams = createStreams(engine)
+    this.draws = createDraws(engine, common)
+    this.sessions = new Sessions({ ...settings.ports, leases: this.leases })
+    this.session = this.sessions.open
+    this.sync = createSync({
+      ...settings.ports,
+      engine,
+      session: this.session,
+      cronOf: platform.cronOf,
+      context: systemAsyncContext,
+    })
+    this.programs = createPrograms<List>(engine, programs)
   }
 
   /** Runs a request as the logged-in user; without a login, runs the request as it is. */
@@ -321,9 +353,6 @@ export class RemoteClient implements BareClient {
     return this.closing
   }
 
-  /** Ends what stands on top, while commands can still be sent. */
-  protected closeParts?(): void
-
   private async shutDown(): Promise<void> {
     this.renewal?.cancel()
     this.network.tell()
@@ -333,7 +362,9 @@ export class RemoteClient implements BareClient {
     if (this.renewing !== undefined)
       await Promise.race([this.renewing, pause(this.settings.ports.scheduler, renewalPauseMs)])
     this.streaming.abort(new NitroError('Closed', 'the client was closed'))
-    this.closeParts?.()
+    // Locks and sessions end while commands can still be sent.
+    this.sync.close()
+    this.sessions.close()
     this.commands.close()
     this.queries.close()
     this.watches.close()

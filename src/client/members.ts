@@ -5,10 +5,10 @@
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { MemberInfo } from '../api/index.ts'
+import { RemoteClient } from './client.ts'
 import { endpointsMax } from './options.ts'
 import type { ClientSettings } from './options.ts'
 import type { Platform } from './platform.ts'
-import { WholeClient } from './whole-client.ts'
 
 /** The pause between two questions doubles. Most commands of the command line have ended before the first. */
 const pauseMinMs = 500
@@ -29,7 +29,7 @@ export function withMembers(
   return [...new Set([...given, ...addresses])].slice(0, endpointsMax)
 }
 
-export class LearningClient<List extends readonly Program[]> extends WholeClient<List> {
+export class LearningClient<List extends readonly Program[]> extends RemoteClient<List> {
   /** Undefined once the client is closed. */
   private asking: Timer | undefined
 
@@ -48,9 +48,9 @@ export class LearningClient<List extends readonly Program[]> extends WholeClient
     askLater(pauseMinMs)
   }
 
-  protected override closeParts(): void {
+  override close(): Promise<void> {
     this.asking?.cancel()
     this.asking = undefined
-    super.closeParts()
+    return super.close()
   }
 }

@@ -1,29 +1,23 @@
 /** Clients in Node. */
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
-import { createDraws } from '../store/draws.ts'
-import { createStreams } from '../store/streams.ts'
+import { loadedDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import { useMsgpackr } from '../wire/node.ts'
-import { createAdmin } from './admin.ts'
-import { started } from './client.ts'
+import { Agreement } from './agree/agree.ts'
+import { connectOn, started } from './client.ts'
 import type { Client } from './client.ts'
 import { LearningClient } from './members.ts'
 import { checkOptions } from './options.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
-import { createTrust } from './trust.ts'
-import { connectOn } from './whole-client.ts'
 
 export const nodePlatform: Platform = {
   transport: wsTransport,
   cronOf,
-  streams: createStreams,
-  draws: createDraws,
-  admin: createAdmin,
-  trust: createTrust,
+  loadDocuments: loadedDocuments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),
-  agree: async (settings) => new (await import('./agree/agree.ts')).Agreement(settings),
+  agree: (settings) => new Agreement(settings),
 }
 
 /**

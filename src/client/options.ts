@@ -20,7 +20,7 @@ import type { HolderMs } from '../store/index.ts'
 import type { OwnerProof } from '../wire/index.ts'
 import type { Identity } from './login/identity.ts'
 import type { Credentials } from './login/login.ts'
-import type { BarePlatform, OpenStorage } from './platform.ts'
+import type { OpenStorage, Platform } from './platform.ts'
 
 /** The clock, scheduler, random source and transport that a client uses. */
 export interface ClientPorts {
@@ -127,8 +127,6 @@ export interface ClientSettings {
   /** Opens the place where this device keeps documents. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
   readonly mesh: Line | undefined
-  readonly trust: BarePlatform['trust']
-  readonly admin: BarePlatform['admin']
   readonly ports: ClientPorts
 }
 
@@ -138,7 +136,7 @@ const clientKeepaliveMs = 1_000
 const nameMax = 128
 
 /** Checks options and fills in the defaults. Throws `InvalidArgument`. */
-export function checkOptions(options: ConnectOptions, platform: BarePlatform): ClientSettings {
+export function checkOptions(options: ConnectOptions, platform: Platform): ClientSettings {
   checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
   checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
   if (options.programs !== undefined) checkList(options.programs, 'programs', '[defineProgram(...)]')
@@ -168,8 +166,6 @@ export function checkOptions(options: ConnectOptions, platform: BarePlatform): C
     identity: options.identity,
     storage: storageOf(options, platform),
     mesh,
-    trust: platform.trust,
-    admin: platform.admin,
     ports: {
       clock: options.ports?.clock ?? systemClock,
       scheduler,
@@ -180,7 +176,7 @@ export function checkOptions(options: ConnectOptions, platform: BarePlatform): C
   }
 }
 
-function storageOf({ storage, ports }: ConnectOptions, platform: BarePlatform): ClientSettings['storage'] {
+function storageOf({ storage, ports }: ConnectOptions, platform: Platform): ClientSettings['storage'] {
   if (storage === undefined) return undefined
   if (typeof storage !== 'string' || storage === '') throw invalid("storage must be like 'notes'")
   const open = ports?.openStorage ?? platform.openStorage
@@ -196,7 +192,7 @@ function givenTransport({ identity, ports }: ConnectOptions): Transport | undefi
 function transportOf(
   { identity, owner, encryption: given }: ConnectOptions,
   scheduler: Scheduler,
-  platform: BarePlatform,
+  platform: Platform,
 ): Transport {
   const encryption = identity?.encryption ?? given ?? (owner === undefined ? undefined : ownerEncryption)
   return platform.transport({ scheduler, keepaliveMs: clientKeepaliveMs, encryption })
@@ -208,7 +204,7 @@ const ownerEncryption: Encryption = {
   dials: (address) => (isLoopback(parseAddress(address).host) ? 'also' : 'never'),
 }
 
-function credentialsOf(options: ConnectOptions, platform: BarePlatform): Credentials | undefined {
+function credentialsOf(options: ConnectOptions, platform: Platform): Credentials | undefined {
   const { user, password, token, owner, identity, as, device, invite } = options
   if (device !== undefined) {
     if ([user, password, token, owner, identity, as].some((one) => one !== undefined)) {
@@ -242,7 +238,7 @@ function credentialsOf(options: ConnectOptions, platform: BarePlatform): Credent
   return { user, password }
 }
 
-function deviceKeysOf(device: string | DeviceKeys, { deviceKeys }: BarePlatform): DeviceKeys {
+function deviceKeysOf(device: string | DeviceKeys, { deviceKeys }: Platform): DeviceKeys {
   if (typeof device === 'object' && typeof device.key === 'function') return device
   if (typeof device !== 'string' || device === '') throw invalid("device must be a name like 'notes'")
   if (deviceKeys !== undefined) return deviceKeys(device)

@@ -1,21 +1,24 @@
 /** Clients in web pages. */
+import { NitroError } from '../../base/index.ts'
+import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
-import { lazyDraws, lazyStreams } from '../store/index.ts'
+import { webTransport } from '../../net/index.ts'
 import { cronLater } from '../sync/index.ts'
+import { connectOn } from './client.ts'
 import type { Client } from './client.ts'
-import { lazyAdmin, lazyTrust } from './lazy-admin.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
-import { webPorts } from './web-ports.ts'
-import { connectOn } from './whole-client.ts'
 
+/** Encryption and its certificates are the browser's, so nothing of Node's is needed. */
 const webPlatform: Platform = {
-  ...webPorts,
-  admin: lazyAdmin,
-  trust: lazyTrust,
+  transport: ({ scheduler, encryption }) => {
+    if (encryption === undefined) return webTransport({ scheduler })
+    const message = 'web pages have no identity files and choose no certificates: log in as a user, or as a device'
+    throw new NitroError('InvalidArgument', message)
+  },
+  deviceKeys,
   cronOf: cronLater,
-  streams: lazyStreams,
-  draws: lazyDraws,
+  loadDocuments: () => import('../documents/index.ts'),
   openStorage: async (name) => (await import('../documents/database/index.ts')).openDatabase(name),
 }
 
@@ -29,4 +32,19 @@ export function connect<const List extends readonly Program[] = readonly []>(
   options: ConnectOptions<List>,
 ): Promise<Client<List>> {
   return connectOn(webPlatform, options)
+}
+
+/** The key is looked for once; after a failure again. */
+function deviceKeys(name: string): DeviceKeys {
+  let found: Promise<DeviceKey> | undefined
+  const look = async (): Promise<DeviceKey> => (await import('../documents/database/index.ts')).keyOfDevice(name)
+  return {
+    key() {
+      found ??= look().catch((error: unknown) => {
+        found = undefined
+        throw error
+      })
+      return found
+    },
+  }
 }

@@ -3,16 +3,16 @@
  * from a refusal, and `rooms/sharing.ts` when the log is late.
  */
 import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
-import type { Doc, DocOptions } from '../../crdt/document.ts'
+import type { Doc, DocOptions } from '../../crdt/index.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { Receipt, RefusedChange } from '../api/index.ts'
-import { loadAgain } from './again.ts'
 import type { Initial } from './initial.ts'
 import type { Journal } from './device/journal.ts'
 import type { DocumentLog } from './log.ts'
 import { OpenChanges, newWriter } from './open-changes.ts'
 import type { Parcel, Writer } from './open-changes.ts'
 import type { ChangeReceipt } from './receipt.ts'
+import { refused } from './renewal.ts'
 import type { Sharing } from './rooms/sharing.ts'
 import { Sender } from './sender.ts'
 import type { DocumentPorts, Sending } from './sender.ts'
@@ -56,7 +56,7 @@ export class Anchoring {
   created: number
   readonly parts: AnchoringParts
   writer: Writer
-  /** Undefined until its code is loaded. */
+  /** Undefined until the document has been started. */
   sharing: Sharing | undefined
   /** By writer: the event that the log has refused, which is taken from nobody else again. */
   readonly barred = new Map<number, number>()
@@ -241,7 +241,7 @@ export class Anchoring {
 
   private async refused(parcel: Parcel, error: Error): Promise<void> {
     if (isNitroError(error, 'DocumentGone')) this.parts.owner.gone()
-    else await (await loadAgain()).refused(this, parcel, error)
+    else await refused(this, parcel, error)
   }
 
   /** Why nothing can be sent any more, if that is so. */

@@ -14,13 +14,13 @@ import type {
   OpenPresence,
   RequestOptions,
 } from '../api/index.ts'
-import { loadAgain } from './again.ts'
 import { checkDocumentOptions, checkListOptions } from './checks.ts'
+import { forget } from './forget.ts'
 import { initialOf } from './initial.ts'
 import { Opening } from './live.ts'
 import { DocumentLog, beginningOf } from './log.ts'
 import { DocumentPresence } from './presence.ts'
-import type { Rooms } from './rooms/rooms.ts'
+import { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Upkeep, UpkeepHost } from './device/upkeep.ts'
 
@@ -42,11 +42,11 @@ export class Documents implements DocumentStore {
   /** The names of documents that programs are about to have open, once for each. */
   private readonly wanted: string[] = []
   private readonly upkeep: Upkeep | undefined
-  private readonly loadRooms: () => Promise<Rooms>
+  private readonly openRooms: () => Rooms
   private rooms: Rooms | undefined
 
   constructor({ engine, ports, upkeep, lines = [] }: DocumentsParts) {
-    this.loadRooms = () => loadAgain().then((again) => (this.rooms ??= new again.Rooms(lines, ports)))
+    this.openRooms = () => (this.rooms ??= new Rooms(lines, ports))
     const log = (this.log = new DocumentLog(engine))
     this.ports = ports
     const openQuietly = (name: string): Promise<Opening> => this.open(text(fromLatin1(name)), {}, true)
@@ -76,7 +76,7 @@ export class Documents implements DocumentStore {
     const { log, ports } = this
     let opening: Opening
     const closed = (): void => void this.openings.delete(opening)
-    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: this.loadRooms }
+    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: this.openRooms }
     try {
       const kept = shelf && (await this.upkeep?.begin(name, shelf, filling, options))
       opening = new Opening(parts, kept ?? beginningOf(await log.read(name, 0, options)))
@@ -92,8 +92,7 @@ export class Documents implements DocumentStore {
   async presence(key: BytesLike): Promise<OpenPresence> {
     const name = latin1(utf8(keyOf(key)))
     const presence = new DocumentPresence(this.ports.random)
-    const rooms = await this.loadRooms()
-    rooms.seat(name, presence)
+    this.openRooms().seat(name, presence)
     return presence
   }
 
@@ -127,7 +126,7 @@ export class Documents implements DocumentStore {
 
   async forgetDoc(key: BytesLike, options: RequestOptions = {}): Promise<{ readonly revision: number }> {
     const name = latin1(utf8(keyOf(key)))
-    return (await loadAgain()).forget(this.log, this.ports, name, options)
+    return forget(this.log, this.ports, name, options)
   }
 
   keepDocs({ prefix }: { readonly prefix: BytesLike }): KeptDocuments {

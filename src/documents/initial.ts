@@ -1,5 +1,5 @@
 /** What fills a document that is missing. Its writer is named by the content, so whoever does it does the same. */
-import { Doc } from '../../crdt/document.ts'
+import { Doc } from '../../crdt/index.ts'
 import type { DocumentChanges } from '../api/index.ts'
 import { checkLength, runChange } from './checks.ts'
 
@@ -26,7 +26,7 @@ export function initialOf(fill: (doc: DocumentChanges) => void): Initial | undef
   return first && made(nameOf(first.update))
 }
 
-/** A hash of 32 bits, FNV-1a: that of `base` is faster, but web pages would load it for this alone. */
+/** A hash of 32 bits, FNV-1a. It names writers in stored documents, so it must not change. */
 function nameOf(bytes: Uint8Array): number {
   let hash = 0x811c9dc5
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193)

@@ -3,7 +3,7 @@
  * there (`follower.ts`).
  */
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
-import type { Doc } from '../../crdt/document.ts'
+import type { Doc } from '../../crdt/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type {
   DocumentChange,
@@ -18,11 +18,10 @@ import type {
   RequestOptions,
 } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
-import { loadAgain } from './again.ts'
 import { Anchoring } from './anchoring.ts'
 import { checkCount, checkRequest } from './checks.ts'
 import { Events } from './events.ts'
-import type { Exclusive } from './exclusive.ts'
+import { Exclusive } from './exclusive.ts'
 import { Follower } from './follower.ts'
 import type { Initial } from './initial.ts'
 import type { Keeping } from './device/keeping.ts'
@@ -30,10 +29,11 @@ import { openState } from './log.ts'
 import type { Beginning, DocumentLog } from './log.ts'
 import { openBytesMax } from './open-changes.ts'
 import { Persistence, within } from './patience.ts'
+import { DocumentPresence } from './presence.ts'
 import { Reading } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
+import { readAnew } from './renewal.ts'
 import type { Rooms } from './rooms/rooms.ts'
-import { Seating } from './seating.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Shelf } from './device/shelf.ts'
 import { FollowedValues } from './values.ts'
@@ -50,7 +50,7 @@ export interface OpeningParts {
   /** Whether a device has opened it by itself, to bring it up to date. */
   readonly isQuiet: boolean
   readonly closed: () => void
-  readonly rooms: () => Promise<Rooms>
+  readonly rooms: () => Rooms
 }
 
 export class Opening extends FollowedValues implements LiveDocument {
@@ -66,7 +66,9 @@ export class Opening extends FollowedValues implements LiveDocument {
   private catchingUp: Promise<void> | undefined
   private end: NitroError | undefined
   private closing: Promise<void> | undefined
-  private readonly seating: Seating
+  /** Undefined before the start and after closing. */
+  private rooms: Rooms | undefined
+  private shown: DocumentPresence | undefined
   private alone: Exclusive | undefined
   private readonly keeping: Keeping | undefined
 
@@ -104,7 +106,6 @@ export class Opening extends FollowedValues implements LiveDocument {
       created,
       open,
     )
-    this.seating = new Seating(this.anchoring, parts.rooms)
     const lost = (copy: Doc): void => this.tellGone(copy, goneError())
     this.keeping = shelf?.keep(this.anchoring, ports, parts.isQuiet, lost)
     this.follower = new Follower(log.engine, name, {
@@ -127,11 +128,16 @@ export class Opening extends FollowedValues implements LiveDocument {
     if (initial !== undefined) this.anchoring.fill(initial)
     if (this.reached === 0) this.catchUp()
     else this.follower.follow(this.reached)
-    void this.seating.enter()
+    if (this.anchoring.ended !== undefined) return
+    this.rooms = this.parts.rooms()
+    this.anchoring.sharing = this.rooms.share(this.anchoring)
   }
 
+  /** The presence joins the document's room when it is first used. */
   get presence(): Presence {
-    return this.seating.presence
+    this.shown ??= new DocumentPresence(this.parts.ports.random)
+    this.rooms?.seat(this.parts.name, this.shown)
+    return this.shown
   }
 
   protected get present(): Doc {
@@ -185,8 +191,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     run: (doc: DocumentChanges) => void,
     options: RequestOptions = {},
   ): Promise<{ readonly revision: number }> {
-    const again = await loadAgain()
-    this.alone ??= new again.Exclusive(this.parts, this.anchoring, {
+    this.alone ??= new Exclusive(this.parts, this.anchoring, {
       revision: () => this.reached,
       reached: (at) => this.hasReached(at),
       checkOpen: () => this.checkOpen(),
@@ -263,7 +268,7 @@ export class Opening extends FollowedValues implements LiveDocument {
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted')) throw error
         // The log has forgotten what would lead from here to there.
-        await anchoring.sender.alone(async () => (await loadAgain()).readAnew(anchoring))
+        await anchoring.sender.alone(() => readAnew(anchoring))
       }
     }
     this.keeping?.takeLeft()
@@ -346,7 +351,6 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   /** The log can be reached again. */
   retryNow(): void {
-    void this.seating.enter()
     this.reading.hurry()
     this.anchoring.sender.hurry()
     this.anchoring.sender.wake()
@@ -374,7 +378,8 @@ export class Opening extends FollowedValues implements LiveDocument {
       await this.inTime(anchoring.drained(), {}).catch(() => undefined)
     this.follower.close()
     this.stop()
-    this.seating.close()
+    this.rooms = undefined
+    this.shown?.close()
     this.reading.hurry()
     await this.keeping?.close()
     closed()

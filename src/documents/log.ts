@@ -1,7 +1,7 @@
 /** The documents of a log: the requests of its program, over any engine. */
 import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
-import { Doc } from '../../crdt/document.ts'
-import type { DocOptions } from '../../crdt/document.ts'
+import type { DocOptions } from '../../crdt/index.ts'
+import { Doc } from '../../crdt/index.ts'
 import {
   decodeDocumentDeleted,
   decodeDocumentState,

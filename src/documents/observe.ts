@@ -1,6 +1,6 @@
 /** Tells what happens to documents as the log has it: who changed what. For people who look on; programs open a document. */
 import { fromLatin1, isNitroError, latin1, text, utf8 } from '../../base/index.ts'
-import { Doc } from '../../crdt/document.ts'
+import { Doc } from '../../crdt/index.ts'
 import type { Patch } from '../../crdt/index.ts'
 import { documentBounds, documentEventOf, documentsBounds } from '../../execution/format/document-codec.ts'
 import type { Engine, RequestOptions, Store } from '../api/index.ts'

@@ -3,8 +3,8 @@
  * others that have shared theirs. Each writer's events are numbered, so a change is the events up to a number, and what is open is what
  * follows the writer's last anchored event. A change stands after those that it builds on.
  */
-import { updateOfLast } from '../../crdt/document.ts'
-import type { Doc } from '../../crdt/document.ts'
+import type { Doc } from '../../crdt/index.ts'
+import { updateOfLast } from '../../crdt/internal.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { Journal } from './device/journal.ts'
 import type { ChangeReceipt } from './receipt.ts'

@@ -1,4 +1,4 @@
-/** The presence that a program holds. It can be used before the code of rooms is loaded, which then takes it over. */
+/** The presence that a program holds. The rooms of its store pass it on to others. */
 import { hex } from '../../base/index.ts'
 import type { Random, Value } from '../../base/index.ts'
 import { encodeWithin } from '../../net/gossip/values.ts'

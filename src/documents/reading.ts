@@ -1,5 +1,5 @@
 /** A document as the log had it. */
-import type { Doc } from '../../crdt/document.ts'
+import type { Doc } from '../../crdt/index.ts'
 import type { DocumentReading } from '../api/index.ts'
 import { FollowedValues } from './values.ts'
 

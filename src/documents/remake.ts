@@ -1,7 +1,7 @@
 /** Makes open changes again on what the log has, when they can't come into the log as they are. */
 import { equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
-import { Redoer } from '../../crdt/again.ts'
-import type { Doc } from '../../crdt/document.ts'
+import { Redoer } from '../../crdt/index.ts'
+import type { Doc } from '../../crdt/index.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import { openState } from './log.ts'

@@ -1,7 +1,7 @@
 /** What follows when the log refuses a sending: the copy is replaced by what the log has, and open changes are put on it again. */
 import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
-import { patchesBetween, redo } from '../../crdt/again.ts'
-import type { Doc } from '../../crdt/document.ts'
+import { patchesBetween, redo } from '../../crdt/index.ts'
+import type { Doc } from '../../crdt/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions, Receipt } from '../api/index.ts'
 import type { Anchoring } from './anchoring.ts'

@@ -3,8 +3,8 @@
  * it must keep its name: it is made again only if it can never come in as it is, and only by its own device.
  */
 import { isNitroError } from '../../base/index.ts'
-import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../crdt/again.ts'
-import type { Doc } from '../../crdt/document.ts'
+import type { Doc } from '../../crdt/index.ts'
+import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../crdt/internal.ts'
 import type { Anchoring } from './anchoring.ts'
 import { newWriter } from './open-changes.ts'
 import type { OpenChange, Writer } from './open-changes.ts'

@@ -3,7 +3,7 @@
  * values that it gets look up the present document at every use.
  */
 import type { Value } from '../../base/index.ts'
-import type { Doc } from '../../crdt/document.ts'
+import type { Doc } from '../../crdt/index.ts'
 import type { DocumentValues } from '../api/index.ts'
 
 type Kind = Parameters<Doc['fence']>[0]

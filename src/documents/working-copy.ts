@@ -3,9 +3,7 @@
  * while programs read it, undo in it and listen to it.
  */
 import { NitroError } from '../../base/index.ts'
-import type { patchesBetween } from '../../crdt/again.ts'
-import type { Doc } from '../../crdt/document.ts'
-import type { UndoStack } from '../../crdt/index.ts'
+import type { Doc, UndoStack, patchesBetween } from '../../crdt/index.ts'
 import type { DocumentChange, DocumentUndo } from '../api/index.ts'
 import { checkLength, runChange, valueBytesMax } from './checks.ts'
 

@@ -1,6 +1,7 @@
 /** Meshes in Node. */
 import { NitroError } from '../../base/index.ts'
 import { isLoopback, readEndpoint, wsTransport } from '../../net/node.ts'
+import { identityAt } from '../entry/index.ts'
 import { openMeshAt } from './mesh.ts'
 import type { Mesh } from './mesh.ts'
 import { checkMeshOptions, invalid } from './options.ts'
@@ -45,6 +46,5 @@ async function trustOf(path: string, settings: MeshSettings): Promise<MeshTrust>
     throw invalid(
       'web pages have no identities, so allowOrigin does not go with identity: let them connect to the cluster',
     )
-  const { identityAt } = await import('../entry/index.ts')
   return new MeshTrust(await identityAt(path), () => identityAt(path), settings)
 }

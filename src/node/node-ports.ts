@@ -13,7 +13,7 @@ import {
 import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
-import type { ReplicaPorts } from '../replica/index.ts'
+import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
 import { threadFolding } from './folding/thread.ts'
 import { methodGuard, strictMethodGuard } from './method-guard.ts'
@@ -57,7 +57,7 @@ export function operatorOf(options: NodeOptions): OperatorCertificates | undefin
 }
 
 /** The ports of a node: those that are given, else those of the system, or of memory. */
-export function portsOf(options: NodeOptions, encryption: NodeEncryption): ReplicaPorts {
+export function portsOf(options: NodeOptions, encryption: NodeEncryption): ReplicaPorts & CodeLoaders {
   const scheduler = options.ports?.scheduler ?? systemScheduler
   const clock = options.ports?.clock ?? systemClock
   const memory = options.dataDir === undefined
@@ -89,6 +89,8 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     folding: given.folding ?? threadFolding({ scheduler, logger }),
     sharing: given.sharing ?? (async () => (await import('./sharing-thread.ts')).threadSharing({ scheduler, logger })),
     wasm: given.wasm,
+    loadSimplex: given.loadSimplex,
+    loadModules: given.loadModules,
     print: options.print ?? given.print,
     guard: given.guard ?? (options.checkPrograms === true ? strictMethodGuard : methodGuard),
   }

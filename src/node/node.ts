@@ -27,11 +27,17 @@ import { CompanyTokens, decodeInvite, nodeCertificates } from '../identity/index
 import { Replica } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
-import { Sessions, createLeases, createPrograms, createStore, holderMs } from '../store/index.ts'
+import {
+  Sessions,
+  createDraws,
+  createLeases,
+  createPrograms,
+  createStore,
+  createStreams,
+  holderMs,
+} from '../store/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
 import { createDeployments } from '../store/deployments.ts'
-import { createDraws } from '../store/draws.ts'
-import { createStreams } from '../store/streams.ts'
 import { cronOf } from '../sync/cron.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'

@@ -7,7 +7,7 @@ import type { MachineLimits, Program } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
 import type { CompanyService } from '../identity/index.ts'
 import { protocols } from '../replica/index.ts'
-import type { Consensus, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
+import type { CodeLoaders, Consensus, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import type { TlsMode } from './trust/encryption.ts'
 
 /** Options of `openNode`. Without any option, the node is a single node in memory. */
@@ -106,7 +106,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /** Replacements for clock, disk, network and the like. The simulator and tests provide their own. */
-  readonly ports?: Partial<ReplicaPorts> | undefined
+  readonly ports?: Partial<ReplicaPorts & CodeLoaders> | undefined
 }
 
 const optionNames: Readonly<Record<keyof NodeOptions, true>> = {

@@ -14,6 +14,7 @@ import { frameKinds } from '../wire/index.ts'
 import type { CommandOwner } from '../wire/index.ts'
 import { decodeFacts, encodeFacts } from './members/bootstrap.ts'
 import type { Ordering } from './commands/ordering.ts'
+import type { LoadModules } from './modules/member-modules.ts'
 import { ChangeSignal } from './ports/change-signal.ts'
 import { memberByName } from './members/configuration.ts'
 import { CutOff } from './members/cut-off.ts'
@@ -32,14 +33,25 @@ import type { PeerChannel } from './members/links.ts'
 import type { ReplicaPorts } from './ports/ports.ts'
 import { votesPlace } from './data/votes.ts'
 import { Vault } from './data/vault.ts'
-import { loadSimplex } from './simplex-code.ts'
-import type { SimplexCode } from './simplex-code.ts'
+
+type SimplexCode = typeof import('./simplex/index.ts')
+
+/**
+ * Replacements for the `import()` calls of a replica. An import takes real time, so a node under virtual time is given code that has been
+ * loaded already, as the nodes of `nitrostate/testing` are.
+ */
+export interface CodeLoaders {
+  /** Gives the code of BFT, when a member of a BFT cluster is opened. */
+  readonly loadSimplex?: (() => Promise<SimplexCode>) | undefined
+  /** Gives the code that checks and runs WebAssembly, when the member meets its first module. */
+  readonly loadModules?: LoadModules | undefined
+}
 
 const startIdBytes = 16
 
 export class Replica {
   readonly options: ReplicaOptions
-  readonly ports: ReplicaPorts
+  readonly ports: ReplicaPorts & CodeLoaders
   /** Random for each process start; links and read ids are bound to it. */
   readonly startId: Uint8Array
   /** What this node can run. */
@@ -62,8 +74,9 @@ export class Replica {
    * Opens the data directory and begins to form, join or run. Throws `InvalidArgument`, `IdentityLost`, `LogDamaged`,
    * `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`. A damaged state is no error: it is fetched from a peer.
    */
-  static async open(settings: ReplicaSettings, ports: ReplicaPorts): Promise<Replica> {
+  static async open(settings: ReplicaSettings, ports: ReplicaPorts & CodeLoaders): Promise<Replica> {
     const options = resolveOptions(settings)
+    const { loadSimplex = () => import('./simplex/index.ts') } = ports
     const simplex = options.consensus === 'bft' ? await loadSimplex() : undefined
     const vault = await Vault.open(options, ports)
     const replica = new Replica(options, ports, vault, simplex)
@@ -76,7 +89,12 @@ export class Replica {
     return replica
   }
 
-  private constructor(options: ReplicaOptions, ports: ReplicaPorts, vault: Vault, simplex: SimplexCode | undefined) {
+  private constructor(
+    options: ReplicaOptions,
+    ports: ReplicaPorts & CodeLoaders,
+    vault: Vault,
+    simplex: SimplexCode | undefined,
+  ) {
     this.options = options
     this.simplex = simplex
     this.ports = ports
@@ -211,6 +229,7 @@ export class Replica {
       links: this.links,
       keys: () => this.publicKeys(),
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
+      loadModules: this.ports.loadModules,
       home: this,
       directory,
       newMachine: (readBlock) => this.vault.newMachine(readBlock),

@@ -1,17 +1,16 @@
 /**
- * The daemon: options, one port, health, metrics, logs, shutdown. This file imports only small modules, because every command
- * of the CLI loads it. {@link loadDaemon} loads the rest, with the node and its libraries.
+ * The daemon: options, one port, health, metrics, logs, shutdown. Every command of the CLI loads this file. What needs pino,
+ * prom-client and the etcd gateway is listed in `daemon.ts`, which only `nitrostate server` loads.
  */
 export { homePath, pathFrom, readConfigFile } from './config-file.ts'
 export { decodeChunks, decodeInput, parseJson } from './input-text.ts'
 export { processHost, type ServerHost } from './host.ts'
+export { asTyped, namesCommand } from './invocation.ts'
 export { resolveServerOptions, type ServerOptions, type ServerOptionSources } from './options.ts'
 export { prettyLine } from './pretty-log.ts'
 export { readPeers } from './setting-values.ts'
 export { settingNames, settings } from './settings.ts'
+export { shellLine } from './shell.ts'
+export { nextStop, stopWithin } from './shutdown.ts'
+export { type Notify, Supervisor } from './supervisor.ts'
 export { version } from './version.ts'
-
-/** Loads `runServer` and everything that it needs. */
-export function loadDaemon(): Promise<typeof import('./daemon.ts')> {
-  return import('./daemon.ts')
-}

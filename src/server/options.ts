@@ -1,7 +1,7 @@
 /** Options of the daemon. They come from flags, environment, file and defaults, in this order, and are validated once, here. */
 import { NitroError, readOrigin } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
-import { type Consensus, protocols } from '../replica/ports/protocols.ts'
+import { protocols, type Consensus } from '../replica/index.ts'
 import { homePath } from './config-file.ts'
 import {
   parseAddress,

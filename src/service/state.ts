@@ -3,6 +3,7 @@ import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
 import { connect } from '../client/index.ts'
 import type { Client } from '../client/index.ts'
+import { connect as connectWithIdentity } from '../entry/index.ts'
 import type { Node } from '../node/index.ts'
 import { pause } from '../waiting/index.ts'
 import type { Environment } from './host.ts'
@@ -27,9 +28,7 @@ export async function openState(settings: AppSettings, environment: Environment)
   if (cluster !== undefined && !isList(cluster)) return { value: cluster, close: () => Promise.resolve() }
   if (!hasCluster(settings, environment)) return owned(await memoryNode())
   if (cluster !== undefined && identity === undefined) return owned(await connectPlainly(cluster, environment, logger))
-  // Whoever has no identity need not load what reads certificates.
-  const entry = await import('../entry/index.ts')
-  return owned(await entry.connect({ identity, endpoints: cluster, logger }))
+  return owned(await connectWithIdentity({ identity, endpoints: cluster, logger }))
 }
 
 /** Whoever names nothing but addresses means a cluster in plain text, whatever identity the environment has. */

@@ -1,4 +1,4 @@
-/** The documents of a store. Their code, and the library of values that merge, are loaded with the first one. */
+/** The documents of a store. Their code, and the storage of a device, are opened at the first use. */
 import { NitroError, silentLogger, systemRandom } from '../../base/index.ts'
 import type { Logger, Random } from '../../base/index.ts'
 import type {
@@ -14,7 +14,6 @@ import type {
   RequestOptions,
 } from '../api/index.ts'
 import type { DocumentStorage, Documents, DocumentsParts, Network } from '../documents/index.ts'
-import type { Upkeep } from '../documents/device/upkeep.ts'
 import type { UpdatePorts } from './conditional.ts'
 
 export interface DocumentsPorts extends UpdatePorts {
@@ -27,30 +26,20 @@ export interface DocumentsPorts extends UpdatePorts {
   readonly storage?: (() => Promise<DocumentStorage>) | undefined
 }
 
-/** The code of documents, and what a device needs besides. */
-export interface DocumentsCode {
-  readonly Documents: typeof Documents
-  readonly Upkeep: typeof Upkeep
-}
-
-let provided: DocumentsCode | undefined
-/** Kept for further clients, because to import a module again takes a tenth of a millisecond. */
-let imported: Pick<DocumentsCode, 'Documents'> | undefined
-
-/** Gives the code of documents ahead of the first one. Virtual time needs that, because loading takes real time. */
-export function provideDocuments(code: DocumentsCode): void {
-  provided = code
-}
+/** Gives the code of documents. A web page fetches it with an `import()`; Node has it from the start. */
+export type LoadDocuments = () => Promise<typeof import('../documents/index.ts')>
 
 export class LazyDocuments implements DocumentStore {
   private readonly engine: Engine
   private readonly ports: DocumentsPorts
+  private readonly loadCode: LoadDocuments
   private loading: Promise<Documents> | undefined
   private isClosed = false
 
-  constructor(engine: Engine, ports: DocumentsPorts) {
+  constructor(engine: Engine, ports: DocumentsPorts, loadCode: LoadDocuments) {
     this.engine = engine
     this.ports = ports
+    this.loadCode = loadCode
   }
 
   private load(): Promise<Documents> {
@@ -66,10 +55,8 @@ export class LazyDocuments implements DocumentStore {
   private async loaded(): Promise<Documents> {
     const { logger = silentLogger, storage, random = systemRandom, lines = [], ...ports } = this.ports
     const parts = { engine: this.engine, ports: { ...ports, random }, lines }
-    const code = provided ?? imported ?? import('../documents/index.ts').then((loaded) => (imported = loaded))
-    if (storage === undefined) return new (await code).Documents(parts)
-    const more = provided ?? import('../documents/device/upkeep.ts')
-    const [{ Documents }, { Upkeep }, opened] = await Promise.all([code, more, storage()])
+    if (storage === undefined) return new (await this.loadCode()).Documents(parts)
+    const [{ Documents, Upkeep }, opened] = await Promise.all([this.loadCode(), storage()])
     return new Documents({
       ...parts,
       lines: [...lines, opened.line],

@@ -61,8 +61,6 @@ import type {
 } from '../api/index.ts'
 import { putIfRevision, update } from './conditional.ts'
 import type { UpdatePorts } from './conditional.ts'
-import { LazyDocuments } from './documents.ts'
-import type { DocumentsPorts } from './documents.ts'
 import { StoredVersion, entriesOf, entryOf, entryOfGet, owned, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
 import type { StateOfRange } from './follow.ts'
@@ -92,16 +90,7 @@ export interface StoreEngine extends Engine {
   ) => Promise<T>
 }
 
-/** `documents` are for whoever wants to close them, or keeps them on a device. */
-export function createStore(
-  engine: StoreEngine,
-  ports: DocumentsPorts,
-  documents: DocumentStore = new LazyDocuments(engine, ports),
-): Store {
-  return new EngineStore(engine, ports, documents)
-}
-
-class EngineStore implements Store {
+export class EngineStore implements Store {
   private readonly engine: StoreEngine
   private readonly ports: UpdatePorts
   private readonly documents: DocumentStore

@@ -1,4 +1,4 @@
-/** The updates of a document of kind 2, over any engine. Loaded with the first one. */
+/** The updates of a document of kind 2, over any engine. It needs the code of documents, so a web page loads it with the first one. */
 import {
   ByteReader,
   NitroError,

@@ -11,7 +11,7 @@ export interface SyncPorts {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly context: AsyncContext
-  /** The times of a cron expression: `cronOf` of `cron.ts`, or `cronLater` where every byte is loaded. */
+  /** The times of a cron expression: `cronOf` of `cron.ts`, or `cronLater` in web pages. */
   readonly cronOf: (options: OnceOptions) => Schedule | Promise<Schedule>
   /** For a duration by the cluster's clock, how long it surely lasts by the local clock. */
   readonly holderMs: (ms: number) => number

@@ -1,13 +1,5 @@
 /** The parts that the members of a virtual cluster share, and the handling of their reports. */
-import { Ledger } from '../../crdt/index.ts'
-import { provideLedgers } from '../../execution/index.ts'
-import { Documents } from '../documents/index.ts'
-import { Upkeep, again, provideAgain } from '../documents/device/upkeep.ts'
-import * as draws from '../replica/draws/index.ts'
-import { defaultTiming, provideDraws, provideModules, provideSimplex } from '../replica/index.ts'
-import * as modules from '../replica/modules/index.ts'
-import * as simplex from '../replica/simplex/index.ts'
-import { provideDocuments } from '../store/index.ts'
+import { defaultTiming } from '../replica/index.ts'
 import { smallSizes } from './cluster-options.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import type { Cluster } from './cluster.ts'
@@ -49,13 +41,6 @@ const endings = {
 
 export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWorld {
   const { time, network, checkers, coverage, violations } = cluster
-  // Nodes and clients load them when they are needed, which takes real time.
-  provideLedgers(Ledger)
-  provideDocuments({ Documents, Upkeep })
-  provideAgain(again)
-  provideSimplex(simplex)
-  provideDraws(draws)
-  provideModules(modules)
   return {
     time,
     network,

@@ -19,6 +19,7 @@ import { VirtualProcess } from './process.ts'
 import type { Life } from './process.ts'
 import { operatorKey, simulatedKeys } from './liars/keys.ts'
 import type { Liar } from './liars/liar.ts'
+import { loadedCode } from './loaded-code.ts'
 import { engineError, simulatedWasm } from './modules/engine.ts'
 import type { ModuleKnobs } from './modules/knobs.ts'
 import type { SeededRandom } from './random.ts'
@@ -175,6 +176,7 @@ export class Member {
       ...(world.tls === undefined ? {} : { tls: world.tls, foundingSecret, certificateTtlMs: world.certificateTtlMs }),
       ports: {
         ...this.disk.mount(life),
+        ...loadedCode,
         clock: life.clock,
         scheduler: life.scheduler,
         random: this.random.split(`life ${number}`),

@@ -1,5 +1,5 @@
 /** Commands over documents, on a real node under virtual time. */
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { carryOut } from '../../src/documents/fold-task.ts'
 import { inlineFolding, openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -93,12 +93,8 @@ test('a terminal is never steered by what others have written into a document', 
 
 test('doc watch tells who changes what, until the limit', async () => {
   await change('notes/1', (doc) => doc.text('body').insert(0, 'hello'))
-  await import('../../src/documents/observe.ts')
   const watch = (args: string): Promise<Outcome> => run(`doc watch ${args}`, { input: '' })
   const [lines, json] = [watch('notes/1 --limit 2'), watch('--prefix notes/ --limit 3 -o jsonl')]
-  // The code of documents is loaded in real time.
-  await world.time.pass(100)
-  await vi.dynamicImportSettled()
   await world.time.pass(1_000)
   await change('other', (doc) => doc.text('body').insert(0, 'not told'))
   await change('notes/1', (doc) => {

@@ -1,7 +1,7 @@
 /** What a person has typed stays text in messages and hints, also when they are pasted into a shell. */
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { shellLine } from '../../src/server/process.ts'
+import { shellLine } from '../../src/server/index.ts'
 import { runBoxed } from './box.ts'
 
 const odd = 'a b\'"$(echo ran)\\\u001b[31m\u202e\nz'

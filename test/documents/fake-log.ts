@@ -14,11 +14,7 @@ import type { DecodedEvent, DecodedRevision } from '../../execution/codec.ts'
 import type { DocumentUpdate, MergeArgs } from '../../execution/format/document-codec.ts'
 import { baseKey, holdKey, updateKey } from '../../execution/format/document-key.ts'
 import type { Engine, WatchHandle, WatchListener, WatchRequest } from '../../src/api/index.ts'
-import { again, provideAgain } from '../../src/documents/device/upkeep.ts'
 import type { VirtualTime } from '../net/schedulers.ts'
-
-// Virtual time can't wait until it is loaded.
-provideAgain(again)
 
 interface Stored {
   readonly created: number

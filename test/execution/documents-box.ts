@@ -1,6 +1,6 @@
 /** A machine with documents, and documents to put into it. */
 import { emptyBytes, fromLatin1, latin1, utf8 } from '../../base/index.ts'
-import { Doc, Ledger } from '../../crdt/index.ts'
+import { Doc } from '../../crdt/index.ts'
 import {
   decodeDocumentDeleted,
   decodeDocumentState,
@@ -13,14 +13,11 @@ import {
   encodeDocumentRead,
   encodeFoldArgs,
   encodeMergeArgs,
-  provideLedgers,
 } from '../../execution/index.ts'
 import type { DocumentList, DocumentState, FoldArgs, MergeArgs, MergeResult } from '../../execution/index.ts'
 import { activateCommand } from '../support/activation.ts'
 import { Box, call, payloadOf } from './harness.ts'
 import type { Disk, Options } from './harness.ts'
-
-provideLedgers(Ledger)
 
 type Merge = Partial<Omit<MergeArgs, 'key' | 'update'>>
 

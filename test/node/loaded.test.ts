@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
-test('whoever embeds a plain node loads nothing that encrypts, issues certificates or runs modules', async () => {
+test('whoever embeds a plain node loads no code for encryption, issuing certificates, WebAssembly, BFT, curves or services', async () => {
   const program = fileURLToPath(new URL('embedding.ts', import.meta.url))
   const args = ['--import', 'tsx', '--conditions=source', program]
   const { stdout } = await promisify(execFile)(process.execPath, args, { maxBuffer: 2 ** 24 })
@@ -13,4 +13,6 @@ test('whoever embeds a plain node loads nothing that encrypts, issues certificat
     /\/net\/sockets\/(?:tls|handshake-turns)\.ts|\/src\/identity\/issuing\.ts|\/node_modules\/(?:@peculiar|jose)\//
   expect(loaded.filter((url) => wrong.test(url))).toEqual([])
   expect(loaded.filter((url) => /\/execution\/wasm\/|\/replica\/modules\/(?!member-)/.test(url))).toEqual([])
+  expect(loaded.filter((url) => /\/(?:consensus|replica)\/simplex\/|\/@noble\/curves\//.test(url))).toEqual([])
+  expect(loaded.filter((url) => /\/src\/(?:service|runner|gateway|dashboard|mesh)\//.test(url))).toEqual([])
 })

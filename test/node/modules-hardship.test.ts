@@ -2,7 +2,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { encodeValue, isNitroError, silentMetrics } from '../../base/index.ts'
 import type { Metrics, Value, Wasm } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
-import { provideModules } from '../../src/replica/index.ts'
 import * as code from '../../src/replica/modules/index.ts'
 import { Tally } from '../../src/replica/modules/tally.ts'
 import { counterModule, engine } from '../support/wasm.ts'
@@ -14,7 +13,6 @@ let nodes: Node[]
 let held: Map<string, Promise<void>>
 
 beforeEach(() => {
-  provideModules(code)
   world = new World()
   nodes = []
   held = new Map()
@@ -111,13 +109,14 @@ test('requests with wrong fields are refused, and stop nobody', async () => {
 })
 
 test('a member that could not load its code for modules when it was asked tries again for a deploy of another', async () => {
-  const [leader, follower] = await three()
-  const Deployed = function (): never {
-    throw new Error('too many open files')
+  let isFailing = true
+  world.code = {
+    ...world.code,
+    loadModules: () => (isFailing ? Promise.reject(new Error('too many open files')) : Promise.resolve(code)),
   }
-  provideModules({ ...code, Deployed: Deployed as never })
+  const [leader, follower] = await three()
   expect(await failureOf(follower.admin.checkProgram('counter', counterModule()))).not.toBe('no failure')
-  provideModules(code)
+  isFailing = false
   await leader.admin.deployProgram('counter', counterModule(7))
   expect(await follower.programs.query('counter', 'step', null)).toBe(7)
 })

@@ -7,16 +7,14 @@ import type { Client } from '../../src/client/index.ts'
 import type { DocumentStorage } from '../../src/documents/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
-import { provideModules } from '../../src/replica/index.ts'
-import type { Folding } from '../../src/replica/index.ts'
-import * as modules from '../../src/replica/modules/index.ts'
+import type { CodeLoaders, Folding } from '../../src/replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
+import { loadedCode } from '../../src/testing/loaded-code.ts'
 import { simulatedSecrets } from '../../src/testing/secrets.ts'
 import { consensus } from '../support/protocol.ts'
 
-// Virtual time would run away while code is loaded, or other threads compile.
-provideModules(modules)
+// Virtual time would run away while other threads compile.
 const engine = systemWasm() as Wasm
 const compilingAtOnce = Object.create(engine, {
   compile: { value: async (bytes: Uint8Array<ArrayBuffer>) => new engine.Module(bytes) },
@@ -43,6 +41,8 @@ export class World {
   sharing: ((name: string) => Sharing) | undefined
   /** What runs modules for a node. */
   wasm: (name: string) => Wasm = () => compilingAtOnce
+  /** What nodes have in place of `import()`. */
+  code: CodeLoaders = loadedCode
   private readonly random = seededRandom(5)
   private running = true
   private end: () => void = () => undefined
@@ -84,6 +84,7 @@ export class World {
     const files = this.disk(name)
     const { sharing } = this
     const ports = {
+      ...this.code,
       clock: this.time,
       scheduler: this.time,
       random: this.random,

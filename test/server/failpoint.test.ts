@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest'
-import { loadDaemon } from '../../src/server/index.ts'
-
-const { failpointOf } = await loadDaemon()
+import { failpointOf } from '../../src/server/daemon.ts'
 
 const variable = 'NITROSTATE_FAILPOINT'
 

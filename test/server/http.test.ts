@@ -7,11 +7,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NitroError, systemClock, systemScheduler } from '../../base/index.ts'
 import { Http2Server } from '../../net/http2/index.ts'
 import type { LoginKey, NodeAuth, NodeStatus } from '../../src/api/index.ts'
+import { httpRoutes, prometheusMetrics } from '../../src/server/daemon.ts'
 import { http2Routes } from '../../src/server/http.ts'
-import { loadDaemon } from '../../src/server/index.ts'
 import { nodeStatus } from './fixtures.ts'
 
-const { httpRoutes, prometheusMetrics } = await loadDaemon()
 const metrics = prometheusMetrics()
 let status: NodeStatus | undefined
 let server: Server

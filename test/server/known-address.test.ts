@@ -8,11 +8,11 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { encodeInvite } from '../../src/identity/invite.ts'
 import { emptyConfiguration } from '../../src/replica/members/configuration.ts'
 import { writeMembership } from '../../src/replica/members/membership-file.ts'
-import { loadDaemon, resolveServerOptions } from '../../src/server/index.ts'
+import { runServer, settledOptions } from '../../src/server/daemon.ts'
+import { resolveServerOptions } from '../../src/server/index.ts'
 import { nodeFiles, writeIdentity } from '../../src/storage/index.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
 
-const { runServer, settledOptions } = await loadDaemon()
 const usual = '127.0.0.1:7401'
 
 let dataDir: string

@@ -2,9 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { loadDaemon } from '../../src/server/index.ts'
-
-const { loadPrograms } = await loadDaemon()
+import { loadPrograms } from '../../src/server/daemon.ts'
 
 let directory: string
 

@@ -1,12 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
-import { loadDaemon, resolveServerOptions } from '../../src/server/index.ts'
+import { runServer } from '../../src/server/daemon.ts'
+import { resolveServerOptions } from '../../src/server/index.ts'
 import type { NodeOptions } from '../../src/node/index.ts'
 import { serverExit } from '../../src/server/explain.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
-
-const { runServer } = await loadDaemon()
 
 const flags = { name: 'n1', dataDir: 'data/n1', peers: 'n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403' }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { loadDaemon, resolveServerOptions } from '../../src/server/index.ts'
-import { Supervisor } from '../../src/server/process.ts'
+import { runServer } from '../../src/server/daemon.ts'
+import { Supervisor, resolveServerOptions } from '../../src/server/index.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
 
 function supervised() {
@@ -44,7 +44,6 @@ test('a status stays one line', () => {
 
 test('a server tells of its start and its stop', async () => {
   const { scheduler, told, notify } = supervised()
-  const { runServer } = await loadDaemon()
   const host = new FakeHost()
   const open = async (): Promise<FakeNode> => new FakeNode()
   const code = runServer(resolveServerOptions({ flags: { dataDir: 'data' } }), host, { open, scheduler, notify })

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
 import { metricTable } from '../../base/index.ts'
-import { loadDaemon, prettyLine } from '../../src/server/index.ts'
-
-const { createLogger, prometheusMetrics } = await loadDaemon()
+import { createLogger, prometheusMetrics } from '../../src/server/daemon.ts'
+import { prettyLine } from '../../src/server/index.ts'
 
 function recorded(format: 'json' | 'pretty', level = 'info') {
   const lines: string[] = []

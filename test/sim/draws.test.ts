@@ -1,7 +1,6 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { hex } from '../../base/index.ts'
-import * as code from '../../src/replica/draws/index.ts'
-import { provideDraws } from '../../src/replica/index.ts'
+import { Drawing } from '../../src/replica/draws/index.ts'
 import { simulatedSharing } from '../../src/testing/draws/sharing.ts'
 import { cluster, knobsOf, simulate } from '../../src/testing/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
@@ -26,10 +25,11 @@ test('nodes and clients of a virtual cluster draw the same value, also after all
   expect(three.violations.found).toEqual([])
 })
 
-test('until somebody draws, a cluster takes no code of draws and has no timer, frame or file of them', async () => {
+test('until somebody draws, a cluster runs no code of draws and has no timer, frame or file of them', async () => {
   const three = cluster(3, { seed: 2 })
   const seen = new Set<string>()
-  provideDraws(new Proxy({ ...code }, { get: (all, name: keyof typeof code) => (seen.add('code'), all[name]) }))
+  const tick = vi.spyOn(Drawing.prototype, 'tick')
+  onTestFinished(() => tick.mockRestore())
   const add = three.trace.add.bind(three.trace)
   three.trace.add = (atMs, who, kind, bytes, note) => {
     if (kind === 'frame' && bytes?.[1] === frameKinds.draws) seen.add('frame')
@@ -47,6 +47,7 @@ test('until somebody draws, a cluster takes no code of draws and has no timer, f
     })
   }
   const signs = (): string[] => {
+    if (tick.mock.calls.length > 0) seen.add('code')
     const paths = three.names.flatMap((name) => [...three.member(name).disk.image().keys()])
     return [...seen, ...(paths.some((path) => path.includes('shares')) ? ['file'] : [])].toSorted()
   }

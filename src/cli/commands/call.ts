@@ -1,6 +1,7 @@
 /** `nitrostate call SERVICE ENDPOINT` */
 import { Command } from 'commander'
 import { withApp } from '../app.ts'
+import { callService } from '../call/calling.ts'
 import type { CliContext } from '../context.ts'
 import { usesService } from '../namespace.ts'
 import { usesCall } from '../service-words.ts'
@@ -26,7 +27,6 @@ export function callCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(
       async (service: string, endpoint: string | undefined, flags: string[], _options: unknown, command: Command) => {
-        const { callService } = await import('../call/calling.ts')
         await withApp(context, command, (guest) => callService(context, command, guest, { service, endpoint, flags }))
       },
     )

@@ -1,6 +1,7 @@
 /** `nitrostate completion SHELL` */
 import { Argument, Command } from 'commander'
 import { oneOf } from '../arguments.ts'
+import { askedWords } from '../completion/asked.ts'
 import { scripts, type Place } from '../completion/scripts.ts'
 import type { CliContext } from '../context.ts'
 import { usesCall } from '../service-words.ts'
@@ -30,7 +31,6 @@ export function completionCommand(context: CliContext, root: Command): Command {
 /** What these scripts ask; it is not for people. */
 export function completeCommand(context: CliContext, root: Command): Command {
   return new Command('__complete').argument('[words...]').action(async (typed: readonly string[]) => {
-    const { askedWords } = await import('../completion/asked.ts')
     await context.stdout.write((await askedWords(context, root, typed)).map((word) => `${word}\n`).join(''))
   })
 }

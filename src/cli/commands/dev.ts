@@ -1,17 +1,22 @@
-/** `nitrostate dev`. What this file imports is loaded before the nodes are started, so it imports little. */
+/** `nitrostate dev` */
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import picocolors from 'picocolors'
 import { NitroError } from '../../../base/index.ts'
-import { protocols } from '../../replica/ports/protocols.ts'
-import { homePath, shellLine } from '../../server/process.ts'
+import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
+import { protocols } from '../../replica/index.ts'
+import { homePath, shellLine } from '../../server/index.ts'
 import { integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
+import { encryptedSettings, rootIdentity } from '../dev/encrypted.ts'
+import { introduce } from '../dev/introduction.ts'
 import { openLifeline, type Lifeline } from '../dev/lifeline.ts'
 import { openDevDirectory, type DevDirectory } from '../dev/directory.ts'
 import { arePortsFree, assertPortsFree, untilPortsFree } from '../dev/ports.ts'
+import { startServices } from '../dev/services.ts'
 import type { DevServices } from '../dev/services.ts'
+import { nextSteps } from '../dev/steps.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 
 interface DevOptions {
@@ -129,8 +134,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
   }
   const lifelines: Lifeline[] = []
   const isEncrypted = options.tls === true
-  const encrypted = isEncrypted ? await import('../dev/encrypted.ts') : undefined
-  const encryption = (await encrypted?.encryptedSettings(directory.path, options)) ?? []
+  const encryption = isEncrypted ? await encryptedSettings(directory.path, options) : []
   const { allowOrigin, consensus, programs } = options
   const operator = consensus === 'bft' ? await operatorOf(directory.path) : undefined
   const settings = {
@@ -155,11 +159,9 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     }
     if (!first.aborted) {
       const tookMs = context.clock.monotonicMs() - started
-      const identity = await encrypted?.rootIdentity(context, directory.path, endpoints)
-      const { introduce } = await import('../dev/introduction.ts')
+      const identity = isEncrypted ? await rootIdentity(context, directory.path, endpoints) : undefined
       await introduce(context, nodes, { directory, tookMs, identity })
       if (options.services) {
-        const { startServices } = await import('../dev/services.ts')
         services = startServices(context, {
           directory: directory.path,
           endpoints,
@@ -172,7 +174,6 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
       }
       const gateway = await services?.ready(first)
       const running = { endpoints, identity, gateway, dashboard: services?.dashboard(), hasServices: options.services }
-      const { nextSteps } = await import('../dev/steps.ts')
       if (!first.aborted) await note(context, await nextSteps(context, running))
       await untilOver(context, nodes, { directory: directory.path, lifelines, signal: first })
     }
@@ -191,7 +192,6 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
 
 /** The public key of the operator, whose key is made with the directory. */
 async function operatorOf(directory: string): Promise<string> {
-  const { makeOperatorKey, readOperatorKey } = await import('../../identity/index.ts')
   const path = join(directory, 'operator.key')
   const key = await makeOperatorKey(path).catch(() => readOperatorKey(path))
   return key.publicKey

@@ -3,6 +3,7 @@ import { Command, Option } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
+import { observeDocuments } from '../../documents/observe.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
@@ -120,8 +121,6 @@ function watchCommand(context: CliContext): Command {
         const opened = (after: number): Promise<void> =>
           note(context, `Watching for changes after revision ${after}. Press Ctrl-C to stop.`)
         try {
-          // Loaded here, because no other command needs the library of values that merge.
-          const { observeDocuments } = await import('../../documents/observe.ts')
           const options = { key, prefix, opened, timeoutMs, signal: interrupt.signal }
           let left = limit
           for await (const news of observeDocuments({ store, engine }, options)) {

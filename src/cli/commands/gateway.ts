@@ -1,4 +1,4 @@
-/** `nitrostate gateway ...`. `alone.ts` loads this file without the other commands, so it imports little. */
+/** `nitrostate gateway ...`. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { defaultEndpoints, duration, endpointList, listenAddress, oneOf, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -24,7 +24,7 @@ export function gatewayCommand(context: CliContext): Command {
 }
 
 /** Runs the gateway for services until a signal ends it. */
-export function httpCommand(context: CliContext): Command {
+function httpCommand(context: CliContext): Command {
   const option = (flags: string, help: string): Option => new Option(flags, help)
   const options = [
     option('--listen <host:port>', 'address to listen on').argParser(listenAddress).default('127.0.0.1:8080'),
@@ -75,7 +75,7 @@ Examples:
   nitrostate gateway yjs --allow-origin http://localhost:5173`
 
 /** Runs the gateway for editors until a signal ends it. */
-export function yjsCommand(context: CliContext): Command {
+function yjsCommand(context: CliContext): Command {
   const command = new Command('yjs')
     .description('keep the documents of editors that use y-websocket, until SIGTERM or Ctrl-C')
     .option('--listen <host:port>', 'address to listen on', listenAddress, '127.0.0.1:1234')

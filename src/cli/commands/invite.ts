@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
-import { shellLine } from '../../server/process.ts'
+import { shellLine } from '../../server/index.ts'
 import { duration, integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { exactTime } from '../measures.ts'

@@ -13,8 +13,7 @@ import {
   writeIdentityFile,
   writeTokenFile,
 } from '../../identity/index.ts'
-import { homePath } from '../../server/index.ts'
-import { shellLine } from '../../server/process.ts'
+import { homePath, shellLine } from '../../server/index.ts'
 import { note, readText, type CliContext } from '../context.ts'
 import { identityFileFor, identityOf, inviteText } from '../identity.ts'
 import { writeText } from '../output.ts'

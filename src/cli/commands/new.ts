@@ -2,11 +2,11 @@
 import { basename, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
-import { homePath } from '../../server/index.ts'
-import { shellLine } from '../../server/process.ts'
+import { homePath, shellLine } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { isOwnWord } from '../service-words.ts'
+import { linkPackage, templates, writeProject } from '../templates/write.ts'
 
 interface Options {
   readonly template: 'app' | 'http' | 'worker'
@@ -36,7 +36,6 @@ export function newCommand(context: CliContext, root: Command): Command {
     .option('--link', 'write nothing; only link nitrostate into a folder that "new" has made')
     .addHelpText('after', examples)
     .action(async (typed: string, { template, javascript, link }: Options) => {
-      const { linkPackage, templates, writeProject } = await import('../templates/write.ts')
       const folder = homePath(typed)
       if (link === true) {
         await linkPackage(folder)

@@ -6,6 +6,7 @@ import { splitOperands } from '../child.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { announce, serviceIn, usesNamespace } from '../namespace.ts'
+import { runAtEachSave, runOnce } from '../run/running.ts'
 import { usesSettings } from '../run/settings.ts'
 import type { SettingFlags } from '../run/settings.ts'
 import { withSite } from '../run/site.ts'
@@ -52,7 +53,6 @@ export function runCommand(context: CliContext, childWords: number): Command {
           `"${extra}" is one word too many: a command stands after --, a name after --name`,
         )
       }
-      const { runAtEachSave, runOnce } = await import('../run/running.ts')
       const wish = {
         typed: homePath(source),
         flags,

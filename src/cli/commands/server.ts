@@ -2,13 +2,13 @@
 import { Command } from 'commander'
 import {
   homePath,
-  loadDaemon,
   processHost,
   readConfigFile,
   resolveServerOptions,
   settingNames,
   settings,
 } from '../../server/index.ts'
+import { besideServer } from '../beside/server.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith } from '../exit-codes.ts'
 import { takeSystemd } from '../systemd.ts'
@@ -47,12 +47,11 @@ export function serverCommand(context: CliContext): Command {
     const path = (flags['config'] as string | undefined) ?? environment['NITROSTATE_CONFIG']
     const file = path === undefined || path === '' ? {} : { file: await readConfigFile(homePath(path)) }
     const options = resolveServerOptions({ flags, environment, ...file, invocation: context.invocation })
-    const { runServer, settledOptions } = await loadDaemon()
+    const { runServer, settledOptions } = await import('../../server/daemon.ts')
     const settled = await settledOptions(options)
-    const { besideServer } = settled.services ? await import('../beside/server.ts') : {}
     const code = await runServer(settled, processHost(context.colors), {
       notify,
-      beside: besideServer && ((address, logger) => besideServer(context, settled, address, logger)),
+      beside: settled.services ? (address, logger) => besideServer(context, settled, address, logger) : undefined,
     })
     throw new ExitWith(code)
   })

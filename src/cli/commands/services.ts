@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { usesNamespace, usesService } from '../namespace.ts'
+import { printInstances, printReleases, printServices } from '../run/lists.ts'
 import { withSite } from '../run/site.ts'
 
 /** Lists services, or the instances of one. */
@@ -11,7 +12,6 @@ export function servicesCommand(context: CliContext): Command {
     .option('--releases', 'list the releases of this service that are kept')
     .action(async (name: string | undefined, { releases }: { readonly releases?: true }, command: Command) => {
       if (name === undefined && releases === true) command.error('error: --releases needs the name of a service')
-      const { printInstances, printReleases, printServices } = await import('../run/lists.ts')
       await withSite(context, command, (site) => {
         if (name === undefined) return printServices(context, site)
         return (releases === true ? printReleases : printInstances)(context, site, name)

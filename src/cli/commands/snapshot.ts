@@ -3,9 +3,10 @@ import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError, hex, isNitroError } from '../../../base/index.ts'
-import { homePath, readPeers } from '../../server/index.ts'
+import { restoreSnapshot } from '../../node/index.ts'
+import { homePath, readPeers, shellLine } from '../../server/index.ts'
+import { nodeFiles, saveSnapshotFile, verifySnapshotFile } from '../../storage/index.ts'
 import type { SnapshotFileInfo } from '../../storage/index.ts'
-import { shellLine } from '../../server/process.ts'
 import { endpoint } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
@@ -52,7 +53,6 @@ function saveCommand(context: CliContext): Command {
         const progress = showProgress(context, 'bytes saved', () => received)
         const chunks = counted(admin.snapshot({ timeoutMs }), (bytes) => (received += bytes))
         try {
-          const { nodeFiles, saveSnapshotFile } = await import('../../storage/index.ts')
           const info = await saveSnapshotFile(nodeFiles, file, chunks).catch(plainly(file, `the directory of ${file}`))
           await progress.stop()
           await printRecord(context, output ?? 'table', infoRow(file, info), 'file')
@@ -68,7 +68,6 @@ function verifyCommand(context: CliContext): Command {
     .description('check that a snapshot file is not damaged')
     .argument('<file>', 'snapshot file to read')
     .action(async (file: string, _options: unknown, command: Command) => {
-      const { nodeFiles, verifySnapshotFile } = await import('../../storage/index.ts')
       const info = await verifySnapshotFile(nodeFiles, file).catch(plainly(file))
       await printRecord(context, sharedOptions(context, command).output ?? 'table', infoRow(file, info), 'file')
     })
@@ -91,7 +90,6 @@ function restoreCommand(context: CliContext): Command {
     )
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
-      const { restoreSnapshot } = await import('../../node/index.ts')
       const { inviteAnew, hadDrawKey, ...result } = await restoreSnapshot({ file, ...flags }).catch(plainly(file))
       await printRecord(context, sharedOptions(context, command).output ?? 'table', result, 'clusterId')
       if (inviteAnew.length > 0) {

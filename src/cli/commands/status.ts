@@ -1,7 +1,7 @@
 /** `nitrostate status` */
 import { Command } from 'commander'
 import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
-import { asTyped } from '../../server/process.ts'
+import { asTyped } from '../../server/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'

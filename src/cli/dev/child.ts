@@ -8,7 +8,7 @@
 import { spawn } from 'node:child_process'
 import { createWriteStream } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { prettyLine } from '../../server/process.ts'
+import { prettyLine } from '../../server/index.ts'
 import { serverEnvironment, serverFlags } from '../node-flags.ts'
 
 /** How to start a child. */

@@ -1,6 +1,6 @@
 /** A development cluster: several server processes that are started, watched and ended together. */
 import { join, resolve } from 'node:path'
-import { homePath } from '../../server/process.ts'
+import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { startChild, type Child, type ChildEnd } from './child.ts'
 import { missing } from './readiness.ts'

@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { NitroError, messageOf } from '../../../base/index.ts'
+import { nodeFiles } from '../../storage/index.ts'
 
 /** A directory to run in. */
 export interface DevDirectory {
@@ -32,7 +33,6 @@ export async function openDevDirectory(path: string | undefined, shape: Shape): 
   }
   const absolute = resolve(path)
   try {
-    const { nodeFiles } = await import('../../storage/index.ts')
     await nodeFiles.makeDirectory(absolute)
     await checkShape(absolute, shape)
     await writeFile(join(absolute, marker), `${JSON.stringify(shape)}\n`)

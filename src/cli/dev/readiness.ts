@@ -1,12 +1,13 @@
-/** Asks a server of a development cluster whether it is ready. Not by `fetch`, which takes long to load, while the servers load theirs. */
+/** Asks a server of a development cluster whether it is ready. */
+import { get as httpGet } from 'node:http'
 import type { IncomingMessage } from 'node:http'
-import { nodeHttp } from '../../../net/sockets/node-http.ts'
+import { get as httpsGet } from 'node:https'
 
 const probeMs = 1_000
 
 /** The server's own text about what it still waits for; undefined when it is ready. The server need not prove who it is. */
 export async function missing(address: string, isEncrypted: boolean): Promise<string | undefined> {
-  const { get } = isEncrypted ? await import('node:https') : nodeHttp
+  const get = isEncrypted ? httpsGet : httpGet
   const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(probeMs) }
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {

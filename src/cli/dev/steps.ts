@@ -1,5 +1,5 @@
 /** What `dev` tells a new user to type. */
-import { shellLine } from '../../server/process.ts'
+import { shellLine } from '../../server/index.ts'
 import { defaultEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import { environmentInUse, localName } from '../environments.ts'

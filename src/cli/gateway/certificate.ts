@@ -4,7 +4,7 @@ import { NitroError, silentLogger } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Certificate } from '../../gateway/http/index.ts'
 import { OperatorCertificates } from '../../node/trust/operator.ts'
-import { homePath } from '../../server/process.ts'
+import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 
 /**

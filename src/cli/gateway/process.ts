@@ -1,7 +1,7 @@
 /** The process of a gateway: it connects, listens, logs where, and drains when it is asked to end. */
 import type { Client } from '../../client/index.ts'
 import type { Gateway, GatewayOptions } from '../../gateway/http/index.ts'
-import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/process.ts'
+import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { reach } from '../runner/reaching.ts'
 import type { ReachFlags, Reached } from '../runner/reaching.ts'

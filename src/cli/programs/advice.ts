@@ -2,7 +2,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { NitroError, Value, ValueMap } from '../../../base/index.ts'
 import type { Admin } from '../../api/index.ts'
-import { shellLine } from '../../server/process.ts'
+import { shellLine } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { brief } from '../doc/values.ts'
 import { exitCodes } from '../exit-codes.ts'

@@ -12,8 +12,8 @@ import {
   sourceText,
 } from '../../runner/deploy/index.ts'
 import type { ServiceState } from '../../runner/deploy/index.ts'
+import { shellLine } from '../../server/index.ts'
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
-import { shellLine } from '../../server/process.ts'
 import { restoredBackup } from '../advice.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'

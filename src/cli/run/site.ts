@@ -3,8 +3,9 @@ import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
+import { developerRole } from '../../runner/deploy/index.ts'
 import type { DeployPorts } from '../../runner/deploy/index.ts'
-import { shellLine } from '../../server/process.ts'
+import { shellLine } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { namespaceOf } from '../namespace.ts'
 import type { OutputFormat } from '../output.ts'
@@ -42,7 +43,6 @@ export async function withSite<T>(context: CliContext, command: Command, run: (s
       const isRoots = group === 'namespace' || (group === 'host' && command.name() !== 'list')
       if (typeof user !== 'string' || access === undefined) throw error
       if (isRoots) throw new NitroError('PermissionDenied', 'only root may do this', { cause: error })
-      const { developerRole } = await import('../../runner/deploy/index.ts')
       const steps = [
         ['service', 'namespace', 'add', namespace],
         ['user', 'grant-role', user, developerRole(namespace)],

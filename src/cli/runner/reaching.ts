@@ -12,7 +12,7 @@ import type { Client } from '../../client/index.ts'
 import { connect } from '../../entry/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
 import type { IdentityFile } from '../../identity/index.ts'
-import { homePath } from '../../server/process.ts'
+import { homePath } from '../../server/index.ts'
 import { defaultEndpoints, environmentEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 

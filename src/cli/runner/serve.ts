@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import { NitroError } from '../../../base/index.ts'
 import { openMachine, startRunner } from '../../runner/index.ts'
-import { Supervisor, homePath, processHost } from '../../server/process.ts'
+import { Supervisor, homePath, processHost } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { takeSystemd } from '../systemd.ts'
 import { addressTowards, reach } from './reaching.ts'

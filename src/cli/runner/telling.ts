@@ -1,10 +1,10 @@
 /** The log and the metrics of a runner, in the forms of a server's. They do without the server's libraries, which cost megabytes. */
 import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { NitroError, messageOf, metricTable } from '../../../base/index.ts'
 import type { LogFields, Logger, Metrics } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
-import { nodeHttp } from '../../../net/sockets/node-http.ts'
-import { prettyLine } from '../../server/process.ts'
+import { prettyLine } from '../../server/index.ts'
 import type { ServerHost } from '../../server/index.ts'
 import { logLevels as levels } from '../process-options.ts'
 
@@ -46,7 +46,7 @@ export async function servedMetrics(address: string, area: 'runner' | 'mesh'): P
         ([name, [kind, help]]) => `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n${name} ${values.get(name) ?? 0}\n`,
       )
       .join('')
-  const server = nodeHttp.createServer((request, response) => {
+  const server = createServer((request, response) => {
     if (request.url?.split('?', 1)[0] !== '/metrics') return void response.writeHead(404).end()
     values.set('process_resident_memory_bytes', process.memoryUsage.rss())
     response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(render())

@@ -45,7 +45,7 @@ export class SharedClient {
     this.connector = new Connector(settings, { up: (one) => void this.up(one), roundFailed: () => undefined })
     const ports = { ...settings.ports, defaultTimeoutMs: settings.timeoutMs }
     this.channel = new SharedChannel(this.connector, { ...ports, loginsMax })
-    this.documents = new LazyDocuments(noEngine, { ...ports, lines: [this.line] })
+    this.documents = new LazyDocuments(noEngine, { ...ports, lines: [this.line] }, nodePlatform.loadDocuments)
     void this.connector.dial()
   }
 

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1, messageOf, prefixEnd } from '../../../base/index.ts'
 import type { WatchInfo, WatchList } from '../../api/index.ts'
-import type { BareClient } from '../../client/bare.ts'
+import type { Client } from '../../client/web.ts'
 import { pause, useLive } from '../parts/live.ts'
 import type { Feed } from '../parts/live.ts'
 import { Badge, Loaded, Notice } from '../parts/notice.tsx'
@@ -27,8 +27,8 @@ type Row = WatchInfo & { readonly member: string; readonly id: string }
 const everyMs = 2000
 const timeoutMs = 1500
 
-async function askAll(client: BareClient, { signal, show, fail }: Feed<readonly Answer[]>): Promise<void> {
-  const links = new Map<string, BareClient>()
+async function askAll(client: Client, { signal, show, fail }: Feed<readonly Answer[]>): Promise<void> {
+  const links = new Map<string, Client>()
   const ask = async (member: string): Promise<Answer> => {
     try {
       const own =

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { DashboardSettings } from '../../api/index.ts'
-import type { BareClient } from '../../client/bare.ts'
+import type { Client } from '../../client/web.ts'
 import { namespacesPrefix } from '../../runner/codec.ts'
 import { AccessPage } from '../access/page.tsx'
 import { DataPage } from '../data/page.tsx'
@@ -30,7 +30,7 @@ const titles = { overview: 'Overview', data: 'Data', services: 'Services', acces
 
 export interface ShellProps {
   readonly settings: DashboardSettings
-  readonly client: BareClient
+  readonly client: Client
   readonly who: Who
   readonly logOut: () => void
 }

@@ -1,7 +1,7 @@
 /** Asks each member by itself how it is. That needs no majority, and no login. */
 import { systemClock } from '../../../base/index.ts'
 import type { MemberInfo, NodeStatus } from '../../api/index.ts'
-import type { BareClient } from '../../client/bare.ts'
+import type { Client } from '../../client/web.ts'
 import { pause } from '../parts/live.ts'
 import type { Feed } from '../parts/live.ts'
 import { link } from '../session/visit.ts'
@@ -12,8 +12,8 @@ const everyMs = 2000
 const timeoutMs = 1500
 
 /** Shows the cluster every two seconds, until the feed ends. */
-export async function askMembers(client: BareClient, { signal, show }: Feed<Cluster>): Promise<void> {
-  const links = new Map<string, BareClient>()
+export async function askMembers(client: Client, { signal, show }: Feed<Cluster>): Promise<void> {
+  const links = new Map<string, Client>()
   const drop = (name: string): void => {
     void links.get(name)?.close()
     links.delete(name)

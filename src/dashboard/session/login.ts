@@ -3,7 +3,7 @@
  * kept. An invite counts once, so it makes the browser a device, whose key stays until its user logs out.
  */
 import { isNitroError } from '../../../base/index.ts'
-import type { ConnectOptions } from '../../client/bare.ts'
+import type { ConnectOptions } from '../../client/web.ts'
 
 export type Login =
   | { readonly kind: 'none' }

@@ -2,13 +2,13 @@
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { DashboardSettings } from '../../api/index.ts'
-import type { BareClient } from '../../client/bare.ts'
+import type { Client } from '../../client/web.ts'
 import type { Rights } from './rights.ts'
 import type { UserReading } from './who.ts'
 
 /** It is another object when the user's rights change; `client` stays the same until the next login. */
 export interface Session extends Rights {
-  readonly client: BareClient
+  readonly client: Client
   /** Users and roles for `committed` reads, which `client.auth` does not make. */
   readonly users: UserReading
   readonly readOnly: boolean

@@ -2,8 +2,8 @@
 import { NitroError, silentLogger, systemScheduler } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import { webTransport } from '../../../net/index.ts'
-import { connectBare } from '../../client/bare.ts'
-import type { BareClient, ConnectOptions } from '../../client/bare.ts'
+import { connect } from '../../client/web.ts'
+import type { Client, ConnectOptions } from '../../client/web.ts'
 import { whenAborted } from '../../waiting/index.ts'
 import { pause } from '../parts/live.ts'
 import { isRefusal, isRefusalCode, keepLogin, onDeviceLeft, optionsOf } from './login.ts'
@@ -23,16 +23,16 @@ const transport = askingFirst(webTransport({ scheduler: systemScheduler }), asyn
 })
 
 /** Connects through the gateway that has served the page: to any member, or to the one of this name. Throws what `connect` throws. */
-export function link(options: Partial<ConnectOptions>, member?: string): Promise<BareClient> {
+export function link(options: Partial<ConnectOptions>, member?: string): Promise<Client> {
   const url = new URL('v1/link', location.href)
   if (member !== undefined) url.searchParams.set('member', member)
   const way = { endpoints: [url.href], ports: { transport } }
-  return connectBare({ ...options, ...way, name: 'dashboard', followLeader: false, failFast: true })
+  return connect({ ...options, ...way, name: 'dashboard', followLeader: false, failFast: true })
 }
 
 export interface Visit {
   readonly login: Login
-  readonly client: BareClient
+  readonly client: Client
   readonly who: Who
   /** Aborted when the login has ended, or the visit is closed. */
   readonly ending: AbortController

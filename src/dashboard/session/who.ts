@@ -1,7 +1,7 @@
 /** Asks a node who its client is. */
 import { AssertionError, NitroError, isNitroError } from '../../../base/index.ts'
 import type { ReadOptions, UserManagement } from '../../api/index.ts'
-import type { BareClient } from '../../client/bare.ts'
+import type { Client } from '../../client/web.ts'
 import { EngineAuth } from '../../store/index.ts'
 import type { Who } from './rights.ts'
 
@@ -11,7 +11,7 @@ export const committed = { consistency: 'committed' } as const satisfies ReadOpt
 export type UserReading = Pick<UserManagement, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'>
 
 /** Reads users and roles as `client.auth` does, but heeds `consistency`. */
-export function userReading({ engine }: BareClient): UserReading {
+export function userReading({ engine }: Client): UserReading {
   const never = (): never => {
     throw new AssertionError('reading makes no credentials')
   }
@@ -19,7 +19,7 @@ export function userReading({ engine }: BareClient): UserReading {
 }
 
 /** Throws `UserEmpty` if a login is needed, and `InvalidAuthToken` or `UserNotFound` if it has ended. */
-export async function whoIs(client: BareClient): Promise<Who> {
+export async function whoIs(client: Client): Promise<Who> {
   const users = userReading(client)
   // Only root may see the status, so a refusal says that permissions are in force.
   const status = await users.status(committed).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 /** What a device opens a document from. */
 import { isNitroError } from '../../../base/index.ts'
-import { Doc } from '../../../crdt/document.ts'
+import { Doc } from '../../../crdt/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
 import type { Initial } from '../initial.ts'
 import { beginningOf } from '../log.ts'

@@ -1,7 +1,8 @@
 /** How an open document is kept on a device: what others have left is taken in, and what the log has is written down. */
 import { emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { Doc, hasPastOf, redo, spansIn } from '../../../crdt/again.ts'
+import { Doc, redo } from '../../../crdt/index.ts'
+import { hasPastOf, spansIn } from '../../../crdt/internal.ts'
 import type { Anchoring } from '../anchoring.ts'
 import type { Journaled } from './journal.ts'
 import { newWriter } from '../open-changes.ts'

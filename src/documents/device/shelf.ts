@@ -8,7 +8,7 @@
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import type { Doc } from '../../../crdt/document.ts'
+import type { Doc } from '../../../crdt/index.ts'
 import type { Anchoring } from '../anchoring.ts'
 import type { Initial } from '../initial.ts'
 import { Journal, encodeItem, readJournal } from './journal.ts'

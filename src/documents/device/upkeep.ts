@@ -1,21 +1,17 @@
-/** What a device does beside opening documents. Loaded with its storage, together with all that it needs without a network. */
+/** What a device does beside opening documents. */
 import { latin1, utf8 } from '../../../base/index.ts'
 import type { Logger, Timer } from '../../../base/index.ts'
 import type { KeptDocuments, RequestOptions } from '../../api/index.ts'
-import { provideAgain } from '../again.ts'
 import { beginOnDevice } from './beginning.ts'
 import type { Initial } from '../initial.ts'
 import { Keeper } from './keeper.ts'
 import { KeptPrefix } from './kept.ts'
 import type { Opening } from '../live.ts'
 import type { Beginning, DocumentLog } from '../log.ts'
-import { again } from '../later.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { Device } from './shelf.ts'
 import type { Shelf } from './shelf.ts'
 import type { DocumentStorage } from './storage.ts'
-
-export { again, provideAgain }
 
 /** How often a device looks for changes that others have left. */
 const sweepMs = 30_000
@@ -39,7 +35,6 @@ export class Upkeep {
   private sweeping: Timer | undefined
 
   constructor(host: UpkeepHost, storage: DocumentStorage, logger: Logger) {
-    provideAgain(again)
     this.host = host
     this.device = new Device(storage, logger)
     const isOpen = (name: string): boolean =>

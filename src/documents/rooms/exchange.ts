@@ -3,8 +3,8 @@
  * Further changes then go to the whole room as they are made. In a mesh it always offers, since some have no way to the log.
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
-import { hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/again.ts'
-import type { Doc } from '../../../crdt/document.ts'
+import type { Doc } from '../../../crdt/index.ts'
+import { hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
 import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
 import { decode, encode, toldBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
 import type { Tell } from '../../../net/gossip/codec.ts'

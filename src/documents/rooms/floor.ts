@@ -3,9 +3,9 @@
  * that is void since then, and what its device has made of it. The second comes from a new writer. So before shared changes and a new
  * writer meet in a copy, the log's floor is read.
  */
-import { floorOf, wireSpansOf } from '../../../crdt/again.ts'
-import type { FloorCheck } from '../../../crdt/again.ts'
-import type { Doc } from '../../../crdt/document.ts'
+import type { Doc } from '../../../crdt/index.ts'
+import type { FloorCheck } from '../../../crdt/internal.ts'
+import { floorOf, wireSpansOf } from '../../../crdt/internal.ts'
 import type { Anchoring } from '../anchoring.ts'
 import { openState } from '../log.ts'
 import { isShared } from '../shared.ts'

@@ -4,7 +4,7 @@
  */
 import { fraction } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { headsOf } from '../../../crdt/again.ts'
+import { headsOf } from '../../../crdt/internal.ts'
 import type { Anchoring } from '../anchoring.ts'
 import { countOf } from '../shared.ts'
 import { headsMax } from './messages.ts'

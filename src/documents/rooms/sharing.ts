@@ -1,8 +1,8 @@
 /** When an opening shares its changes with others, and when it brings theirs into the log. */
 import { fraction, hex } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { spansIn } from '../../../crdt/again.ts'
-import type { Version } from '../../../crdt/document.ts'
+import type { Version } from '../../../crdt/index.ts'
+import { spansIn } from '../../../crdt/internal.ts'
 import type { Anchoring } from '../anchoring.ts'
 import { countOf, markShared } from '../shared.ts'
 import { Exchange, lateMs } from './exchange.ts'

@@ -1,4 +1,4 @@
-/** The gateway's second port, from its start to its end. It is loaded only by gateways that have one. */
+/** The gateway's second port, from its start to its end. */
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Encryption, Listener, PageRules } from '../../../net/index.ts'
 import { wsTransport } from '../../../net/node.ts'
@@ -10,7 +10,7 @@ import type { Calls } from './calls.ts'
 import { DashboardFront } from './dashboard/front.ts'
 import { Links } from './dashboard/links.ts'
 import { readsOnly } from './dashboard/reads-only.ts'
-import type { Runners } from './dashboard/runners.ts'
+import { Runners } from './dashboard/runners.ts'
 import { insightOf } from './insight.ts'
 import type { Namespaces } from './known/namespaces.ts'
 import type { GatewayPorts } from './known/ports.ts'
@@ -58,7 +58,7 @@ export class DashboardPort {
   private readonly ending = new AbortController()
   private listener: Listener | undefined
   private port: OpenPort | undefined
-  private runners: Promise<Runners> | undefined
+  private runners: Runners | undefined
   private waiting: Promise<void> | undefined
 
   constructor(options: DashboardOptions, shared: Shared) {
@@ -97,10 +97,7 @@ export class DashboardPort {
       links: this.links,
       door: this.door,
       insight: insightOf(shared),
-      runners: () =>
-        (this.runners ??= import('./dashboard/runners.ts').then(
-          ({ Runners }) => new Runners(shared, this.ending.signal),
-        )),
+      runners: () => (this.runners ??= new Runners(shared, this.ending.signal)),
       settings: () => ({ ...shared.settings(), readOnly: isReadOnly }),
       begin: (request, response) => traffic.begin(request, response),
     })
@@ -155,6 +152,6 @@ export class DashboardPort {
     await this.listener?.close()
     this.links.close()
     this.door.close()
-    await (await this.runners)?.close()
+    await this.runners?.close()
   }
 }

@@ -9,7 +9,8 @@ import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.
 import type { HttpDoor } from '../../service/gateway.ts'
 import { atMost, nextTurn } from '../../waiting/index.ts'
 import { Calls } from './calls.ts'
-import type { DashboardOptions, DashboardPort, Shared } from './dashboard-port.ts'
+import { DashboardPort } from './dashboard-port.ts'
+import type { DashboardOptions, Shared } from './dashboard-port.ts'
 import { Front } from './front.ts'
 import { Namespaces, namespaceName } from './known/namespaces.ts'
 import type { GatewayPorts } from './known/ports.ts'
@@ -211,7 +212,6 @@ class RunningGateway implements Gateway {
     }
     // First, so that people can look at the cluster while the other port is waited for.
     if (options.dashboard !== undefined) {
-      const { DashboardPort } = await import('./dashboard-port.ts')
       this.dashboard = new DashboardPort(options.dashboard, this.shared)
       await this.dashboard.open()
     }

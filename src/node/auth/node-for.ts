@@ -17,11 +17,9 @@ import type {
   Store,
   Sync,
 } from '../../api/index.ts'
-import { createLeases, createPrograms, createStore } from '../../store/index.ts'
+import { createDraws, createLeases, createPrograms, createStore, createStreams } from '../../store/index.ts'
 import type { DocumentsPorts } from '../../store/index.ts'
 import { createDeployments } from '../../store/deployments.ts'
-import { createDraws } from '../../store/draws.ts'
-import { createStreams } from '../../store/streams.ts'
 import type { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
 import type { ClusterAdmin } from '../admin/local-admin.ts'
 import { guardedAdmin } from './guarded-admin.ts'

@@ -14,7 +14,6 @@ import type { Entry } from '../../../consensus/index.ts'
 import { answerBytes, readEntryHeader } from '../../../execution/index.ts'
 import type { Answer, Machine, Trust } from '../../../execution/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
-import { loadLedgers } from './ledgers.ts'
 import type { CommittedRun } from './ordering.ts'
 import type { Proposals, ProposedBatch } from './proposals.ts'
 
@@ -224,10 +223,6 @@ export class Applier {
       if (sinceLook % commandsPerLook !== 0 && !modules.hasRun) continue
       modules.hasRun = false
       if (this.clock.monotonicMs() >= untilMs) return false
-    }
-    if (machine.awaitsLedgers) {
-      loadLedgers((error) => this.events.failed(error))
-      return false
     }
     machine.finishEntry()
     this.open.batch?.owners.at(-1)?.runEnded?.()

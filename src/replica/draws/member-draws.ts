@@ -1,21 +1,12 @@
-/** A member's part in draws, as the group sees it. Its code is loaded when the cluster first has to do with draws. */
+/** A member's part in draws, as the group sees it. It opens the port `sharing`, which loads the curves, when the cluster first uses draws. */
 import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
 import { decodeResult } from '../../../execution/index.ts'
 import type { DrawsStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { DrawsIntake } from '../commands/intake.ts'
-import type { Drawing } from './index.ts'
+import { Drawing } from './index.ts'
 import type { DrawsOptions } from './options.ts'
 import { checkStatement } from './statements.ts'
-
-type DrawsCode = typeof import('./index.ts')
-
-let provided: DrawsCode | undefined
-
-/** Gives the code at once: loading it takes real time, which a simulation does not wait for. */
-export function provideDraws(code: DrawsCode): void {
-  provided = code
-}
 
 export class MemberDraws implements DrawsIntake {
   private readonly options: DrawsOptions
@@ -38,7 +29,6 @@ export class MemberDraws implements DrawsIntake {
     const { ports } = this.options
     try {
       if (ports.sharing === undefined) throw new NitroError('Unavailable', 'this node has no port that shares a key')
-      const { Drawing } = provided ?? (await import('./index.ts'))
       const drawing = (this.drawing = new Drawing(this.options, await ports.sharing()))
       drawing.tick()
       return drawing
@@ -59,7 +49,7 @@ export class MemberDraws implements DrawsIntake {
     this.drawing?.applied()
   }
 
-  /** Takes a message of another member. Throws `MalformedFrame`. One that comes before the code is lost, and its sender asks again. */
+  /** Takes a message of another member. Throws `MalformedFrame`. One that comes before the port is open is lost, and its sender asks again. */
   message(from: number, payload: Uint8Array): void {
     this.drawing?.message(from, payload)
   }

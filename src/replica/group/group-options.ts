@@ -5,12 +5,15 @@ import type { DrawsHome } from '../draws/options.ts'
 import type { Directory } from '../members/directory.ts'
 import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
+import type { LoadModules } from '../modules/member-modules.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
 
 export interface GroupOptions {
   /** Makes the order of commands. Default: Raft. */
   readonly ordering?: ((options: RaftOptions) => Ordering) | undefined
+  /** Default: an `import()`. */
+  readonly loadModules?: LoadModules | undefined
   readonly selfName: string
   readonly startId: Uint8Array
   readonly ports: ReplicaPorts

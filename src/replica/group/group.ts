@@ -151,7 +151,11 @@ export class Group implements Standing {
       barrier: (waiter) => this.barrier(waiter),
       damaged: (error) => this.fail(error),
     })
-    this.modules = modulesOf(this, ports, { changed: () => this.changed(), failed: (error) => this.fail(error) })
+    this.modules = modulesOf(this, ports, {
+      load: options.loadModules,
+      changed: () => this.changed(),
+      failed: (error) => this.fail(error),
+    })
     this.intake = new Intake({
       standing: this,
       proposals: this.proposals,

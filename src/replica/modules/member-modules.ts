@@ -11,14 +11,7 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 import type { Deployed } from './index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
 
-type ModulesCode = typeof import('./index.ts')
-
-let provided: ModulesCode | undefined
-
-/** Gives the code at once: loading it takes real time, which a simulation does not wait for. */
-export function provideModules(code: ModulesCode): void {
-  provided = code
-}
+export type LoadModules = () => Promise<typeof import('./index.ts')>
 
 /** The parts of a member that its modules work with. */
 interface Member extends Standing {
@@ -27,13 +20,18 @@ interface Member extends Standing {
   readonly proposals: Proposals
 }
 
-/** `changed`: the member may have become ready. */
+interface ModulesParts extends Pick<ModulesOptions, 'failed'> {
+  /** Called when the member may have become ready. */
+  readonly changed: () => void
+  readonly load: LoadModules | undefined
+}
+
 export function modulesOf(
   member: Member,
   ports: ReplicaPorts,
-  { changed, failed }: Pick<ModulesOptions, 'failed'> & { readonly changed: () => void },
+  { changed, failed, load = () => import('./index.ts') }: ModulesParts,
 ): MemberModules {
-  return new MemberModules({
+  return new MemberModules(load, {
     standing: member,
     ports,
     failed,
@@ -52,11 +50,13 @@ export function modulesOf(
 }
 
 export class MemberModules implements ModulesIntake {
+  private readonly loadCode: LoadModules
   private readonly options: ModulesOptions
   private loading: Promise<Deployed> | undefined
   private deployed: Deployed | undefined
 
-  constructor(options: ModulesOptions) {
+  constructor(loadCode: LoadModules, options: ModulesOptions) {
+    this.loadCode = loadCode
     this.options = options
   }
 
@@ -67,7 +67,7 @@ export class MemberModules implements ModulesIntake {
   }
 
   private async load(): Promise<Deployed> {
-    const { Deployed } = provided ?? (await import('./index.ts'))
+    const { Deployed } = await this.loadCode()
     const deployed = (this.deployed = new Deployed(this.options))
     if (this.options.standing.halted) deployed.stop()
     else deployed.review()

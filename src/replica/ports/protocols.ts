@@ -1,4 +1,4 @@
-/** What can order a cluster's log. The command line reads this file without loading the engine. */
+/** What can order a cluster's log. */
 
 export const protocols = ['raft', 'bft'] as const
 

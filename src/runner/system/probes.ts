@@ -1,9 +1,9 @@
 /** The loopback ports of a real machine. */
 import { randomInt } from 'node:crypto'
+import { get as httpGet } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { NitroError } from '../../../base/index.ts'
 import { formatAddress } from '../../../net/index.ts'
-import { nodeHttp } from '../../../net/sockets/node-http.ts'
 import type { Probes } from '../host/ports.ts'
 
 /** Below the ports that systems give to outgoing connections, one of which could take a port before its program listens. */
@@ -57,13 +57,10 @@ function accepts(host: string, port: number): Promise<boolean> {
 function isHealthy(host: string, port: number, health: string): Promise<boolean> {
   return new Promise((resolve) => {
     const path = health.replaceAll(/[^!-~]+/g, encodeURIComponent)
-    const request = nodeHttp.get(
-      { host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) },
-      (response) => {
-        resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
-        response.destroy()
-      },
-    )
+    const request = httpGet({ host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) }, (response) => {
+      resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
+      response.destroy()
+    })
     request.on('error', () => resolve(false))
     request.once('close', () => resolve(false))
   })

@@ -3,12 +3,8 @@ import { hex, isNitroError } from '../../../base/index.ts'
 import type { Logger, Sharing } from '../../../base/index.ts'
 import { inThreadSharing } from '../../../src/draws/in-thread.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
-import * as code from '../../../src/replica/draws/index.ts'
 import { ShareFile } from '../../../src/replica/draws/share-file.ts'
-import { provideDraws } from '../../../src/replica/index.ts'
 import { World } from '../world.ts'
-
-provideDraws(code)
 
 export const missing = 'the package @noble/curves is not installed'
 

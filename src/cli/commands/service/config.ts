@@ -2,6 +2,7 @@
 import { Argument, Command, Option } from 'commander'
 import { isNitroError, NitroError, text } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../service/index.ts'
+import { json, withoutSecrets } from '../../../service/tools.ts'
 import { withApp, type Guest } from '../../app.ts'
 import { integer } from '../../arguments.ts'
 import { note, readText, type CliContext } from '../../context.ts'
@@ -47,7 +48,6 @@ function getCommand(context: CliContext): Command {
     .argument('[path]', 'such as db.url; a secret is printed only if this is its own path')
     .action((service: string, path: string | undefined, _options: unknown, command: Command) =>
       withApp(context, command, async (guest) => {
-        const { json } = await import('../../../service/tools.ts')
         const found = await shown(guest, service, path)
         if (found === undefined) throw missing(guest, service, path)
         const value: unknown = JSON.parse(text(json.encode(found, { service, endpoint: '', side: 'output' })))
@@ -64,7 +64,6 @@ async function shown(
   service: string,
   path: string | undefined,
 ): Promise<unknown> {
-  const { withoutSecrets } = await import('../../../service/tools.ts')
   const found = await withoutSecrets(client.store, { namespace, service, path }, { timeoutMs })
   return found.isSecret ? app.settings(service).get(path, { timeoutMs }).catch(lostSecret) : found.value
 }
@@ -133,7 +132,6 @@ function deleteCommand(context: CliContext): Command {
     .argument('<path>', 'such as db.url')
     .action((service: string, path: string, _options: unknown, command: Command) =>
       change(context, command, service, async (settings, guest) => {
-        const { withoutSecrets } = await import('../../../service/tools.ts')
         const { client, namespace, timeoutMs } = guest
         const { value, isSecret } = await withoutSecrets(client.store, { namespace, service, path }, { timeoutMs })
         if (value === undefined && !isSecret) throw missing(guest, service, path)

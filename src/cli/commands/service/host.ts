@@ -3,7 +3,16 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { NitroError, isNitroError, silentLogger } from '../../../../base/index.ts'
-import { homePath } from '../../../server/process.ts'
+import {
+  drain,
+  emptied,
+  endStandstill,
+  readHosts,
+  resume,
+  standsStill,
+  withoutRoom,
+} from '../../../runner/deploy/index.ts'
+import { homePath } from '../../../server/index.ts'
 import { restoredBackup } from '../../advice.ts'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
@@ -27,7 +36,6 @@ function listCommand(context: CliContext): Command {
     .description('list the hosts')
     .action((_flags: unknown, command: Command) =>
       withSite(context, command, async (site) => {
-        const { readHosts, standsStill } = await import('../../../runner/deploy/index.ts')
         const { output } = site
         const rows = (await readHosts(site)).map(({ name, host, isDrained, placed }) => {
           const drained = placed.length === 0 ? 'drained' : 'draining'
@@ -57,7 +65,6 @@ function drainCommand(context: CliContext): Command {
     .action(async (name: string, { wait }: { readonly wait: boolean }, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
-        const { drain, emptied, withoutRoom } = await import('../../../runner/deploy/index.ts')
         const ran = await drain(site, name)
         if (wait) await emptied(site, name, ran)
         for (const line of wait ? await withoutRoom(site, ran) : []) await note(context, `warning: ${escapeText(line)}`)
@@ -75,7 +82,6 @@ function resumeCommand(context: CliContext): Command {
     .action(async (name: string | undefined, _flags: unknown, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
-        const { endStandstill, resume } = await import('../../../runner/deploy/index.ts')
         if (name !== undefined) await resume(site, name)
         const restored = await endStandstill(site)
         const sentences = [

@@ -2,6 +2,7 @@
 import { Command } from 'commander'
 import { isNitroError } from '../../../../base/index.ts'
 import { wantedPrefix } from '../../../runner/codec.ts'
+import { addNamespace, developerRole, readNamespaces, removeNamespace } from '../../../runner/deploy/index.ts'
 import type { CliContext } from '../../context.ts'
 import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
 import { printDone, printRows } from '../../output.ts'
@@ -22,7 +23,6 @@ function add(context: CliContext): Command {
     .action(async (name: string, _flags: unknown, command: Command) => {
       await announce(context, command)
       await withSite(context, command, async (site) => {
-        const { addNamespace, developerRole } = await import('../../../runner/deploy/index.ts')
         await addNamespace(site, name)
         const invite = `${context.invocation} invite --user NAME --role ${developerRole(name)}`
         const sentence = `The namespace ${name} is there. To let somebody run services in it: ${invite}`
@@ -36,7 +36,6 @@ function list(context: CliContext): Command {
     .description('list the namespaces, with the number of their services where you may see it')
     .action((_flags: unknown, command: Command) =>
       withSite(context, command, async (site) => {
-        const { readNamespaces } = await import('../../../runner/deploy/index.ts')
         const rows = []
         for (const name of await readNamespaces(site)) {
           const services = await site.client.store.range({ prefix: wantedPrefix(name), countOnly: true }).then(
@@ -58,7 +57,6 @@ function remove(context: CliContext): Command {
     .action(async (name: string, _flags: unknown, command: Command) => {
       await announce(context, command)
       await confirm(context, command, `Remove the namespace ${name}?`)
-      const { removeNamespace } = await import('../../../runner/deploy/index.ts')
       await withSite(context, command, async (site) => {
         await removeNamespace(site, name)
         await printDone(context, site.output, { removed: name }, `Removed the namespace ${name}.`)

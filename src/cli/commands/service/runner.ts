@@ -1,4 +1,4 @@
-/** `nitrostate service runner`. `alone.ts` loads this file without the other commands, so it imports little. */
+/** `nitrostate service runner`. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { endpoint, endpointList } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'

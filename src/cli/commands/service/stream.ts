@@ -8,6 +8,7 @@ import { printList } from '../../listing.ts'
 import { Measure } from '../../measures.ts'
 import { announce, usesNamespace } from '../../namespace.ts'
 import { printRecord } from '../../output.ts'
+import { eventsOf, groupsOf, retry, setStream } from '../../streams.ts'
 import type { Reading, Retention } from '../../streams.ts'
 
 const examples = `
@@ -17,8 +18,6 @@ Examples:
   nitrostate service stream read orders.dead.billing      # what billing has given up, and why
   nitrostate service stream retry orders billing          # append these events again
   nitrostate service stream set orders --retain-size 1G --retain-time 30d`
-
-const load = (): Promise<typeof import('../../streams.ts')> => import('../../streams.ts')
 
 /** The streams that apps have with `app.stream`. */
 export function streamCommand(context: CliContext): Command {
@@ -69,7 +68,6 @@ function readCommand(context: CliContext): Command {
     .action((name: string, reading: Reading, command: Command) =>
       withApp(context, command, (guest) =>
         untilInterrupted(context, async (signal) => {
-          const { eventsOf } = await load()
           await printEach(context, guest.output ?? 'jsonl', eventsOf(guest, name, reading, signal))
         }),
       ),
@@ -80,7 +78,7 @@ function groupsCommand(context: CliContext): Command {
   return about('groups', 'list the groups of a stream: how far they are, and their dead letters').action(
     (name: string, _options: unknown, command: Command) =>
       withApp(context, command, async (guest) => {
-        const rows = await (await load()).groupsOf(guest, name)
+        const rows = await groupsOf(guest, name)
         await printList(context, guest.output ?? 'table', rows, { main: 'group', what: 'groups' })
       }),
   )
@@ -93,7 +91,7 @@ function retryCommand(context: CliContext): Command {
     .action(async (name: string, group: string, { allGroups }: { readonly allGroups?: true }, command: Command) => {
       await announce(context, command)
       await withApp(context, command, async (guest) => {
-        const retried = await (await load()).retry(guest, name, group, allGroups === true)
+        const retried = await retry(guest, name, group, allGroups === true)
         await printRecord(context, guest.output ?? 'table', { retried }, 'retried')
       })
     })
@@ -107,7 +105,7 @@ function setCommand(context: CliContext): Command {
     .action(async (name: string, retention: Retention, command: Command) => {
       await announce(context, command)
       await withApp(context, command, async (guest) => {
-        const { partitions, retainBytes, retainMs } = await (await load()).setStream(guest, name, retention)
+        const { partitions, retainBytes, retainMs } = await setStream(guest, name, retention)
         const row = { partitions, retainBytes: Measure.size(retainBytes), retainMs: Measure.time(retainMs) }
         await printRecord(context, guest.output ?? 'table', row, 'retainBytes')
       })

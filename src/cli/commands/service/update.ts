@@ -1,6 +1,7 @@
 /** `nitrostate service update | start | stop | remove` */
 import { Command } from 'commander'
 import { NitroError } from '../../../../base/index.ts'
+import { deploy, gone, remove } from '../../../runner/deploy/index.ts'
 import type { Change } from '../../../runner/deploy/index.ts'
 import { integer } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
@@ -9,6 +10,7 @@ import { printDone } from '../../output.ts'
 import { settingsOf, usesSettings } from '../../run/settings.ts'
 import type { SettingFlags } from '../../run/settings.ts'
 import { withSite } from '../../run/site.ts'
+import { tell } from '../../run/telling.ts'
 
 interface Waiting {
   readonly wait: boolean
@@ -30,8 +32,6 @@ function named(name: string, description: string): Command {
 async function change(context: CliContext, command: Command, name: string, wish: Change): Promise<void> {
   await announce(context, command)
   await withSite(context, command, async (site) => {
-    const { deploy } = await import('../../../runner/deploy/index.ts')
-    const { tell } = await import('../../run/telling.ts')
     const deployed = await deploy(site, { namespace: site.namespace, name }, wish, { by: site.by })
     await tell(context, site, deployed, { waits: command.opts<Waiting>().wait })
   })
@@ -74,7 +74,6 @@ export function removeCommand(context: CliContext): Command {
       await announce(context, command)
       await confirm(context, command, `Remove ${name} and its releases?`)
       await withSite(context, command, async (site) => {
-        const { gone, remove } = await import('../../../runner/deploy/index.ts')
         const service = { namespace: site.namespace, name }
         await remove(site, service)
         if (wait) await gone(site, service)

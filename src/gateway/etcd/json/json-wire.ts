@@ -2,7 +2,7 @@
  * JSON calls over HTTP/1. The body is one request object, or a sequence of objects. The answer is one object, or for a stream one
  * line for each object. A WebSocket can take the place of both request and response.
  */
-import { nodeHttp } from '../../../../net/sockets/node-http.ts'
+import { STATUS_CODES } from 'node:http'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
 import { httpStatusOf, messageBytesMax, rpcCodes, RpcError, unsentBytesMax, Waiting } from '../../grpc/index.ts'
 import type { CallWire, WireHandlers } from '../../grpc/index.ts'
@@ -163,7 +163,7 @@ export class JsonWire implements CallWire<string, string> {
     const code = rpcCodes[error.code]
     const status = httpStatusOf[error.code]
     if (sink.headersSent) {
-      const last = { grpc_code: code, http_code: status, message, http_status: nodeHttp.STATUS_CODES[status] }
+      const last = { grpc_code: code, http_code: status, message, http_status: STATUS_CODES[status] }
       sink.end(`${JSON.stringify({ error: last })}\n`)
     } else {
       this.head(status)

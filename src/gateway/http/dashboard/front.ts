@@ -26,7 +26,7 @@ export interface DashboardFrontOptions {
   readonly settings: () => DashboardSettings
   readonly links: Links
   readonly insight: Insight
-  readonly runners: () => Promise<Runners>
+  readonly runners: () => Runners
   /** Calls apps only. A website here would have the origin of the page, and could read its login. */
   readonly door: Pick<HttpDoor, 'http'>
   /** Notes a request until its answer is over. */
@@ -60,8 +60,8 @@ export class DashboardFront {
     }
     request.resume()
     if (path === linkPath) throw new NitroError('InvalidArgument', 'a link is a WebSocket: does a proxy drop Upgrade?')
-    if (path === '/v1/logs') return (await runners()).answer('logs', request, response)
-    if (path === '/v1/stats') return (await runners()).answer('stats', request, response)
+    if (path === '/v1/logs') return runners().answer('logs', request, response)
+    if (path === '/v1/stats') return runners().answer('stats', request, response)
     const ask = (what: Parameters<Insight>[0]): ReturnType<Insight> =>
       insight(what, new URLSearchParams(query), tokenOf(headerOf(request, 'authorization')))
     if (path === '/v1/endpoints') sendJson(response, await ask('endpoints'))

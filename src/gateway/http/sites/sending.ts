@@ -1,8 +1,8 @@
 /** Sends a request to one instance of a website, and its answer back. Bodies are streamed both ways, and nobody holds them. */
+import { request as httpRequest } from 'node:http'
 import type { Agent, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
-import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import { endToEnd, hasBody } from './headers.ts'
 import type { Visit } from './visit.ts'
 
@@ -34,7 +34,7 @@ export function send(
 ): Promise<Outcome> {
   const { request, response, head } = visit
   return new Promise((resolve) => {
-    const outgoing = nodeHttp.request({ agent, method: request.method, path, headers, setHost: false })
+    const outgoing = httpRequest({ agent, method: request.method, path, headers, setHost: false })
     let isSent = false
     let timer: Timer
     const settle = (outcome: Outcome): void => {

@@ -1,9 +1,9 @@
 /** Websites, which are services that listen on `PORT`: who may visit one, and which instance gets a request. */
 import { setMaxListeners } from 'node:events'
+import { maxHeaderSize } from 'node:http'
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
-import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import { pause } from '../../../waiting/index.ts'
 import { isGranted, withLoginAsked } from '../known/callers.ts'
@@ -163,7 +163,7 @@ function failureOf(outcome: Outcome, name: string): NitroError {
   if (outcome === 'late') return new NitroError('Timeout', `${name} did not answer in time`, { executed: 'maybe' })
   const what =
     outcome === 'garbled'
-      ? `gave an answer that is no HTTP/1, or has more than ${nodeHttp.maxHeaderSize >> 10} KiB of headers`
+      ? `gave an answer that is no HTTP/1, or has more than ${maxHeaderSize >> 10} KiB of headers`
       : 'went away before it answered'
   return new NitroError('ConnectionClosed', `the instance of ${name} ${what}`, { executed: 'maybe' })
 }

@@ -1,8 +1,8 @@
 /** One request for a website. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { NitroError } from '../../../../base/index.ts'
-import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import { Http1Exchange, defaultLimits, sendError } from '../../../service/gateway.ts'
 
 export interface Visit {
@@ -29,7 +29,7 @@ export function isNavigation(request: IncomingMessage): boolean {
 
 /** An answer on a connection that Node's server has given away, and which ends with it. */
 export function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
-  const response = new nodeHttp.ServerResponse(request)
+  const response = new ServerResponse(request)
   response.shouldKeepAlive = false
   response.assignSocket(socket)
   response.on('finish', () => socket.destroySoon())

@@ -1,4 +1,5 @@
 /** The connections to one instance of a website: made directly on the gateway's own host, else through the instance's runner. */
+import { Agent } from 'node:http'
 import type { ClientRequest, ClientRequestArgs } from 'node:http'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -6,7 +7,6 @@ import type { Duplex } from 'node:stream'
 import { NitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../../net/index.ts'
-import { nodeHttp } from '../../../../net/sockets/node-http.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 import type { Reported } from '../known/service.ts'
 import type { Relays } from './relays.ts'
@@ -23,7 +23,7 @@ export interface WayOptions extends GatewayPorts {
   readonly host: string | undefined
 }
 
-export class Way extends nodeHttp.Agent {
+export class Way extends Agent {
   /** Requests that were given to this instance and have no answer yet. */
   underWay = 0
   /** When the last attempt to connect failed; undefined if it did not. */

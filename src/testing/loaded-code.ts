@@ -1,0 +1,9 @@
+/** The code that a node imports on demand, loaded in advance: virtual time would run on while an `import()` takes real time. */
+import type { CodeLoaders } from '../replica/index.ts'
+import * as modules from '../replica/modules/index.ts'
+import * as simplex from '../replica/simplex/index.ts'
+
+export const loadedCode: CodeLoaders = {
+  loadSimplex: () => Promise.resolve(simplex),
+  loadModules: () => Promise.resolve(modules),
+}
