@@ -18,6 +18,12 @@ import type { Report } from '../e2e/harness/index.ts'
 import { install, isSince, packedReleases } from './builds.ts'
 import type { Builds } from './builds.ts'
 import { commands } from './commands.ts'
+import { bftServers } from './engine/bft-servers.ts'
+import { bft } from './engine/bft.ts'
+import { browser } from './engine/browser.ts'
+import { devices } from './engine/devices.ts'
+import { editors } from './engine/editors.ts'
+import { raft } from './engine/raft.ts'
 import { exchange } from './exchange.ts'
 import { library } from './library.ts'
 import { programs } from './programs.ts'
@@ -40,6 +46,12 @@ const parts: Readonly<Record<string, Part>> = {
   programs: { run: programs },
   stored: { run: stored, isShort: true },
   exchange: { run: exchange },
+  raft: { run: raft, since: '0.2.0' },
+  bft: { run: bft, since: '0.2.0' },
+  'bft-servers': { run: bftServers, since: '0.2.0' },
+  devices: { run: devices, since: '0.2.0' },
+  browser: { run: browser, since: '0.2.0' },
+  editors: { run: editors, since: '0.2.0' },
 }
 
 const { values, positionals } = scriptArgs('test/compat/main.ts', {

@@ -22,7 +22,8 @@ const folder = join(root, 'test/compat/programs')
 /** The programs of 0.1.0. Those of later releases are in folders, and other parts run them. */
 const names = readdirSync(folder).filter((name) => name.endsWith('.ts'))
 
-const options = {
+/** The tsconfig.json of the frozen programs. */
+export const options = {
   compilerOptions: {
     strict: true,
     target: 'ES2022',

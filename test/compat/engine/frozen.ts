@@ -1,0 +1,98 @@
+/** Runs the frozen programs of `programs/0.2.0/engine`, and compares what they print with both builds. */
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, freePorts, root } from '../../e2e/harness/index.ts'
+import { run } from '../builds.ts'
+import type { Build, Builds } from '../builds.ts'
+import { options } from '../programs.ts'
+
+/** A frozen program that takes a mode, a directory and addresses. */
+export interface Program {
+  readonly builds: Builds
+  readonly name: string
+  /** Members keep their addresses, so every run on the same data gets the same ones. */
+  readonly addresses: readonly string[]
+}
+
+const compilations = new Map<Builds, Promise<unknown>>()
+
+/** Checks and translates the programs against both packages, once for each release. */
+export function compile(builds: Builds): Promise<unknown> {
+  const compilation = compilations.get(builds) ?? Promise.all([builds.released, builds.current].map(compileIn))
+  compilations.set(builds, compilation)
+  return compilation
+}
+
+async function compileIn({ project }: Build): Promise<void> {
+  const copy = join(project, 'engine')
+  cpSync(join(root, 'test/compat/programs/0.2.0/engine'), copy, { recursive: true })
+  writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(options))
+  await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
+}
+
+/** The path of a translated program. */
+export function scriptOf({ project }: Build, name: string): string {
+  return join(project, 'engine/out', `${name}.js`)
+}
+
+/** Compiles the programs, and takes free addresses for one of them. */
+export async function prepare(builds: Builds, name: string, members: number): Promise<Program> {
+  await compile(builds)
+  return { builds, name, addresses: (await freePorts(members)).map((port) => `127.0.0.1:${port}`) }
+}
+
+/** Runs a program with one build and resolves with what it printed. In the mode `kill` it must end by SIGKILL. */
+export function start({ name, addresses }: Program, build: Build, mode: string, directory: string): Promise<string> {
+  const args = [scriptOf(build, name), mode, directory, ...addresses]
+  return run(process.execPath, args, build.project, mode === 'kill' ? 'SIGKILL' : 0)
+}
+
+/** Lets a program read what the release wrote into `directory`, with each build in turn. */
+export function readWithBoth(program: Program, mode: string, directory: string): Promise<string> {
+  const read = (build: Build, copy: string): Promise<string> => start(program, build, mode, copy)
+  return compareReadings(program.builds, program.name, directory, read)
+}
+
+/** Runs a program on this build alone, so that its writing half is known to work there, too. */
+export async function writeAndRead(program: Program, directory: string): Promise<void> {
+  const { current } = program.builds
+  await start(program, current, 'close', directory)
+  expectKnownLines('this build', linesOf(await start(program, current, 'read', directory)), program.name)
+}
+
+/** Gives each build a copy of `directory` to read. The release must print the known lines, and this build what the release printed. */
+export async function compareReadings(
+  { released, current }: Builds,
+  name: string,
+  directory: string,
+  read: (build: Build, copy: string) => Promise<string>,
+): Promise<string> {
+  const readCopy = async (build: Build): Promise<string[]> => {
+    const copy = mkdtempSync(`${directory}-${build === released ? 'released' : 'current'}-`)
+    cpSync(directory, copy, { recursive: true, verbatimSymlinks: true })
+    return linesOf(await read(build, copy))
+  }
+  const before = await readCopy(released)
+  expectKnownLines('the release itself', before, name)
+  expectSameLines('this build', await readCopy(current), before)
+  return `${before.length} lines are the same`
+}
+
+/** Compares with `expected/NAME.txt`, which leaves out the lines that begin with `~`, since they differ between runs. */
+function expectKnownLines(reader: string, lines: readonly string[], name: string): void {
+  const expected = linesOf(readFileSync(join(root, 'test/compat/engine/expected', `${name}.txt`), 'utf8'))
+  const steady = lines.filter((line) => !line.startsWith('~'))
+  expectSameLines(reader, steady, expected)
+}
+
+function linesOf(text: string): string[] {
+  return text.trimEnd().split('\n')
+}
+
+/** Fails with the first line that differs. */
+export function expectSameLines(reader: string, found: readonly string[], expected: readonly string[]): void {
+  for (let at = 0; at < Math.max(found.length, expected.length); at++) {
+    const [is = 'nothing more', was = 'nothing more'] = [found[at], expected[at]]
+    expect(is === was, `${reader} reads\n${is}\ninstead of\n${was}`)
+  }
+}

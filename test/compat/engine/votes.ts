@@ -1,0 +1,91 @@
+/**
+ * The stored votes of BFT members, as each build reads them at its start.
+ *
+ * No public interface shows them, and a cluster of honest members goes on although all of them have forgotten or misread their
+ * votes. Such a member may later contradict itself. So this check calls the reader inside each package.
+ */
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Certificate, Note, Vote } from '../../../consensus/simplex/index.ts'
+import type { Remembered } from '../../../src/replica/simplex/notes.ts'
+import { expect } from '../../e2e/harness/index.ts'
+import type { Build, Builds } from '../builds.ts'
+import { expectSameLines } from './frozen.ts'
+
+const segmentBytes = 16 << 20
+
+/** Fails unless both builds read the same from the votes of all members that `bft.ts` has left in `directory`. */
+export async function compareVotes({ released, current }: Builds, directory: string): Promise<string> {
+  const incarnations: Record<string, string> = JSON.parse(readFileSync(join(directory, 'incarnations.json'), 'utf8'))
+  const all: string[] = []
+  for (const [name, incarnation] of Object.entries(incarnations)) {
+    const before = describe(await readVotes(released, join(directory, name), incarnation))
+    const after = describe(await readVotes(current, join(directory, name), incarnation))
+    expectSameLines(`in the votes of ${name}, this build`, after, before)
+    all.push(...before)
+  }
+  for (const kind of ['base', 'reserve', 'vote notarize', 'vote finalize', 'certificate', 'proposal', 'batch']) {
+    const isRead = all.some((line) => line.startsWith(kind))
+    expect(isRead, `the release itself reads no ${kind}`)
+  }
+  return `${all.length} records are the same`
+}
+
+/** Reads a copy, since opening a log writes to it. */
+async function readVotes({ path }: Build, member: string, incarnation: string): Promise<Remembered> {
+  const dataDir = mkdtempSync(`${member}-votes-`)
+  cpSync(join(member, 'votes'), join(dataDir, 'votes'), { recursive: true })
+  const files = ['base/index.js', 'src/storage/index.js', 'src/replica/simplex/notes.js']
+  const [base, storage, { Notes }] = await Promise.all(
+    files.map((file) => import(pathToFileURL(join(path, 'dist', file)).href)),
+  )
+  const ports = {
+    clock: base.systemClock,
+    scheduler: base.systemScheduler,
+    metrics: base.silentMetrics,
+    crypto: storage.nodeCrypto,
+    files: storage.nodeFiles,
+  }
+  const place = { dataDir, incarnation: Buffer.from(incarnation, 'hex'), segmentBytes }
+  const { notes, remembered } = await Notes.open(ports, place, undefined)
+  await notes.close()
+  rmSync(dataDir, { recursive: true })
+  return remembered
+}
+
+/** One line for each record. Fields are named here, so that a build may add others to its types. */
+function describe({ base, recent, notes, batches }: Remembered): string[] {
+  const { epoch, view, hash, nextIndex, logTime, wallTime, certificate } = base
+  const proof = certificate === undefined ? 'no certificate' : describeCertificate(certificate)
+  return [
+    `base ${[epoch, view, hex(hash), nextIndex, logTime, wallTime, proof].join(' ')}`,
+    ...[...recent].map(([id, orderedIn]) => `recent batch ${hex(id)} ${orderedIn}`),
+    ...notes.map(describeNote),
+    ...batches.map((batch) => `batch ${hex(batch)}`),
+  ]
+}
+
+function describeNote(note: Note): string {
+  if (note.type === 'reserve') return `reserve ${note.view}`
+  if (note.type === 'vote') return describeVote(note.vote)
+  if (note.type === 'certificate') return describeCertificate(note.certificate)
+  const { block, proof, vote } = note.proposal
+  const place = [block.epoch, block.view, block.parentView, hex(block.parentHash), block.index]
+  const content = [block.logTime, block.wallTime, block.batches.map(hex), hex(block.change ?? ''), block.heir]
+  return `proposal ${[...place, ...content, describeVote(vote), ...proof.map(describeCertificate)].join(' ')}`
+}
+
+function describeCertificate({ kind, epoch, view, hash, votes }: Certificate): string {
+  return `certificate ${[kind, epoch, view, hex(hash), ...votes.map(describeVote)].join(' ')}`
+}
+
+function describeVote({ kind, epoch, view, hash, clock, wall, signer, signature }: Vote): string {
+  const subject = `vote ${kind} by ${signer} in epoch ${epoch} view ${view} clock ${clock} wall ${wall}`
+  return `${subject} block ${hex(hash)} signature ${hex(signature)}`
+}
+
+/** Hashes are strings of bytes. */
+function hex(bytes: string | Uint8Array): string {
+  return (typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : Buffer.from(bytes)).toString('hex')
+}
