@@ -15,9 +15,6 @@ import type { UpdatePorts } from '../store/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { Calls } from './calls.ts'
 
-// Web pages load both in one piece.
-export { createTrust } from './trust.ts'
-
 /** What the requests of an operator go through. */
 export interface AdminParts extends UpdatePorts {
   readonly calls: Calls
