@@ -44,7 +44,9 @@ export default defineConfig({
     include: part === 'long' ? long : all,
     exclude: ['test/e2e/**', ...(part === 'short' ? long : [])],
     ...(isNative ? native : {}),
-    testTimeout: 30_000,
+    // This only ends a test that hangs. The slowest tests take half a minute on a busy machine.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     // The default of one second would make every poll a test of speed.
     expect: { poll: { timeout: 20_000 } },
     // Not threads, which share their descriptors: a child that one test starts would hold the sockets of another test from its fork
