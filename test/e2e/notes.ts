@@ -17,6 +17,14 @@ async function reads(tab: Tab, text: string): Promise<void> {
   })
 }
 
+/** The page changes notes in its handler of `hashchange`, which runs later than the assignment. Until then, typing goes to the old note. */
+async function openNote(tab: Tab, name: string): Promise<void> {
+  await tab.see(`new Promise((resolve) => {
+    addEventListener('hashchange', () => resolve(), { once: true })
+    location.hash = ${JSON.stringify(encodeURIComponent(name))}
+  })`)
+}
+
 await main('notes', async ({ report, directory }) => {
   const [port] = await freePorts(1)
   const url = `http://127.0.0.1:${port}/`
@@ -105,7 +113,7 @@ await main('notes', async ({ report, directory }) => {
 
   await report.check('a note has any name, which is shown as text', async () => {
     const name = '<img src=x onerror=alert(1)>'
-    await ann.see(`location.hash = ${JSON.stringify(encodeURIComponent(name))}`)
+    await openNote(ann, name)
     await ann.type('another')
     await until('the note to be listed', async () => {
       return String(await ben.see(`document.querySelector('nav').textContent`)).includes(name)
@@ -128,7 +136,7 @@ await main('notes', async ({ report, directory }) => {
     )
     await ben.see(`document.querySelector('textarea').focus()`)
     await ben.type('new')
-    await ann.see(`location.hash = ''`)
+    await openNote(ann, '')
     await reads(ann, 'new')
     const said = [...ann.dialogs, ...ben.dialogs]
     expect(said.length === 0, () => `the pages have complained: ${said.join('; ')}`)
