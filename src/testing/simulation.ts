@@ -2,7 +2,7 @@
  * One run of one seed. First a cluster and its clients run under faults. Then the cluster is healed and must make progress. The checks
  * come last. The knobs describe the run.
  */
-import { assert } from '../../base/index.ts'
+import { assert, flagNumbers } from '../../base/index.ts'
 import type { Final } from './checkers/checker.ts'
 import { describeOperation } from './checkers/history.ts'
 import type { History } from './checkers/history.ts'
@@ -98,9 +98,14 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   const knobs = knobsOf(seed, options.knobs)
-  // Apps and documents need what older releases do not answer.
-  const run = new Run(seed, options.older === undefined ? knobs : withoutGuests(knobs), options)
+  // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
+  const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutGuests(knobs) : knobs, options)
   return run.whole()
+}
+
+/** Whether the run has an older release that does not know this flag. */
+function lacks(older: SimulationOptions['older'], flag: number): boolean {
+  return older !== undefined && older.flagsUpTo < flag
 }
 
 class Run {
@@ -141,8 +146,7 @@ class Run {
       disk: knobs.disk,
       skew: knobs.skew,
       folds: knobs.folds,
-      // An older release knows no encryption.
-      ...(knobs.tls === 'off' || older !== undefined
+      ...(knobs.tls === 'off' || lacks(older, flagNumbers.trust)
         ? {}
         : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),

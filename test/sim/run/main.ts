@@ -9,8 +9,15 @@
  * prints what they reached, and ends with `N passed, N failed`; with a file it can be broken off and goes on where it was.
  * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`). With `--draws` every seed draws,
  * and with `--modules` every seed deploys and calls modules. With `--mesh` every seed runs a mesh, and no cluster.
+ *
+ * With `--older`, members change between a packed release and this build. The seeds run once for each release in NITROSTATE_RELEASES
+ * that has the chosen consensus, and `--runs` and `--minutes` count for each. `--release VERSION` chooses one release.
  */
+import { flagNumbers } from '../../../base/index.ts'
+import type { Release } from '../../../bench/budgets/release.ts'
 import type { Knobs } from '../../../src/testing/index.ts'
+import { packedReleases } from '../../compat/builds.ts'
+import { lastFlagOf } from '../../compat/flags.ts'
 import { climates } from '../mutants/climates.ts'
 import { foundBugs } from '../regressions/seeds.ts'
 import { many } from './many.ts'
@@ -37,6 +44,7 @@ const { values } = scriptArgs('test/sim/run/main.ts', {
     out: { type: 'string' },
     found: { type: 'boolean', default: false },
     older: { type: 'boolean', default: false },
+    release: { type: 'string' },
     draws: { type: 'boolean', default: false },
     modules: { type: 'boolean', default: false },
     mesh: { type: 'boolean', default: false },
@@ -58,45 +66,61 @@ function climateOf(name: string | undefined): Partial<Knobs> {
   return climate
 }
 
-const cluster: SeedOptions = {
-  ...(values.older ? { older: await olderRelease() } : {}),
-  ...(values.only === undefined ? {} : { only: new Set(values.only.split(',').map(Number)) }),
-  knobs: {
-    ...(values.consensus === 'bft' ? { consensus: 'bft' as const } : {}),
-    ...climateOf(values.climate),
-    ...(values.draws ? { drawers: 2, sessions: 10_000 } : {}),
-    ...(values.modules ? { moduleCallers: 2, sessions: 10_000 } : {}),
-    ...(JSON.parse(values.knobs ?? '{}') as Partial<Knobs>),
-  },
+const only = values.only === undefined ? {} : { only: new Set(values.only.split(',').map(Number)) }
+const knobs: Partial<Knobs> = {
+  ...(values.consensus === 'bft' ? { consensus: 'bft' as const } : {}),
+  ...climateOf(values.climate),
+  ...(values.draws ? { drawers: 2, sessions: 10_000 } : {}),
+  ...(values.modules ? { moduleCallers: 2, sessions: 10_000 } : {}),
+  ...(JSON.parse(values.knobs ?? '{}') as Partial<Knobs>),
 }
-const isPlain = !values.older && Object.keys(cluster.knobs ?? {}).length === 0
-const options: SeedOptions = values.mesh ? { meshes: 'only' } : isPlain ? { ...cluster, meshes: 'some' } : cluster
-const seed = number(values.seed)
-if (values.worker) {
-  work(options)
-} else if (seed !== undefined && values.mesh) {
-  process.exitCode = await many({
-    runs: 1,
-    minutes: undefined,
-    jobs: 1,
-    from: seed,
-    out: undefined,
-    known: [],
-    options,
-  })
-} else if (seed !== undefined) {
-  process.exitCode = await replay(seed, cluster, values)
-} else if (values.runs !== undefined || values.minutes !== undefined) {
-  process.exitCode = await many({
+
+/** Does what the command line asks for, and resolves with the exit code. */
+async function run(cluster: SeedOptions, out: string | undefined): Promise<number> {
+  const isPlain = cluster.older === undefined && Object.keys(knobs).length === 0
+  const options: SeedOptions = values.mesh ? { meshes: 'only' } : isPlain ? { ...cluster, meshes: 'some' } : cluster
+  const seed = number(values.seed)
+  if (values.worker) {
+    work(options)
+    return 0
+  }
+  if (seed !== undefined && values.mesh) {
+    return many({ runs: 1, minutes: undefined, jobs: 1, from: seed, out: undefined, known: [], options })
+  }
+  if (seed !== undefined) return replay(seed, cluster, values)
+  if (values.runs === undefined && values.minutes === undefined) {
+    process.stderr.write('give --seed N to replay a run, or --runs N or --minutes M for fresh ones\n')
+    return 2
+  }
+  return many({
     runs: number(values.runs),
     minutes: number(values.minutes),
     jobs: number(values.jobs) ?? 1,
     from: number(values.from),
-    out: values.out,
+    out,
     known: values.found ? foundBugs.map((bug) => bug.seed) : [],
     options,
   })
-} else {
-  process.stderr.write('give --seed N to replay a run, or --runs N or --minutes M for fresh ones\n')
-  process.exitCode = 2
 }
+
+/** Runs the seeds beside each release in turn. With several releases, each has a file of results of its own. */
+async function runBeside(releases: readonly Release[]): Promise<number> {
+  const fitting = releases.filter((release) => knobs.consensus !== 'bft' || lastFlagOf(release) >= flagNumbers.bft)
+  if (fitting.length === 0) {
+    process.stderr.write('none of these releases has BFT\n')
+    return 2
+  }
+  let worst = 0
+  for (const release of fitting) {
+    const { version } = release
+    if (!values.worker) process.stdout.write(`== beside release ${version}\n`)
+    const out = values.out === undefined || fitting.length === 1 ? values.out : `${values.out}.${version}`
+    const code = await run({ ...only, knobs, older: await olderRelease(release) }, out)
+    if (code === 1) process.stdout.write(`the runs with --older --release ${version} FAILED\n`)
+    worst = Math.max(worst, code)
+  }
+  return worst
+}
+
+const hasOlder = values.older || values.release !== undefined
+process.exitCode = await (hasOlder ? runBeside(packedReleases(values.release)) : run({ ...only, knobs }, values.out))

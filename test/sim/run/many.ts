@@ -61,7 +61,12 @@ async function feed(
   take: (result: SeedResult) => void,
   { older, knobs = {}, meshes }: SeedOptions,
 ): Promise<void> {
-  const args = ['--worker', '--knobs', JSON.stringify(knobs), ...(older === undefined ? [] : ['--older'])]
+  const args = [
+    '--worker',
+    '--knobs',
+    JSON.stringify(knobs),
+    ...(older === undefined ? [] : ['--release', older.version]),
+  ]
   if (meshes === 'only') args.push('--mesh')
   let child: ChildProcess | undefined
   for (let next = seeds.next(); next.done !== true; next = seeds.next()) {

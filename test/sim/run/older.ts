@@ -1,34 +1,51 @@
-/** The packed release, as a part of the simulated cluster: its own code, over the simulator's clock, disk and network. */
+/** A packed release as a part of the simulated cluster: its own code runs over the simulator's clock, disk and network. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { flagNumbers } from '../../../base/index.ts'
+import type { Release } from '../../../bench/budgets/release.ts'
 import * as product from '../../../src/index.ts'
-import type { SimulationOptions } from '../../../src/testing/index.ts'
-import { packedRelease } from '../../compat/builds.ts'
+import type * as testing from '../../../src/testing/index.ts'
+import { lastFlagOf } from '../../compat/flags.ts'
 
-/** The last flag that version 0.1.0 knows. */
-const lastFlag = flagNumbers.auth
+/** What the simulator needs of a release, and its version. */
+export type Older = NonNullable<testing.SimulationOptions['older']> & { readonly version: string }
+
+/** Loads a release into this process. */
+export async function olderRelease(release: Release): Promise<Older> {
+  const folder = unpacked(release)
+  const load = (path: string): Promise<unknown> => import(pathToFileURL(join(folder, path)).href)
+  const older = (await load('dist/src/index.js')) as Pick<typeof product, 'NitroError' | 'ProgramError' | 'openNode'>
+  // A node imports the code for documents, BFT, draws and modules when it first needs it, which takes real time and would make runs
+  // differ. A release loads all of it when its own simulator makes a cluster. That cluster never runs.
+  const { cluster } = (await load('dist/src/testing/index.js')) as Pick<typeof testing, 'cluster'>
+  cluster(1, { seed: 0 })
+  unite([product.NitroError, older.NitroError])
+  unite([product.ProgramError, older.ProgramError])
+  return { version: release.version, openNode: older.openNode, flagsUpTo: lastFlagOf(release) }
+}
+
+/**
+ * Makes `instanceof` take these classes for one. Errors pass between the older code, the simulator and the programs of the workload, and
+ * each release has classes of its own for them. Subclasses inherit the method, and must keep their usual meaning.
+ */
+function unite(classes: readonly object[]): void {
+  const isInstance = (type: object, value: unknown): boolean => Function.prototype[Symbol.hasInstance].call(type, value)
+  function hasInstance(this: object, value: unknown): boolean {
+    return (classes.includes(this) ? classes : [this]).some((type) => isInstance(type, value))
+  }
+  for (const type of classes)
+    Object.defineProperty(type, Symbol.hasInstance, { value: hasInstance, configurable: true })
+}
 
 /** Unpacks the release, unless that was done, below `node_modules`, where it finds its dependencies. */
-export async function olderRelease(): Promise<NonNullable<SimulationOptions['older']>> {
-  const cache = join(process.cwd(), 'node_modules/.cache')
-  const place = join(cache, 'nitrostate-released')
+function unpacked({ version, archive }: Release): string {
+  const place = join(process.cwd(), `node_modules/.cache/nitrostate-${version}`)
   if (!existsSync(place)) {
-    const unpacked = join(cache, `nitrostate-released-${process.pid}`)
-    mkdirSync(unpacked, { recursive: true })
-    execFileSync('tar', ['-xzf', packedRelease('0.1.0'), '-C', unpacked])
-    renameSync(unpacked, place)
+    const partial = `${place}-${process.pid}`
+    mkdirSync(partial, { recursive: true })
+    execFileSync('tar', ['-xzf', archive, '-C', partial])
+    renameSync(partial, place)
   }
-  const older = (await import(pathToFileURL(join(place, 'package/dist/src/index.js')).href)) as Pick<
-    typeof product,
-    'NitroError' | 'ProgramError' | 'openNode'
-  >
-  // Errors pass between the older code, the simulator and the programs of the workload, and each release has classes of its own for them.
-  for (const name of ['NitroError', 'ProgramError'] as const) {
-    const isOne = (thrown: unknown): boolean => thrown instanceof Error && thrown.name === name
-    for (const { [name]: known } of [product, older]) Object.defineProperty(known, Symbol.hasInstance, { value: isOne })
-  }
-  return { openNode: older.openNode, flagsUpTo: lastFlag }
+  return join(place, 'package')
 }

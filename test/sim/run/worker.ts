@@ -3,9 +3,11 @@ import { simulate } from '../../../src/testing/index.ts'
 import type { CoverageList, SimulationOptions } from '../../../src/testing/index.ts'
 import { hasMesh, simulateMesh } from '../mesh/runs.ts'
 import type { MeshFacts } from '../mesh/runs.ts'
+import type { Older } from './older.ts'
 
 /** What a seed runs. */
 export interface SeedOptions extends SimulationOptions {
+  readonly older?: Older
   /** Whether some seeds also have a mesh, or all have nothing else. Default: none has one. */
   readonly meshes?: 'some' | 'only'
 }

@@ -1,0 +1,14 @@
+/** The highest flag that each release knows. A new release gets its line here. */
+import { flagNumbers } from '../../base/index.ts'
+
+const lastFlags: Readonly<Record<string, number>> = {
+  '0.1.0': flagNumbers.auth,
+  '0.2.0': flagNumbers.wasm,
+}
+
+/** The value of `--flags-up-to` with which this build can still be replaced by the release. */
+export function lastFlagOf({ version }: { readonly version: string }): number {
+  const flag = lastFlags[version]
+  if (flag === undefined) throw new Error(`add the highest flag of release ${version} to test/compat/flags.ts`)
+  return flag
+}
