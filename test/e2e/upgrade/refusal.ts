@@ -16,6 +16,8 @@ export interface RefusalOptions {
   readonly directory: string
   readonly old: Replacement
   readonly current: Replacement
+  /** The first flag that the old release lacks, as messages name it: `flag 2`. */
+  readonly flag: string
 }
 
 /** A start notes here where the log ends. It says nothing of what the log holds. */
@@ -23,7 +25,7 @@ const marker = 'log/witness'
 
 /** Runs the part. */
 export async function refusal(report: Report, options: RefusalOptions): Promise<void> {
-  const { cluster, rolling, names, newcomer, old, current } = options
+  const { cluster, rolling, names, newcomer, old, current, flag } = options
   const [, stopped = '', killed = ''] = names
   report.section('the old release, when it is too late')
 
@@ -50,7 +52,7 @@ export async function refusal(report: Report, options: RefusalOptions): Promise<
         cluster
           .server(name)
           .stderr.slice(marks[at])
-          .includes(`${newcomer} lacks what is in force in this cluster: flag 2`)
+          .includes(`${newcomer} lacks what is in force in this cluster: ${flag}`)
       // It ends at the first refusal, perhaps before it has asked all.
       await until('one names it', () => names.some(told), { why: () => cluster.tails(names) })
       await admin.removeMember(newcomer)

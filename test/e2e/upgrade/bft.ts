@@ -1,0 +1,62 @@
+/** The rolling upgrade of a BFT cluster under load. While one of its four members is away, a quorum needs the votes of both releases. */
+import { join } from 'node:path'
+import type { Builds } from '../../compat/builds.ts'
+import { lastFlagOf } from '../../compat/flags.ts'
+import { Cluster, Load, Promises, expect, until, writeCounterProgram } from '../harness/index.ts'
+import type { Report } from '../harness/index.ts'
+import { Rolling } from './rolling.ts'
+import type { Replacement } from './rolling.ts'
+
+const names = ['n1', 'n2', 'n3', 'n4']
+const writes = 20
+const timeoutMs = 60_000
+
+/** Runs the part. */
+export async function upgradeBft(report: Report, builds: Builds, directory: string): Promise<void> {
+  const args: string[] = []
+  const cluster = await Cluster.make({ directory, founders: names, args })
+  const bft = ['--consensus', 'bft', '--programs', writeCounterProgram(join(directory, 'counter.mjs'))]
+  const old: Replacement = { build: builds.released, args: bft }
+  const rounds: readonly (readonly [string, Replacement])[] = [
+    [
+      'this build with its flags held back',
+      { build: builds.current, args: [...bft, '--flags-up-to', String(lastFlagOf(builds))] },
+    ],
+    ['the old release again', old],
+    ['this build', { build: builds.current, args: bft }],
+  ]
+  const rolling = new Rolling(cluster, args, builds.released)
+  const promises = new Promises()
+  let running: Load | undefined
+  try {
+    report.section(`a BFT cluster of ${builds.version}`)
+    rolling.use(old)
+    for (const name of names) cluster.start(name)
+    const areReady = async (): Promise<boolean> =>
+      (await Promise.all(names.map((name) => cluster.status(name)))).every((status) => status?.ready === true)
+    await until('all members are ready', areReady, { timeoutMs, why: () => cluster.tails(names) })
+    const load = new Load([await cluster.client(), await cluster.client()], promises)
+    running = load
+    load.start(20)
+    for (const [what, by] of rounds) {
+      await report.check(`members are replaced by ${what}, and writes go on while each is away`, async () => {
+        for (const name of names) {
+          await cluster.server(name).stop()
+          await load.progress(writes, timeoutMs)
+          await rolling.replace(name, by)
+        }
+        for (const name of names) {
+          const { evidence } = await (await cluster.only(name)).admin.status()
+          expect(evidence?.length === 0, `${name} takes a member for a liar: ${JSON.stringify(evidence)}`)
+        }
+      })
+    }
+    await report.check('every member has each acknowledged write once, and the same state', async () => {
+      await load.stop()
+      for (const name of names) promises.verify(name, await cluster.contents(name, 'linearizable'))
+      return `${load.acknowledged} writes, ${await cluster.hashesAgree(names)}`
+    })
+  } finally {
+    await Promise.all([running?.stop(), cluster.close()])
+  }
+}
