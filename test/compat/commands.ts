@@ -1,6 +1,8 @@
 /** What people and scripts type: commands, flags and the choices of their values, read from the help of both builds. */
-import { expect, nitrostate } from '../e2e/harness/index.ts'
+import { join } from 'node:path'
+import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
+import { isSince, run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 
 /** The help of one command. */
@@ -12,21 +14,29 @@ interface Help {
 }
 
 /** Runs the part. */
-export async function commands(report: Report, { released, current }: Builds): Promise<void> {
+export async function commands(report: Report, builds: Builds): Promise<void> {
+  const { released, current } = builds
+  // Since 0.2.0, the first page of the help is a summary.
+  const isSummary = isSince('0.2.0', builds)
+  const [commandsMin, flagsMin] = isSummary ? [110, 900] : [30, 150]
   report.section('commands and flags')
   await report.check('every one of the release is there', async () => {
     let [seen, flags] = [0, 0]
-    const waiting = ['']
-    for (let path = waiting.shift(); path !== undefined; path = waiting.shift()) {
-      const [was, is] = await Promise.all([help(released, path), help(current, path, path === '' ? ['--all'] : [])])
-      expect(was !== undefined, `the release has no help for "${path}"`)
-      expect(is !== undefined, `the command "${path}" is gone`)
-      compare(path, was, is)
-      waiting.push(...was.commands.map((name) => `${path} ${name}`.trim()))
-      seen++
-      flags += was.flags.size
+    for (let paths = ['']; paths.length > 0;) {
+      const [before, after] = await Promise.all([helps(released, paths, isSummary), helps(current, paths, true)])
+      const below = new Set<string>()
+      for (const [at, path] of paths.entries()) {
+        const [was, is] = [before[at], after[at]]
+        expect(was !== undefined, `the release has no help for "${path}"`)
+        expect(is !== undefined, `the command "${path}" is gone`)
+        compare(path, was, is)
+        for (const name of was.commands) below.add(`${path} ${name}`.trim())
+        seen++
+        flags += was.flags.size
+      }
+      paths = [...below]
     }
-    expect(seen > 30 && flags > 150, `only ${seen} commands and ${flags} flags were found`)
+    expect(seen > commandsMin && flags > flagsMin, `only ${seen} commands and ${flags} flags were found`)
     return `${seen} commands, ${flags} flags`
   })
 }
@@ -44,13 +54,16 @@ function compare(path: string, was: Help, is: Help): void {
   expect(is.args.length >= was.args.length, `"${path}" takes ${is.args.join(' ')} instead of ${was.args.join(' ')}`)
 }
 
+/** The help of each of these commands. The empty path stands for the program itself. */
+async function helps({ main }: Build, paths: readonly string[], isSummary: boolean): Promise<(Help | undefined)[]> {
+  const first = isSummary ? '--help --all' : '--help'
+  const lines = paths.map((path) => (path === '' ? first : `${path} --help`))
+  const texts = (await run(process.execPath, [join(root, 'test/compat/helps.mjs'), main, ...lines], root)).split('\0')
+  return paths.map((path, at) => parse(path, texts[at] ?? ''))
+}
+
 /** Undefined when there is no such command: then the help of the one above is printed. */
-async function help(build: Build, path: string, more: readonly string[] = []): Promise<Help | undefined> {
-  const { out } = await nitrostate(
-    [...path.split(' ').filter((word) => word !== ''), '--help', ...more],
-    '',
-    build.main,
-  )
+function parse(path: string, out: string): Help | undefined {
   const usage = /^Usage: nitrostate(.*)$/m.exec(out)?.[1]?.trim() ?? ''
   if (!usage.startsWith(path)) return undefined
   // behind the lists stand texts and examples, which begin at the left edge

@@ -25,8 +25,9 @@ import { devices } from './engine/devices.ts'
 import { editors } from './engine/editors.ts'
 import { raft } from './engine/raft.ts'
 import { exchange } from './exchange.ts'
-import { library } from './library.ts'
+import { brokenLibrary, library } from './library.ts'
 import { programs } from './programs.ts'
+import { routes } from './routes.ts'
 import { servers } from './servers.ts'
 import { stored } from './stored.ts'
 
@@ -39,10 +40,13 @@ interface Part {
   readonly isShort?: boolean
 }
 
+/** They start in this order, so the longest comes first. */
 const parts: Readonly<Record<string, Part>> = {
-  library: { run: library, isShort: true },
-  commands: { run: commands },
   servers: { run: servers },
+  library: { run: library, isShort: true },
+  'broken-library': { run: brokenLibrary },
+  commands: { run: commands },
+  routes: { run: routes, since: '0.2.0' },
   programs: { run: programs },
   stored: { run: stored, isShort: true },
   exchange: { run: exchange },

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Cluster, expect, nitrostate } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
+import { isSince } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { sessions } from './typed-lines.ts'
+import { laterSessions, sessions } from './typed-lines.ts'
 
 interface Method {
   readonly path: string
@@ -13,7 +14,10 @@ interface Method {
 }
 
 /** Runs the part. */
-export async function servers(report: Report, { released, current }: Builds, directory: string): Promise<void> {
+export async function servers(report: Report, builds: Builds, directory: string): Promise<void> {
+  const { released, current } = builds
+  const later = Object.entries(laterSessions).filter(([since]) => isSince(since, builds))
+  const allSessions = [sessions, ...later.map(([, added]) => added)].flatMap((some) => Object.entries(some))
   report.section('servers and what is typed at them')
   const was = await start(released, join(directory, 'was'))
   const is = await start(current, join(directory, 'is'))
@@ -21,7 +25,7 @@ export async function servers(report: Report, { released, current }: Builds, dir
   try {
     await report.check('commands end with the same exit codes and print the same data', async () => {
       let typed = 0
-      for (const [name, lines] of Object.entries(sessions)) {
+      for (const [name, lines] of allSessions) {
         for (const [line, input = ''] of lines) {
           const [old, now] = await Promise.all(
             [was, is].map((cluster) => type(cluster, line, input, cluster === was ? released.main : current.main)),
@@ -33,7 +37,7 @@ export async function servers(report: Report, { released, current }: Builds, dir
       return `${typed} lines`
     })
     await report.check('every path of HTTP answers', async () => {
-      const paths = (await methodsOf(released)).flatMap(({ http }) => http)
+      const paths = (await methodsOf(builds)).flatMap(({ http }) => http)
       expect(paths.length > 40, `only ${paths.length} paths were found in the release`)
       for (const path of ['/health', '/livez', '/readyz', '/readyz?verbose', '/metrics', '/version']) {
         const { status } = await fetch(`${after}${path}`)
@@ -46,7 +50,7 @@ export async function servers(report: Report, { released, current }: Builds, dir
       return `${paths.length + 6} paths`
     })
     await report.check('every method of gRPC is there', async () => {
-      const methods = await methodsOf(released)
+      const methods = await methodsOf(builds)
       const refused = await grpcStatus(after, '/etcdserverpb.KV/Nothing')
       expect(refused === '12', `a method that does not exist ends with ${refused} instead of 12`)
       for (const { path } of methods) expect((await grpcStatus(after, path)) !== '12', `there is no ${path}`)
@@ -86,11 +90,12 @@ async function type(cluster: Cluster, line: string, input: string, main: string)
 }
 
 /** The release's own table of methods; it is made without a node, since nothing of it is called. */
-async function methodsOf({ path }: Build): Promise<readonly Method[]> {
+async function methodsOf(builds: Builds): Promise<readonly Method[]> {
+  const folder = join(builds.released.path, 'dist/src/gateway/etcd', isSince('0.2.0', builds) ? 'services' : '')
   const anything: unknown = new Proxy(() => {}, { get: () => anything, apply: () => anything })
   const names = ['kv', 'auth', 'cluster', 'election', 'health', 'lease', 'lock', 'maintenance', 'watch']
   const tables = names.map(async (name) => {
-    const module = await import(pathToFileURL(join(path, `dist/src/gateway/etcd/${name}.js`)).href)
+    const module = await import(pathToFileURL(join(folder, `${name}.js`)).href)
     return module[`${name}Service`](anything, 0) as readonly Method[]
   })
   return (await Promise.all(tables)).flat()

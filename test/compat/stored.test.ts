@@ -1,4 +1,9 @@
-/** What the release stored, packed here so that no clone needs the release for it: this build reads the same as the release did. */
+/**
+ * What the releases stored, packed here so that no clone needs the releases for it: this build reads the same as they did.
+ *
+ * For each archive, the programs ran with `die DIR` in a project that had the packed release, and DIR was packed with tar. The text beside
+ * it is what they printed there with `read`, one after the other, from a copy of DIR.
+ */
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,11 +14,22 @@ import { root } from '../sources.ts'
 
 const folder = join(root, 'test/compat')
 
-test('a directory of a killed process, a backup and documents of format 1 open whole', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'nitrostate-stored-'))
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
-  execFileSync('tar', ['-xzf', join(folder, 'stored/release-1.tar.gz'), '-C', directory])
-  const read = ['--import', 'tsx', '--conditions=source', join(folder, 'programs/keep.ts'), 'read', directory]
-  const { stdout } = await promisify(execFile)(process.execPath, read, { cwd: root })
-  expect(stdout).toBe(readFileSync(join(folder, 'stored/release-1.txt'), 'utf8'))
-})
+const formats = [
+  { format: 1, release: '0.1.0', programs: ['keep.ts'] },
+  { format: 2, release: '0.2.0', programs: ['keep.ts', '0.2.0/keep.ts'] },
+]
+
+test.for(formats)(
+  'a directory of a killed process, a backup and documents of format $format, made by $release, open whole',
+  async ({ format, programs }) => {
+    const directory = mkdtempSync(join(tmpdir(), 'nitrostate-stored-'))
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+    execFileSync('tar', ['-xzf', join(folder, `stored/release-${format}.tar.gz`), '-C', directory])
+    let printed = ''
+    for (const program of programs) {
+      const read = ['--import', 'tsx', '--conditions=source', join(folder, 'programs', program), 'read', directory]
+      printed += (await promisify(execFile)(process.execPath, read, { cwd: root })).stdout
+    }
+    expect(printed).toBe(readFileSync(join(folder, `stored/release-${format}.txt`), 'utf8'))
+  },
+)

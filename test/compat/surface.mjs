@@ -13,16 +13,21 @@ import { pathToFileURL } from 'node:url'
 const [folder, before, after] = process.argv.slice(2).map((path) => resolve(path))
 const ts = createRequire(join(folder, 'package.json'))('typescript')
 
-/** Declarations of each entry point, and what it has at run time: a class of which only the type is exported can't be made. */
+/**
+ * The declarations of each entry point, and what it has at run time: a class of which only the type is exported can't be made. What the
+ * condition `browser` selects counts as an entry point of its own.
+ */
 async function entries(root, isCompared = () => true) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-  const typed = Object.entries(exports).filter(([name, { types }]) => types !== undefined && isCompared(name))
   const all = new Map()
-  for (const [name, entry] of typed)
-    all.set(name, {
-      types: join(root, entry.types),
-      values: await import(pathToFileURL(join(root, entry.default)).href),
-    })
+  for (const [path, conditions] of Object.entries(exports)) {
+    const variants = { [path]: conditions, [`${path} (browser)`]: conditions.browser }
+    for (const [name, entry] of Object.entries(variants)) {
+      if (entry?.types === undefined || !isCompared(name)) continue
+      const values = await import(pathToFileURL(join(root, entry.default)).href)
+      all.set(name, { types: join(root, entry.types), values })
+    }
+  }
   return all
 }
 
@@ -61,36 +66,65 @@ const found = (path, says) => [`${path}: ${says}`]
 
 /**
  * What a program loses when a value of type `is` stands where one of type `was` did. Results (`out`) must offer all they did; arguments
- * (`in`) must accept all they did. Each pair is compared once, and taken for equal meanwhile, since types contain themselves.
+ * (`in`) must accept all they did. That one type is assignable to the other is not enough, because it stays so when an optional member or a
+ * last parameter is removed. So the package's own types are compared member by member.
  */
 function losses(was, is, path, way) {
-  const [given, wanted] = way === 'out' ? [is, was] : [was, is]
-  if (was === is || checker.isTypeAssignableTo(given, wanted)) return []
+  if (was === is || isInside(was)) return []
+  if (was.flags & is.flags & TypeParameter) return constraintLosses(was, is, path, way)
   if ([was, is].some(({ flags }) => flags & (TypeParameter | Conditional | IndexedAccess | Index))) return []
-  if (isInside(was)) return []
-  // the same type of the language or of Node: what it is made of differs
-  if (was.symbol !== undefined && was.symbol === is.symbol) {
+  // Both are the same generic type of the language or of Node, such as a promise or a tuple.
+  if (isForeign(was) && was.target !== undefined && was.target === is.target) {
     const now = checker.getTypeArguments(is)
     return checker.getTypeArguments(was).flatMap((one, at) => losses(one, now[at] ?? one, path, way))
   }
-  const pair = `${placeOf(was)} ${placeOf(is)} ${way}`
-  const known = met.get(pair)
-  if (known !== undefined) return known
-  met.set(pair, [])
-  const lost = partLosses(was, is, path, way)
-  met.set(pair, lost)
-  return lost
+  const [given, wanted] = way === 'out' ? [is, was] : [was, is]
+  if (!(hasParts(was) && hasParts(is)) && checker.isTypeAssignableTo(given, wanted)) return []
+  return once(was, is, way, () => partLosses(was, is, path, way))
+}
+
+function constraintLosses(was, is, path, way) {
+  const [before, after] = [was, is].map((type) => checker.getBaseConstraintOfType(type))
+  return before === undefined || after === undefined ? [] : losses(before, after, path, way)
+}
+
+/** Whether the language or another package defines the members of an object type. `Partial<T>` and its like have the members of `T`. */
+function isForeign({ flags, objectFlags, symbol, target }) {
+  if (!(flags & objectFlag) || objectFlags & ts.ObjectFlags.Mapped) return false
+  if (target !== undefined && target.objectFlags & ts.ObjectFlags.Tuple) return true
+  const file = symbol?.declarations?.[0]?.getSourceFile().fileName
+  return file !== undefined && file.includes('/node_modules/')
+}
+
+const hasParts = (type) => type.isUnionOrIntersection() || ((type.flags & objectFlag) !== 0 && !isForeign(type))
+
+const met = new Map()
+const underWay = new Set()
+
+/**
+ * Compares a pair of types once. Types contain themselves, and generic ones do so with ever new arguments, so a pair of declarations is
+ * taken for equal while it is being compared.
+ */
+function once(was, is, way, compare) {
+  const pair = `${was.id} ${is.id} ${way}`
+  const declarations = `${placeOf(was)} ${placeOf(is)} ${way}`
+  if (underWay.has(declarations)) return []
+  if (!met.has(pair)) {
+    underWay.add(declarations)
+    met.set(pair, [...new Set(compare())])
+    underWay.delete(declarations)
+  }
+  return met.get(pair)
 }
 
 /** A class without a public name is no part of what is promised, wherever a public field leads to it; nor is a method that takes one. */
 const isInside = ({ symbol }) =>
   symbol !== undefined && (symbol.flags & ts.SymbolFlags.Class) !== 0 && !offered.has(symbol)
 
-const met = new Map()
-/** Where a type is written, a class and its instances apart; types without a place by their number. */
+/** Where a type is written, a class and its instances apart. Mapped types and types without a place go by their number. */
 function placeOf({ id, symbol, objectFlags }) {
   const [declaration] = symbol?.declarations ?? []
-  if (declaration === undefined) return id
+  if (declaration === undefined || objectFlags & ts.ObjectFlags.Mapped) return id
   return `${declaration.getSourceFile().fileName}:${declaration.pos}:${objectFlags & ts.ObjectFlags.Anonymous}`
 }
 
@@ -112,7 +146,8 @@ const isFurther = (one, others) =>
       const same = properties(other).get(name)
       return same !== undefined && !checker.isTypeAssignableTo(word, checker.getTypeOfSymbol(same))
     }
-    return (word.flags & StringLiteral) !== 0 && others.length > 1 && others.every(differs)
+    const isWord = (word.isUnion() ? word.types : [word]).every(({ flags }) => flags & StringLiteral)
+    return isWord && others.length > 1 && others.every(differs)
   })
 
 function unionLosses(was, is, path, way) {
@@ -180,6 +215,10 @@ function objectLosses(was, is, path, way) {
       if (way === 'in' && !isOptional(same) && isOptional(property)) lost.push(...found(place, 'has become necessary'))
       lost.push(...losses(checker.getTypeOfSymbol(property), checker.getTypeOfSymbol(same), place, way))
     }
+  }
+  for (const { keyType, type } of checker.getIndexInfosOfType(was)) {
+    const same = checker.getIndexInfosOfType(is).find((info) => info.keyType === keyType)
+    if (same !== undefined) lost.push(...losses(type, same.type, `${path}[]`, way))
   }
   if (way === 'in' && !given.has(placeOf(was)))
     for (const [name, property] of has)
@@ -270,4 +309,4 @@ function typeLosses(symbol, same, place) {
 }
 
 for (const problem of problems) process.stdout.write(`${problem}\n`)
-process.stdout.write(`${String(compared)} compared\n`)
+process.stdout.write(`${String(old.size)} entry points, ${String(compared)} members compared\n`)

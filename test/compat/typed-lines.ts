@@ -112,3 +112,44 @@ export const sessions: Readonly<Record<string, readonly TypedLine[]>> = {
     ['--version'],
   ],
 }
+
+/** The lines that later releases have added, by the version of the release. They are typed after the lines above. */
+export const laterSessions: Readonly<Record<string, typeof sessions>> = {
+  '0.2.0': {
+    settings: [
+      ['service config set shop db.poolSize 20 -o value'],
+      ['service config set shop db.host --text -o value', 'db.example'],
+      ['service config get shop -o json'],
+      ['service config delete shop db.host -o value'],
+      ['service config rollback shop 2 -o value'],
+      ['service config get shop db.host -o value'],
+      ['service config get shop nothing'],
+      ['service config set shop db.poolSize twenty --json'],
+    ],
+    streams: [
+      ['service stream set orders --partitions 2 --retain-size 1M -o json'],
+      ['service stream list -o json'],
+      ['service stream read orders'],
+      ['service stream groups orders -o json'],
+      ['service stream read nothing'],
+    ],
+    services: [
+      ['service namespace add shop'],
+      ['service namespace list -o json'],
+      ['service namespace remove shop'],
+      ['service host list -o json'],
+      ['services -o json'],
+      ['service stop nobody'],
+      ['call nobody greet'],
+      ['logs nobody'],
+    ],
+    documents: [['doc list -o json'], ['doc get nothing'], ['doc delete nothing'], ['doc forget nothing']],
+    programs: [
+      ['program list -o json'],
+      ['program call nothing add'],
+      ['program rollback nothing'],
+      ['program deploy no-such-file.wasm'],
+    ],
+    trust: [['draw'], ['draw a --key'], ['trust invites -o json'], ['trust revoke nobody'], ['invite --uses 0']],
+  },
+}
