@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Builds } from '../builds.ts'
-import { prepare, readWithBoth, start, writeAndRead } from './frozen.ts'
-import type { Program } from './frozen.ts'
+import { prepare, readWithBoth, start, writeAndRead } from '../frozen.ts'
+import type { Program } from '../frozen.ts'
 import { compareVotes } from './votes.ts'
 
 const members = ['n1', 'n2', 'n3', 'n4']
@@ -14,7 +14,7 @@ const attemptsMax = 5
 /** Runs the part. */
 export async function bft(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('a BFT cluster')
-  const program = await prepare(builds, 'bft', members.length)
+  const program = await prepare(builds, 'engine/bft', members.length)
   const [closed, killed] = [join(directory, 'closed'), join(directory, 'killed')]
   await report.check('it opens from the state databases', async () => {
     await start(program, builds.released, 'close', closed)

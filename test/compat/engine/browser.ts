@@ -11,7 +11,7 @@ import { Cluster, freePorts } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import { browserFlags } from '../../e2e/pages/browser.ts'
 import type { Build, Builds } from '../builds.ts'
-import { compareReadings, compile, scriptOf } from './frozen.ts'
+import { compareReadings, compile, scriptOf } from '../frozen.ts'
 
 /** What stays the same between visits. */
 interface Site {
@@ -43,7 +43,7 @@ export async function browser(report: Report, builds: Builds, directory: string)
       await cluster.server('n1').stop()
       await step('writeOffline')
     })
-    return compareReadings(builds, 'device', written, (build, copy) =>
+    return compareReadings(builds, 'engine/device', written, (build, copy) =>
       visit(site, build, copy, async (step, cluster) => {
         await step('readOffline')
         await cluster.startWhole(['n1'])
@@ -89,7 +89,7 @@ async function visit(
 /** Bundles the page with the package of a build, as its users do, and serves it. */
 async function servePage(build: Build, port: number): Promise<Server> {
   const { outputFiles } = await bundle({
-    entryPoints: [scriptOf(build, 'page')],
+    entryPoints: [scriptOf(build, 'engine/page')],
     bundle: true,
     splitting: true,
     write: false,

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Builds } from '../builds.ts'
-import { prepare, readWithBoth, start, writeAndRead } from './frozen.ts'
+import { prepare, readWithBoth, start, writeAndRead } from '../frozen.ts'
 
 const kinds = { device: "a device's folder", mesh: 'the folders of a mesh' }
 const endings = { close: 'after the program was closed', kill: 'after the program was killed' }
@@ -11,7 +11,7 @@ const endings = { close: 'after the program was closed', kill: 'after the progra
 export async function devices(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('documents on devices')
   for (const [name, kind] of Object.entries(kinds)) {
-    const program = await prepare(builds, name, 1)
+    const program = await prepare(builds, `engine/${name}`, 1)
     for (const [mode, ending] of Object.entries(endings)) {
       await report.check(`unsent changes in ${kind} reach the cluster once, ${ending}`, async () => {
         const written = join(directory, `${name}-${mode}`)

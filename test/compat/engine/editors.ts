@@ -7,7 +7,7 @@ import type { Client } from '../../../src/client/index.ts'
 import { Cluster, ServerProcess, freePorts, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Build, Builds } from '../builds.ts'
-import { compareReadings } from './frozen.ts'
+import { compareReadings } from '../frozen.ts'
 
 interface Gateway {
   readonly store: Client['store']
@@ -24,7 +24,7 @@ export async function editors(report: Report, builds: Builds, directory: string)
   await report.check('they get what the gateway of the release stored, and go on editing', async () => {
     const written = join(directory, 'written')
     await withGateway(builds.released, written, ports, write)
-    return compareReadings(builds, 'editors', written, (build, copy) => withGateway(build, copy, ports, read))
+    return compareReadings(builds, 'engine/editors', written, (build, copy) => withGateway(build, copy, ports, read))
   })
 }
 

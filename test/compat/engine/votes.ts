@@ -11,7 +11,7 @@ import type { Certificate, Note, Vote } from '../../../consensus/simplex/index.t
 import type { Remembered } from '../../../src/replica/simplex/notes.ts'
 import { expect } from '../../e2e/harness/index.ts'
 import type { Build, Builds } from '../builds.ts'
-import { expectSameLines } from './frozen.ts'
+import { expectSameLines } from '../frozen.ts'
 
 const segmentBytes = 16 << 20
 

@@ -1,14 +1,15 @@
-/** Runs the frozen programs of `programs/0.2.0/engine`, and compares what they print with both builds. */
+/** Runs the frozen programs of `programs/0.2.0`, and compares what they print with both builds. */
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, freePorts, root } from '../../e2e/harness/index.ts'
-import { run } from '../builds.ts'
-import type { Build, Builds } from '../builds.ts'
-import { options } from '../programs.ts'
+import { expect, freePorts, root } from '../e2e/harness/index.ts'
+import { run } from './builds.ts'
+import type { Build, Builds } from './builds.ts'
+import { options } from './programs.ts'
 
 /** A frozen program that takes a mode, a directory and addresses. */
 export interface Program {
   readonly builds: Builds
+  /** Its path without the extension, such as `engine/cluster`. */
   readonly name: string
   /** Members keep their addresses, so every run on the same data gets the same ones. */
   readonly addresses: readonly string[]
@@ -24,15 +25,15 @@ export function compile(builds: Builds): Promise<unknown> {
 }
 
 async function compileIn({ project }: Build): Promise<void> {
-  const copy = join(project, 'engine')
-  cpSync(join(root, 'test/compat/programs/0.2.0/engine'), copy, { recursive: true })
-  writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify(options))
+  const copy = join(project, 'frozen')
+  cpSync(join(root, 'test/compat/programs/0.2.0'), copy, { recursive: true })
+  writeFileSync(join(copy, 'tsconfig.json'), JSON.stringify({ ...options, include: ['**/*.ts'] }))
   await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
 }
 
 /** The path of a translated program. */
 export function scriptOf({ project }: Build, name: string): string {
-  return join(project, 'engine/out', `${name}.js`)
+  return join(project, 'frozen/out', `${name}.js`)
 }
 
 /** Compiles the programs, and takes free addresses for one of them. */
@@ -80,7 +81,7 @@ export async function compareReadings(
 
 /** Compares with `expected/NAME.txt`, which leaves out the lines that begin with `~`, since they differ between runs. */
 function expectKnownLines(reader: string, lines: readonly string[], name: string): void {
-  const expected = linesOf(readFileSync(join(root, 'test/compat/engine/expected', `${name}.txt`), 'utf8'))
+  const expected = linesOf(readFileSync(join(root, 'test/compat/expected', `${name}.txt`), 'utf8'))
   const steady = lines.filter((line) => !line.startsWith('~'))
   expectSameLines(reader, steady, expected)
 }
