@@ -2,6 +2,7 @@
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts, root } from '../e2e/harness/index.ts'
+import type { Report } from '../e2e/harness/index.ts'
 import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 import { options } from './programs.ts'
@@ -58,31 +59,58 @@ export function readWithBoth(program: Program, mode: string, directory: string):
 export async function writeAndRead(program: Program, directory: string): Promise<void> {
   const { current } = program.builds
   await start(program, current, 'close', directory)
-  expectKnownLines('this build', linesOf(await start(program, current, 'read', directory)), program.name)
+  expectKnownLines('this build', await start(program, current, 'read', directory), program.name)
 }
 
-/** Gives each build a copy of `directory` to read. The release must print the known lines, and this build what the release printed. */
-export async function compareReadings(
-  { released, current }: Builds,
+/** Checks each form in which members keep their data, with a program that has the modes `close`, `kill`, `read` and `restore`. */
+export async function checkStoredForms(report: Report, program: Program, directory: string): Promise<void> {
+  const { released } = program.builds
+  const closed = join(directory, 'closed')
+  const killed = join(directory, 'killed')
+  await report.check('they open from the state database', async () => {
+    await start(program, released, 'close', closed)
+    return readWithBoth(program, 'read', closed)
+  })
+  await report.check('they open from a backup', () => readWithBoth(program, 'restore', closed))
+  await report.check('they open from the log after a kill before any flush', async () => {
+    await start(program, released, 'kill', killed)
+    return readWithBoth(program, 'read', killed)
+  })
+  await report.check('the program does the same when a single node of this build writes', () =>
+    writeAndRead({ ...program, addresses: program.addresses.slice(0, 1) }, join(directory, 'own')),
+  )
+}
+
+/** Gives each build a copy of `directory` to read, and compares what they print. */
+export function compareReadings(
+  builds: Builds,
   name: string,
   directory: string,
   read: (build: Build, copy: string) => Promise<string>,
 ): Promise<string> {
-  const readCopy = async (build: Build): Promise<string[]> => {
-    const copy = mkdtempSync(`${directory}-${build === released ? 'released' : 'current'}-`)
+  return compareOutputs(builds, name, (build) => {
+    const copy = mkdtempSync(`${directory}-${build === builds.released ? 'released' : 'current'}-`)
     cpSync(directory, copy, { recursive: true, verbatimSymlinks: true })
-    return linesOf(await read(build, copy))
-  }
-  const before = await readCopy(released)
+    return read(build, copy)
+  })
+}
+
+/** The release must print the known lines, and this build what the release printed. */
+export async function compareOutputs(
+  { released, current }: Builds,
+  name: string,
+  print: (build: Build) => Promise<string>,
+): Promise<string> {
+  const before = await print(released)
   expectKnownLines('the release itself', before, name)
-  expectSameLines('this build', await readCopy(current), before)
-  return `${before.length} lines are the same`
+  expectSameLines('this build', linesOf(await print(current)), linesOf(before))
+  return `${linesOf(before).length} lines are the same`
 }
 
 /** Compares with `expected/NAME.txt`, which leaves out the lines that begin with `~`, since they differ between runs. */
-function expectKnownLines(reader: string, lines: readonly string[], name: string): void {
+export function expectKnownLines(reader: string, printed: string, name: string): void {
   const expected = linesOf(readFileSync(join(root, 'test/compat/expected', `${name}.txt`), 'utf8'))
-  const steady = lines.filter((line) => !line.startsWith('~'))
+  const steady = linesOf(printed).filter((line) => !line.startsWith('~'))
   expectSameLines(reader, steady, expected)
 }
 

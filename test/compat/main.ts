@@ -26,6 +26,8 @@ import { editors } from './engine/editors.ts'
 import { raft } from './engine/raft.ts'
 import { exchange } from './exchange.ts'
 import { brokenLibrary, library } from './library.ts'
+import { appState, postgresRecords } from './platform/app-state.ts'
+import { calls } from './platform/calls.ts'
 import { programs } from './programs.ts'
 import { routes } from './routes.ts'
 import { servers } from './servers.ts'
@@ -56,6 +58,9 @@ const parts: Readonly<Record<string, Part>> = {
   devices: { run: devices, since: '0.2.0' },
   browser: { run: browser, since: '0.2.0' },
   editors: { run: editors, since: '0.2.0' },
+  'app-state': { run: appState, since: '0.2.0' },
+  calls: { run: calls, since: '0.2.0' },
+  postgres: { run: postgresRecords, since: '0.2.0' },
 }
 
 const { values, positionals } = scriptArgs('test/compat/main.ts', {

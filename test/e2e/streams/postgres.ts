@@ -29,6 +29,8 @@ interface PoolConfig {
 export interface Postgres {
   /** A pool that ends with the server. */
   pool(config?: PoolConfig): Pool
+  /** The connection string of a database, for other processes. */
+  urlOf(database: string): string
   /** Ends the server at once, and leaves the pools. */
   stop(): Promise<void>
   close(): Promise<void>
@@ -88,6 +90,7 @@ export async function startPostgres(): Promise<Postgres> {
       pools.push(pool.on('error', () => undefined))
       return pool
     },
+    urlOf: (database) => `postgres://${superuser}@127.0.0.1:${port}/${database}?sslmode=disable`,
     async stop() {
       end()
       await ended

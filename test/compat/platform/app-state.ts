@@ -1,0 +1,38 @@
+/** Streams, records, settings, secrets and answers to repeated calls that an app of the release stored. */
+import { createRequire } from 'node:module'
+import type { Report } from '../../e2e/harness/index.ts'
+import { startPostgres } from '../../e2e/streams/postgres.ts'
+import { run } from '../builds.ts'
+import type { Build, Builds } from '../builds.ts'
+import { checkStoredForms, compareOutputs, compile, prepare, scriptOf } from '../frozen.ts'
+
+/** Runs the part for the state in the cluster. */
+export async function appState(report: Report, builds: Builds, directory: string): Promise<void> {
+  report.section('streams, records, settings, secrets and answers to repeated calls')
+  await checkStoredForms(report, await prepare(builds, 'services/state', 1), directory)
+}
+
+/** Runs the part for records in PostgreSQL. */
+export async function postgresRecords(report: Report, builds: Builds): Promise<void> {
+  report.section('records in PostgreSQL')
+  await compile(builds)
+  const name = 'services/postgres'
+  const driver = createRequire(import.meta.url).resolve('pg')
+  const postgres = await startPostgres()
+  const admin = postgres.pool()
+  const start = (build: Build, mode: string, database: string): Promise<string> =>
+    run(process.execPath, [scriptOf(build, name), mode, driver, postgres.urlOf(database)], build.project)
+  try {
+    await report.check('they open from the tables that the release made', async () => {
+      await admin.query('CREATE DATABASE written')
+      await start(builds.released, 'write', 'written')
+      return compareOutputs(builds, name, async (build) => {
+        const copy = build === builds.released ? 'released' : 'current'
+        await admin.query(`CREATE DATABASE ${copy} TEMPLATE written`)
+        return start(build, 'read', copy)
+      })
+    })
+  } finally {
+    await postgres.close()
+  }
+}
