@@ -71,7 +71,8 @@ export class Redoer {
   redo(start: number, end: number): void {
     const { into, names } = this
     const first = Math.max(start, names.countOf(this.from.replica))
-    const from = (names.from = this.after(end))
+    const from = this.after(end)
+    names.from = from
     const { graph, forest } = from.state
     const stop = Math.min(end, graph.nextSeq(from.replica))
     const ranges = lvsOf(from, first, stop)

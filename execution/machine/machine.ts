@@ -87,7 +87,8 @@ export class Machine {
     const limits = limitsWith(options.limits)
     this.garbageBytes = options.garbageBytes ?? 1024 * 1024
     this.reader = new WatchedReader(options.readBlock)
-    const parts = (this.parts = partsOf(options, limits, this.reader.read))
+    const parts = partsOf(options, limits, this.reader.read)
+    this.parts = parts
     this.state = parts.state
     this.documents = parts.documents
     this.streams = parts.streams
@@ -96,7 +97,8 @@ export class Machine {
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
-    const programs = (this.programs = new NamedPrograms(options, parts))
+    const programs = new NamedPrograms(options, parts)
+    this.programs = programs
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
     this.activation = new Activation(offer, (active) => programs.use(active))
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)

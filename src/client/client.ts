@@ -307,7 +307,9 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.renewal = ports.scheduler.after(delayMs, () => {
       if (identity.renewInMs > 0) return this.renewLater()
       const call = (publicKey: Uint8Array): Promise<CallValue> => this.calls.change('trust.renew', { publicKey })
-      const again = (ms: number): void => void (this.renewal = ports.scheduler.after(ms, () => this.renewLater()))
+      const again = (ms: number): void => {
+        this.renewal = ports.scheduler.after(ms, () => this.renewLater())
+      }
       this.renewing = identity.renew(call).then(
         () => {
           this.renewing = undefined

@@ -261,6 +261,7 @@ export class Anchoring {
     this.doubtedAt = undefined
     this.echoes.length = 0
     this.created = created
-    return (this.writer = newWriter(replica, this.parts.journal))
+    this.writer = newWriter(replica, this.parts.journal)
+    return this.writer
   }
 }

@@ -47,7 +47,8 @@ export class Documents implements DocumentStore {
 
   constructor({ engine, ports, upkeep, lines = [] }: DocumentsParts) {
     this.openRooms = () => (this.rooms ??= new Rooms(lines, ports))
-    const log = (this.log = new DocumentLog(engine))
+    const log = new DocumentLog(engine)
+    this.log = log
     this.ports = ports
     const openQuietly = (name: string): Promise<Opening> => this.open(text(fromLatin1(name)), {}, true)
     const { openings, wanted } = this

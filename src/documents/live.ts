@@ -277,7 +277,8 @@ export class Opening extends FollowedValues implements LiveDocument {
   /** The document was deleted. */
   private gone(): void {
     if (this.end !== undefined) return
-    const error = (this.end = goneError())
+    const error = goneError()
+    this.end = error
     const { changes, copy } = this.anchoring
     const lost = changes.all.flatMap(({ receipts }) => receipts)
     const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.keeping?.untaken() ?? [])]

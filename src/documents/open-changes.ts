@@ -161,9 +161,10 @@ export class OpenChanges {
 
   private fitting(): OpenChange[] {
     let bytes = 0
-    const end = this.changes.findIndex(
-      (change, i) => ((bytes += change.bytes) > parcelBytes && i > 0) || i === parcelChanges,
-    )
+    const end = this.changes.findIndex((change, i) => {
+      bytes += change.bytes
+      return (bytes > parcelBytes && i > 0) || i === parcelChanges
+    })
     return end < 0 ? this.changes.slice() : this.changes.slice(0, end)
   }
 

@@ -48,7 +48,8 @@ export function remake(old: Doc, changes: readonly OpenChange[], log: Doc, taken
       if (redoer === undefined) {
         const author = writer.replica === old.replica ? old : old.fork(writer.replica)
         const [others] = redoers.values()
-        redoers.set(writer, (redoer = new Redoer(author, log, isTaken ? writer.anchored : undefined, others)))
+        redoer = new Redoer(author, log, isTaken ? writer.anchored : undefined, others)
+        redoers.set(writer, redoer)
       }
       redoer.redo(from, upTo)
       const update = log.commit()

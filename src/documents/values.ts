@@ -59,7 +59,10 @@ export abstract class FollowedValues implements DocumentValues {
   private find<Name extends Exclude<keyof DocumentValues, 'epoch' | 'value'>>(kind: Name, name: string): ValueOf<Name> {
     const id = `${kind} ${name}`
     let found = this.known.get(id)
-    if (found === undefined) this.known.set(id, (found = follow(this.finder(kind, name))))
+    if (found === undefined) {
+      found = follow(this.finder(kind, name))
+      this.known.set(id, found)
+    }
     return found as ValueOf<Name>
   }
 

@@ -193,7 +193,9 @@ class FollowedUndo implements DocumentUndo {
 
   private run(step: () => boolean): boolean {
     let isDone = false
-    this.change(() => void (isDone = step()))
+    this.change(() => {
+      isDone = step()
+    })
     return isDone
   }
 

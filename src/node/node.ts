@@ -231,7 +231,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       query: (program, method, args, options?: ReadOptions) => this.reader.query(program, method, args, options),
       watch: (request, listener) => this.watches.watch(request, listener),
     }
-    const rooms = (this.rooms = new NodeRooms(replica))
+    const rooms = new NodeRooms(replica)
+    this.rooms = rooms
     this.store = createStore(this.engine, { ...timing, lines: [rooms.line(() => 'owner')] })
     this.streams = createStreams(this.engine)
     this.draws = createDraws(this.engine, timing)
@@ -328,7 +329,10 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
 
   as(principal: Principal): NodeFor<List> {
     let acting = this.acting.get(principal)
-    if (acting === undefined) this.acting.set(principal, (acting = this.actingFor(principal)))
+    if (acting === undefined) {
+      acting = this.actingFor(principal)
+      this.acting.set(principal, acting)
+    }
     return acting
   }
 

@@ -146,8 +146,10 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
 function readCompany(
   given: GivenSettings,
 ): Pick<ServerOptions, 'oidcIssuer' | 'oidcAudience' | 'oidcUser' | 'oidcRoles'> {
-  const [oidcIssuer, oidcAudience] = [readText(given.oidcIssuer), readText(given.oidcAudience)]
-  const [oidcUser, oidcRoles] = [readText(given.oidcUser), readText(given.oidcRoles)]
+  const oidcIssuer = readText(given.oidcIssuer)
+  const oidcAudience = readText(given.oidcAudience)
+  const oidcUser = readText(given.oidcUser)
+  const oidcRoles = readText(given.oidcRoles)
   const isWhole = oidcIssuer !== undefined && oidcAudience !== undefined
   const some = given.oidcIssuer ?? given.oidcAudience ?? given.oidcUser ?? given.oidcRoles
   if (some !== undefined && !isWhole) throw invalid(some, 'company logins need both --oidc-issuer and --oidc-audience')

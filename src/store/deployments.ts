@@ -98,7 +98,9 @@ function factsOf(fields: Fields): ModuleFacts {
 }
 
 function programOf(fields: Fields): DeployedProgram {
-  const [name, version, origin] = [fields.text('name'), fields.count('version'), fields.count('origin')]
+  const name = fields.text('name')
+  const version = fields.count('version')
+  const origin = fields.count('origin')
   return { name, version, origin, ...factsOf(fields) }
 }
 
@@ -127,7 +129,8 @@ function slim(module: Uint8Array): Uint8Array {
     const from = at++
     let length = 0
     for (let scale = 1, byte = 0x80; byte >= 0x80 && scale < 2 ** 35; scale *= 0x80) {
-      length += ((byte = module[at++] ?? 0) & 0x7f) * scale
+      byte = module[at++] ?? 0
+      length += (byte & 0x7f) * scale
     }
     if (module[from] !== 0) end = at + length
     else if (latin1(module, at, at + 5) === '\x04name') names = module.subarray(from, at + length)

@@ -19,11 +19,13 @@ export class StoredEvent implements WatchEvent {
   }
 
   get entry(): Entry | undefined {
-    return (this.madeEntry ??= ownEntry(this.decoded.entry))
+    this.madeEntry ??= ownEntry(this.decoded.entry)
+    return this.madeEntry
   }
 
   get previous(): Entry | undefined {
-    return (this.madePrevious ??= ownEntry(this.decoded.previous))
+    this.madePrevious ??= ownEntry(this.decoded.previous)
+    return this.madePrevious
   }
 
   keyText(): string {

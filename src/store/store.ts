@@ -129,7 +129,8 @@ export class EngineStore implements Store {
   private async putFor(key: BytesLike, value: BytesLike, options: WriteOptions): Promise<PutResult> {
     if (options.ignoreLease === true) throw new NitroError('InvalidArgument', 'give either ttl or ignoreLease')
     // Checked first, so that a key or value that can't be written costs no lease.
-    const [ownKey, ownValue] = [new Uint8Array(keyBytes(key)), new Uint8Array(valueBytes(value))]
+    const ownKey = new Uint8Array(keyBytes(key))
+    const ownValue = new Uint8Array(valueBytes(value))
     return forSomeTime(this.engine, this.ports, options, (leased) => this.write(ownKey, ownValue, leased))
   }
 
@@ -238,7 +239,8 @@ export class EngineStore implements Store {
     options?: ConditionalOptions,
   ): Promise<ConditionalResult> {
     if (options?.ttl === undefined) return putIfRevision(this, key, value, modRevision, options)
-    const [ownKey, ownValue] = [new Uint8Array(keyBytes(key)), new Uint8Array(valueBytes(value))]
+    const ownKey = new Uint8Array(keyBytes(key))
+    const ownValue = new Uint8Array(valueBytes(value))
     return forSomeTime(this.engine, this.ports, options, (leased) =>
       putIfRevision(this, ownKey, ownValue, modRevision, leased),
     )

@@ -71,7 +71,8 @@ class TxnBuilder implements Op<Outcome> {
     this.conditions = conditions
     this.success = success
     this.failure = failure
-    let [depth, operations] = [0, 0]
+    let depth = 0
+    let operations = 0
     for (const op of [...success, ...failure]) {
       const nested = op instanceof TxnBuilder ? op : undefined
       depth = Math.max(depth, 1 + (nested?.depth ?? -1))

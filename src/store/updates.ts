@@ -71,7 +71,8 @@ export class EngineUpdates implements UpdateLog {
   }
 
   async fold(read: Position, base: Uint8Array, options?: RequestOptions): ReturnType<UpdateLog['fold']> {
-    const [created, upTo] = [checkRevision(read?.createRevision), checkRevision(read.revision)]
+    const created = checkRevision(read?.createRevision)
+    const upTo = checkRevision(read.revision)
     const args = encodeFoldArgs({ key: fromLatin1(this.name), created, upTo, document: checkBytes(base, 'a base') })
     const reader = new ByteReader(await this.engine.command(program, 'replace', args, options).catch(explain))
     return { revision: reader.uint(), folded: reader.u8() === 1 }

@@ -22,7 +22,12 @@ export async function keepCertificate(
     return undefined
   }
   let why = ''
-  const first: Logger = { ...silentLogger, warn: ({ reason }) => void (why = String(reason)) }
+  const first: Logger = {
+    ...silentLogger,
+    warn: ({ reason }) => {
+      why = String(reason)
+    },
+  }
   const options = {
     certFile: homePath(certFile),
     keyFile: keyFile === undefined ? undefined : homePath(keyFile),

@@ -47,7 +47,10 @@ export async function servedMetrics(address: string, area: 'runner' | 'mesh'): P
       )
       .join('')
   const server = createServer((request, response) => {
-    if (request.url?.split('?', 1)[0] !== '/metrics') return void response.writeHead(404).end()
+    if (request.url?.split('?', 1)[0] !== '/metrics') {
+      response.writeHead(404).end()
+      return
+    }
     values.set('process_resident_memory_bytes', process.memoryUsage.rss())
     response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(render())
   })

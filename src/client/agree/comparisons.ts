@@ -52,6 +52,7 @@ function areAlike(one: unknown, other: unknown, name = ''): boolean {
     return Math.abs(one - other) <= clocksApartMs
   if (one instanceof Uint8Array && other instanceof Uint8Array) return equalBytes(one, other)
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return one === other
-  const [fields, others] = [Object.entries(one), new Map(Object.entries(other))]
+  const fields = Object.entries(one)
+  const others = new Map(Object.entries(other))
   return fields.length === others.size && fields.every(([key, value]) => areAlike(value, others.get(key), key))
 }

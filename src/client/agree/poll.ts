@@ -93,7 +93,10 @@ export class Poll implements CommandOwner {
     if (member === undefined || question === undefined) return
     this.waiting.delete(tag)
     let answer = this.answers.find((one) => question.isSame(one.bytes, bytes))
-    if (answer === undefined) this.answers.push((answer = { bytes, from: [] }))
+    if (answer === undefined) {
+      answer = { bytes, from: [] }
+      this.answers.push(answer)
+    }
     answer.from.push(member)
     if (answer.from.length === question.needed) this.agree(question, answer)
     else this.goOn()

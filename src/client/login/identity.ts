@@ -129,7 +129,8 @@ export class Identity {
     const { key, publicKey } = certificates.newKey()
     const content = contentOf(await call(publicKey), key)
     const next = certificates.read(content.certificate)
-    const [spanMs, fromMs] = [timeOf(next), wallMs()]
+    const spanMs = timeOf(next)
+    const fromMs = wallMs()
     if (this.isBetterThan(next, fromMs)) {
       this.rest = { fromMs, forMs: spanMs / 64 }
       const message = 'the new certificate is not valid at this time, so the old one stays in use; compare the clocks'

@@ -35,12 +35,13 @@ export class SharedLogin implements Sharer, Engine {
   show(): Promise<void> {
     if (this.showing !== undefined) return this.showing
     const entered = this.shownOn === undefined ? this.channel.newcomers.run('', () => this.enter()) : this.enter()
-    return (this.showing = entered.catch((error: unknown) => {
+    this.showing = entered.catch((error: unknown) => {
       this.close(isNitroError(error, 'UnknownMethod') ? tooOld() : error)
       // An attempt may have followed the end.
       this.channel.tell('auth.leave', { login: this.number })
       throw this.endedWith
-    }))
+    })
+    return this.showing
   }
 
   private async enter(): Promise<void> {

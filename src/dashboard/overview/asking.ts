@@ -36,7 +36,8 @@ export async function askMembers(client: Client, { signal, show }: Feed<Cluster>
     const members = table ?? cluster?.members ?? []
     const statuses = new Map((await Promise.all(members.map(statusOf))).flat())
     for (const name of links.keys()) if (!members.some((one) => one.name === name)) drop(name)
-    const now = (cluster = clusterAfter(cluster, { at: systemClock.wallMs(), table, statuses }))
+    const now = clusterAfter(cluster, { at: systemClock.wallMs(), table, statuses })
+    cluster = now
     show(() => now)
     await rest
   }

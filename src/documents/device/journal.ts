@@ -144,7 +144,8 @@ export class Journal {
   ): Promise<void> {
     this.sharing = isShared ? { isNoted: false } : undefined
     this.updates = []
-    this.sent = this.noted = 0
+    this.sent = 0
+    this.noted = 0
     this.writer = writer
     for (const other of instead) this.instead.add(other)
     const items = updates.length + this.instead.size === 0 ? [] : [this.item(updates)]
@@ -179,7 +180,8 @@ export class Journal {
         if (sharing !== undefined) sharing.isNoted = true
       }
     })
-    return (this.queued = queued)
+    this.queued = queued
+    return queued
   }
 
   private item(updates: readonly Uint8Array[]): Uint8Array {

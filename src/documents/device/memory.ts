@@ -77,7 +77,10 @@ export class MemoryStorage implements DocumentStorage {
       items: () => this.run(() => kept.items),
       append: (item) => this.run(() => replace([...kept.items, item])),
       replace: (items) => this.run(() => replace(items)),
-      close: () => this.run(() => void (kept.holder = undefined)),
+      close: () =>
+        this.run(() => {
+          kept.holder = undefined
+        }),
     }
   }
 

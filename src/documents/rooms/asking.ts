@@ -39,7 +39,10 @@ export class Asking {
 
   shown(seat: string, state: Uint8Array | undefined): void {
     const offer = state && decode(seatState, state)
-    if (offer?.type !== 'offer') return void this.offers.delete(seat)
+    if (offer?.type !== 'offer') {
+      this.offers.delete(seat)
+      return
+    }
     this.offers.set(seat, { offer, dueMs: -Infinity, pauseMs: pauseMinMs })
     if (this.asker.lacks(offer)) this.rounds.want()
   }

@@ -52,7 +52,8 @@ export class Exchange {
   private told: { readonly doc: Doc; readonly events: number }
 
   constructor(anchoring: Anchoring, lobby: Lobby, id: string, owner: ExchangeOwner) {
-    const { copy, parts } = (this.anchoring = anchoring)
+    this.anchoring = anchoring
+    const { copy, parts } = anchoring
     this.owner = owner
     this.told = { doc: copy.doc, events: 0 }
     this.offering = new Offering(anchoring, {

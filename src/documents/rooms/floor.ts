@@ -45,7 +45,8 @@ export class LogFloor {
 
   /** What the nearest member has, which needs no majority. Void changes are sent, for their refusal renews the copy. */
   read(): Promise<Read> {
-    return (this.reading ??= this.readNow().finally(() => (this.reading = undefined)))
+    this.reading ??= this.readNow().finally(() => (this.reading = undefined))
+    return this.reading
   }
 
   private async readNow(): Promise<Read> {

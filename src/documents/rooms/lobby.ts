@@ -71,8 +71,10 @@ export class Lobby {
       kind: this.line.kind,
       room,
       show: (state) => {
-        if (!equalBytes(state, own.state))
-          this.send({ type: 'show', room: name, seat, user: '', state: (own.state = state) })
+        if (!equalBytes(state, own.state)) {
+          own.state = state
+          this.send({ type: 'show', room: name, seat, user: '', state })
+        }
       },
       tell: (what) => this.send({ type: 'tell', room: name, seat, ...what }),
       leave: () => this.leave(room, seat),

@@ -25,7 +25,8 @@ export class Sharing {
     this.hasMesh = hasMesh
     this.anchoring = anchoring
     const id = lobbies.length === 0 ? '' : hex(anchoring.parts.ports.random.bytes(8))
-    const floor = (this.floor = new LogFloor(anchoring))
+    const floor = new LogFloor(anchoring)
+    this.floor = floor
     const owner = { floor, release: () => this.release(), look: () => this.look(), taken: () => this.taken() }
     this.exchanges = lobbies.map((lobby) => new Exchange(anchoring, lobby, id, owner))
     this.look()

@@ -136,7 +136,9 @@ export class DashboardPort {
       webSocket: this.door.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: linksMax + otherConnectionsMax,
-      opened: (port) => void (this.port = port),
+      opened: (port) => {
+        this.port = port
+      },
     })
     this.listener = await listenOn(shared, transport, { address, ifInUse, signal: this.ending.signal, of: 'dashboard' })
     logger.info({ address: this.address }, 'the dashboard listens')

@@ -223,7 +223,9 @@ class RunningGateway implements Gateway {
       webSocket: door.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: this.limits.connectionsMax,
-      opened: (port) => void (this.port = port),
+      opened: (port) => {
+        this.port = port
+      },
     })
     const listener = await listenOn(options, transport, { address, ifInUse, signal })
     this.listeners.push(listener)

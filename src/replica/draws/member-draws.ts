@@ -29,7 +29,8 @@ export class MemberDraws implements DrawsIntake {
     const { ports } = this.options
     try {
       if (ports.sharing === undefined) throw new NitroError('Unavailable', 'this node has no port that shares a key')
-      const drawing = (this.drawing = new Drawing(this.options, await ports.sharing()))
+      const drawing = new Drawing(this.options, await ports.sharing())
+      this.drawing = drawing
       drawing.tick()
       return drawing
     } catch (error) {

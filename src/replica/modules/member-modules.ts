@@ -68,7 +68,8 @@ export class MemberModules implements ModulesIntake {
 
   private async load(): Promise<Deployed> {
     const { Deployed } = await this.loadCode()
-    const deployed = (this.deployed = new Deployed(this.options))
+    const deployed = new Deployed(this.options)
+    this.deployed = deployed
     if (this.options.standing.halted) deployed.stop()
     else deployed.review()
     return deployed

@@ -123,14 +123,14 @@ export const documents: readonly Mutant[] = [
     patches: [
       {
         file: 'src/documents/live.ts',
-        find: '    const error = (this.end = goneError())\n',
+        find: '    const error = goneError()\n    this.end = error\n',
         replace:
           '    if (this.anchoring.changes.size > 0) {\n' +
           '      const nothing = { created: 0, changed: 0, lease: 0, base: undefined, updates: [], more: false }\n' +
           '      const state = { ...nothing, revision: this.reached }\n' +
           "      return void import('./renewal.ts').then(({ renew }) => renew(this.anchoring, state))\n" +
           '    }\n' +
-          '    const error = (this.end = goneError())\n',
+          '    const error = goneError()\n    this.end = error\n',
       },
     ],
     breaks: ['deleted documents stay deleted'],

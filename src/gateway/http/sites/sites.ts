@@ -69,8 +69,10 @@ export class Sites {
     const { path, query } = pathAndQuery(request.url ?? '/')
     const search = request.url?.includes('?') === true ? `?${query}` : ''
     // A page that is shown at `/site` would take its relative links for other services.
-    if (path === prefix && isNavigation(request))
-      return void response.writeHead(307, { location: `${path}/${search}` }).end()
+    if (path === prefix && isNavigation(request)) {
+      response.writeHead(307, { location: `${path}/${search}` }).end()
+      return
+    }
     const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
     await this.pass(namespace, service, {
       visit,
@@ -122,7 +124,10 @@ export class Sites {
     const reports = isLastHope ? lapsed.filter(({ atMs }) => atMs > sinceMs).map(({ report }) => report) : listening
     return reports.map((report) => {
       let way = this.ways.get(report)
-      if (way === undefined) this.ways.set(report, (way = new Way(this.wayOptions, report)))
+      if (way === undefined) {
+        way = new Way(this.wayOptions, report)
+        this.ways.set(report, way)
+      }
       return way
     })
   }

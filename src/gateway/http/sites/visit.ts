@@ -16,7 +16,10 @@ export interface Visit {
 
 /** Answers with an error, in the form that the errors of calls have. */
 export function refuse({ request, response }: Pick<Visit, 'request' | 'response'>, error: NitroError): void {
-  if (response.headersSent) return void response.destroy()
+  if (response.headersSent) {
+    response.destroy()
+    return
+  }
   const exchange = new Http1Exchange(request, response, { creditBytes: defaultLimits.creditBytes, isLast: () => false })
   sendError(exchange, { 'x-content-type-options': 'nosniff' }, error)
 }
