@@ -19,7 +19,8 @@ export async function buildPackage(): Promise<void> {
   if (existsSync(fingerprintPath) && readFileSync(fingerprintPath, 'utf8') === fingerprint) return
   rmSync(fingerprintPath, { force: true })
 
-  tsc('--build', 'tsconfig.package.json')
+  // `--project` compares contents. `--build` goes by times of modification, and would miss a file restored from a backup.
+  tsc('--project', 'tsconfig.package.json')
   chmodSync('dist/src/cli/main.js', 0o755)
   removeStaleOutputs()
   await bundleDashboard(`${stateFolder}/dashboard-metafile.json`)

@@ -1,0 +1,37 @@
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { root } from './sources.ts'
+
+/** A project with our build scripts and settings, and with empty sources. */
+function emptyProject(): string {
+  const project = mkdtempSync(join(tmpdir(), 'nitrostate-build-'))
+  onTestFinished(() => rmSync(project, { recursive: true, force: true }))
+  for (const name of ['scripts', 'package.json', 'tsconfig.base.json', 'tsconfig.package.json']) {
+    cpSync(join(root, name), join(project, name), { recursive: true })
+  }
+  symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'))
+  for (const folder of ['base', 'consensus', 'crdt', 'execution', 'net', 'src/cli', 'src/dashboard/style']) {
+    mkdirSync(join(project, folder), { recursive: true })
+  }
+  for (const name of ['main.tsx', 'style/app.css', 'index.html', 'icon.svg']) {
+    writeFileSync(join(project, 'src/dashboard', name), '')
+  }
+  return project
+}
+
+test('a source that is replaced by an older file is compiled again', () => {
+  const project = emptyProject()
+  const source = join(project, 'src/cli/main.ts')
+  const build = () => execFileSync(process.execPath, ['--import', 'tsx', 'scripts/build.ts'], { cwd: project })
+  writeFileSync(source, "export const origin = 'experiment'\n")
+  build()
+
+  writeFileSync(source, "export const origin = 'backup'\n")
+  utimesSync(source, 1_000, 1_000)
+  build()
+
+  expect(readFileSync(join(project, 'dist/src/cli/main.js'), 'utf8')).toContain('backup')
+})
