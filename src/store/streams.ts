@@ -40,133 +40,131 @@ const answerMs = 10_000
 
 /** The streams of the cluster that an engine reaches. */
 export function createStreams(engine: Engine): EventStreams {
-  return new EngineStreams(engine)
-}
-
-class EngineStreams implements EventStreams {
-  readonly appended = appended
-  readonly moved = moved
-  private readonly engine: Engine
-
-  constructor(engine: Engine) {
-    this.engine = engine
-  }
-
-  private command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
-    return this.engine.command('nitro streams', method, args, options).catch((error: unknown) => {
+  function command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
+    return engine.command('nitro streams', method, args, options).catch((error: unknown) => {
       throw explained(error, stream)
     })
   }
 
-  async append(
-    stream: string,
-    events: readonly NewStreamEvent[],
-    options?: RequestOptions,
-  ): Promise<readonly number[]> {
-    return decodeAppended(await this.command(stream, 'append', appendArgs(stream, events), options))
-  }
+  return {
+    appended,
+    moved,
 
-  async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
-    checkObject(options, 'the second argument of read()', '{ from: 1 }')
-    const { from, waitMs, number, maxBytes, partitions = [], timeoutMs } = options
-    const isTime = typeof from === 'object' && typeof (Object(from) as Partial<Date>).getTime === 'function'
-    const wait = Math.min(checkNumber(waitMs, 'waitMs'), streamLimits.waitMs)
-    const args = encodeStreamRead({
-      stream: streamBytes(stream),
-      number: checkNumber(number, 'number'),
-      byTime: isTime,
-      from: requireNumber(isTime ? Math.max(0, from.getTime()) : (from as number), 'from'),
-      partitions: partitionBits(partitions),
-      maxBytes: checkNumber(maxBytes, 'maxBytes') || streamLimits.readBytes,
-      waitMs: wait,
-    })
-    const given = wait === 0 ? options : { ...options, timeoutMs: wait + (timeoutMs ?? answerMs) }
-    const payload = await this.engine.query('nitro streams', 'read', args, given).catch((error: unknown) => {
-      throw explained(error, stream)
-    })
-    const { events, ...page } = decodeStreamReading(owned(payload))
-    return { ...page, events: events.map((event) => eventOf(event, page.partitions)) }
-  }
+    async append(
+      stream: string,
+      events: readonly NewStreamEvent[],
+      options?: RequestOptions,
+    ): Promise<readonly number[]> {
+      return decodeAppended(await command(stream, 'append', appendArgs(stream, events), options))
+    },
 
-  async begin(stream: string, group: string, from: number | 'end', options: StreamGroupOptions = {}): Promise<boolean> {
-    const begin = from === 'end' ? 0 : Math.max(1, requireNumber(from, 'from'))
-    const args = encodeMoveArgs({ ...groupOf(stream, group, options), begin })
-    return decodeStreamChanged(await this.command(stream, 'move', args, options))
-  }
+    async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
+      checkObject(options, 'the second argument of read()', '{ from: 1 }')
+      const { from, waitMs, number, maxBytes, partitions = [], timeoutMs } = options
+      const isTime = typeof from === 'object' && typeof (Object(from) as Partial<Date>).getTime === 'function'
+      const wait = Math.min(checkNumber(waitMs, 'waitMs'), streamLimits.waitMs)
+      const args = encodeStreamRead({
+        stream: streamBytes(stream),
+        number: checkNumber(number, 'number'),
+        byTime: isTime,
+        from: requireNumber(isTime ? Math.max(0, from.getTime()) : (from as number), 'from'),
+        partitions: partitionBits(partitions),
+        maxBytes: checkNumber(maxBytes, 'maxBytes') || streamLimits.readBytes,
+        waitMs: wait,
+      })
+      const given = wait === 0 ? options : { ...options, timeoutMs: wait + (timeoutMs ?? answerMs) }
+      const payload = await engine.query('nitro streams', 'read', args, given).catch((error: unknown) => {
+        throw explained(error, stream)
+      })
+      const { events, ...page } = decodeStreamReading(owned(payload))
+      return { ...page, events: events.map((event) => eventOf(event, page.partitions)) }
+    },
 
-  async move(
-    stream: string,
-    group: string,
-    moves: readonly StreamMove[],
-    options: StreamGroupOptions = {},
-  ): Promise<boolean> {
-    return decodeStreamChanged(await this.command(stream, 'move', moveArgs(stream, group, moves, options), options))
-  }
+    async begin(
+      stream: string,
+      group: string,
+      from: number | 'end',
+      options: StreamGroupOptions = {},
+    ): Promise<boolean> {
+      const begin = from === 'end' ? 0 : Math.max(1, requireNumber(from, 'from'))
+      const args = encodeMoveArgs({ ...groupOf(stream, group, options), begin })
+      return decodeStreamChanged(await command(stream, 'move', args, options))
+    },
 
-  async bury(
-    stream: string,
-    group: string,
-    event: StreamEvent,
-    why: { readonly attempts: number; readonly reason: string },
-    options: StreamGroupOptions = {},
-  ): Promise<boolean> {
-    const { sequence, key, id, value } = event
-    const reason = utf8(why.reason).slice(0, streamLimits.reasonBytes)
-    const burial = { sequence, attempts: requireNumber(why.attempts, 'attempts'), reason }
-    const args = encodeBuryArgs({ ...groupOf(stream, group, options), event: { key, id, value, burial } })
-    return decodeStreamChanged(await this.command(stream, 'bury', args, options))
-  }
+    async move(
+      stream: string,
+      group: string,
+      moves: readonly StreamMove[],
+      options: StreamGroupOptions = {},
+    ): Promise<boolean> {
+      return decodeStreamChanged(await command(stream, 'move', moveArgs(stream, group, moves, options), options))
+    },
 
-  async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
-    checkObject(settings, 'the settings', '{ partitions: 8 }')
-    const args = encodeStreamSet(streamBytes(stream), {
-      partitions: checkNumber(settings.partitions, 'partitions'),
-      retainBytes: checkNumber(settings.retainBytes, 'retainBytes'),
-      retainMs: checkNumber(settings.retainMs, 'retainMs'),
-    })
-    return decodeStreamSettings(await this.command(stream, 'set', args, options))
-  }
+    async bury(
+      stream: string,
+      group: string,
+      event: StreamEvent,
+      why: { readonly attempts: number; readonly reason: string },
+      options: StreamGroupOptions = {},
+    ): Promise<boolean> {
+      const { sequence, key, id, value } = event
+      const reason = utf8(why.reason).slice(0, streamLimits.reasonBytes)
+      const burial = { sequence, attempts: requireNumber(why.attempts, 'attempts'), reason }
+      const args = encodeBuryArgs({ ...groupOf(stream, group, options), event: { key, id, value, burial } })
+      return decodeStreamChanged(await command(stream, 'bury', args, options))
+    },
 
-  async remove(
-    stream: string,
-    options: RequestOptions & { readonly group?: string | undefined } = {},
-  ): Promise<boolean> {
-    // The name of a group in this place must not remove the whole stream.
-    checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
-    const { group } = options
-    const args = encodeStreamRemove(streamBytes(stream), group === undefined ? emptyBytes : groupBytes(group))
-    return decodeStreamChanged(await this.command(stream, 'remove', args, options))
-  }
+    async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
+      checkObject(settings, 'the settings', '{ partitions: 8 }')
+      const args = encodeStreamSet(streamBytes(stream), {
+        partitions: checkNumber(settings.partitions, 'partitions'),
+        retainBytes: checkNumber(settings.retainBytes, 'retainBytes'),
+        retainMs: checkNumber(settings.retainMs, 'retainMs'),
+      })
+      return decodeStreamSettings(await command(stream, 'set', args, options))
+    },
 
-  async status(
-    stream: string,
-    options: ReadOptions & { readonly group?: string | undefined } = {},
-  ): Promise<StreamStatus | undefined> {
-    const name = streamBytes(stream)
-    const group = options.group === undefined ? emptyBytes : groupBytes(options.group)
-    const groups: StreamStatus['groups'][number][] = []
-    for (let after = emptyBytes; ;) {
-      const args = encodeStreamStatus(name, group, after)
-      const facts = decodeStreamFacts(owned(await this.engine.query('nitro streams', 'status', args, options)))
-      if (facts === undefined) return undefined
-      const { settings, found, more, ...row } = facts
-      for (const one of found) groups.push({ name: text(one.name), places: one.places })
-      const last = found.at(-1)
-      if (!more || last === undefined) return { name: stream, ...row, ...settings, groups }
-      after = last.name
-    }
-  }
+    async remove(
+      stream: string,
+      options: RequestOptions & { readonly group?: string | undefined } = {},
+    ): Promise<boolean> {
+      // The name of a group in this place must not remove the whole stream.
+      checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
+      const { group } = options
+      const args = encodeStreamRemove(streamBytes(stream), group === undefined ? emptyBytes : groupBytes(group))
+      return decodeStreamChanged(await command(stream, 'remove', args, options))
+    },
 
-  async *list(options: ReadOptions & { readonly prefix?: string | undefined } = {}): AsyncIterable<StreamInfo> {
-    const prefix = utf8(options.prefix ?? '')
-    for (let after = emptyBytes; ;) {
-      const args = encodeStreamList(prefix, after, 0)
-      const { streams, more } = decodeStreams(owned(await this.engine.query('nitro streams', 'list', args, options)))
-      for (const { name, ...row } of streams) yield { name: text(name), ...row }
-      const last = streams.at(-1)
-      if (!more || last === undefined) return
-      after = last.name
-    }
+    async status(
+      stream: string,
+      options: ReadOptions & { readonly group?: string | undefined } = {},
+    ): Promise<StreamStatus | undefined> {
+      const name = streamBytes(stream)
+      const group = options.group === undefined ? emptyBytes : groupBytes(options.group)
+      const groups: StreamStatus['groups'][number][] = []
+      for (let after = emptyBytes; ;) {
+        const args = encodeStreamStatus(name, group, after)
+        const facts = decodeStreamFacts(owned(await engine.query('nitro streams', 'status', args, options)))
+        if (facts === undefined) return undefined
+        const { settings, found, more, ...row } = facts
+        for (const one of found) groups.push({ name: text(one.name), places: one.places })
+        const last = found.at(-1)
+        if (!more || last === undefined) return { name: stream, ...row, ...settings, groups }
+        after = last.name
+      }
+    },
+
+    async *list(options: ReadOptions & { readonly prefix?: string | undefined } = {}): AsyncIterable<StreamInfo> {
+      const prefix = utf8(options.prefix ?? '')
+      for (let after = emptyBytes; ;) {
+        const args = encodeStreamList(prefix, after, 0)
+        const { streams, more } = decodeStreams(owned(await engine.query('nitro streams', 'list', args, options)))
+        for (const { name, ...row } of streams) yield { name: text(name), ...row }
+        const last = streams.at(-1)
+        if (!more || last === undefined) return
+        after = last.name
+      }
+    },
   }
 }
 
