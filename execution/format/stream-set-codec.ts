@@ -1,5 +1,5 @@
 /**
- * The commands that set and remove streams, and bury events. No transaction has them, so a web page loads this only when it uses streams.
+ * The commands that set and remove streams, and bury events. No transaction has them.
  *
  *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 leaves what there is  -> the same
  *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed

@@ -42,11 +42,11 @@ export class Documents implements DocumentStore {
   /** The names of documents that programs are about to have open, once for each. */
   private readonly wanted: string[] = []
   private readonly upkeep: Upkeep | undefined
-  private readonly openRooms: () => Rooms
+  private readonly lines: NonNullable<DocumentsParts['lines']>
   private rooms: Rooms | undefined
 
   constructor({ engine, ports, upkeep, lines = [] }: DocumentsParts) {
-    this.openRooms = () => (this.rooms ??= new Rooms(lines, ports))
+    this.lines = lines
     const log = new DocumentLog(engine)
     this.log = log
     this.ports = ports
@@ -77,7 +77,7 @@ export class Documents implements DocumentStore {
     const { log, ports } = this
     let opening: Opening
     const closed = (): void => void this.openings.delete(opening)
-    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: this.openRooms }
+    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: () => this.openRooms() }
     try {
       const kept = shelf && (await this.upkeep?.begin(name, shelf, filling, options))
       opening = new Opening(parts, kept ?? beginningOf(await log.read(name, 0, options)))
@@ -88,6 +88,11 @@ export class Documents implements DocumentStore {
     this.openings.add(opening)
     opening.start(shelf === undefined && opening.createRevision === 0 ? filling : undefined)
     return opening
+  }
+
+  private openRooms(): Rooms {
+    this.rooms ??= new Rooms(this.lines, this.ports)
+    return this.rooms
   }
 
   async presence(key: BytesLike): Promise<OpenPresence> {

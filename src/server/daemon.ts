@@ -1,4 +1,4 @@
-/** The part of this folder that needs the node, pino and prom-client. It is loaded only where a server runs. */
+/** The part of this folder that needs pino, prom-client and the etcd gateway. It is loaded only where a server runs. */
 export { failpointOf } from './failpoint.ts'
 export { httpRoutes, type HttpSources } from './http.ts'
 export { settledOptions } from './invited.ts'

@@ -1,4 +1,4 @@
-/** The log and the metrics of a runner, in the forms of a server's. They do without the server's libraries, which cost megabytes. */
+/** The log and the metrics of a runner, in the forms of a server's. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { NitroError, messageOf, metricTable } from '../../../base/index.ts'

@@ -1,6 +1,6 @@
 /**
- * The metrics of a gateway in the text format of Prometheus, and their own port. They do without the server's library, which costs
- * megabytes. Labels are names of services that exist, statuses and codes: callers can't add any, and none needs escaping.
+ * The metrics of a gateway in the text format of Prometheus, and their own port.
+ * Labels are names of services that exist, statuses and codes: callers can't add any, and none needs escaping.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { metricTable } from '../../../base/index.ts'

@@ -30,7 +30,7 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
 
   // Packing takes seconds.
   if (stage.isShort) return
-  await report.check('the package has the bundle and its licenses, and not the sources of the pages', async () => {
+  await report.check('the package has the bundle and its licenses, and no other build of the pages', async () => {
     // Without its scripts, packing does not build anew what other tests run.
     const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
       cwd: root,
