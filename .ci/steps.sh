@@ -94,9 +94,12 @@ in_a_copy() {
 
 # ---- Steps
 
+# While this names a suite, it is put before the names of steps, so that the summary shows which suite to run again.
+suite=
+
 # step NAME COMMAND: runs a line of bash and records how it ended. Its output is shown afterwards, since steps may run side by side.
 step() {
-  local name=$1 command=$2 output code line took user system TIMEFORMAT='%0R %0U %0S'
+  local name=${suite:+$suite: }$1 command=$2 output code line took user system TIMEFORMAT='%0R %0U %0S'
   output=$(mktemp "$scratch/output.XXXXXX")
   echo "... $name"
   # Bash ignores -e in a command whose result is tested, so the result is taken from $? instead.
@@ -138,7 +141,7 @@ queued_names=()
 queued_commands=()
 
 queue() {
-  queued_names+=("$1")
+  queued_names+=("${suite:+$suite: }$1")
   queued_commands+=("$2")
 }
 
