@@ -1,6 +1,7 @@
 /** The gateway's one copy of a document. It holds only what is in the log, so anything that is derived from it may be sent to editors. */
 import * as Y from 'yjs'
 import { NitroError, isNitroError } from '../../../base/index.ts'
+import type { Scheduler } from '../../../base/index.ts'
 import { documentLimits } from '../../../execution/format/document-codec.ts'
 import type { OpenPresence, StoredUpdate, StoredUpdates, UpdateLog } from '../../api/index.ts'
 import { Cursors } from './cursors.ts'
@@ -42,13 +43,13 @@ export class Copy {
   /** The fold that is under way. */
   private folding: Promise<void> | undefined
 
-  constructor(read: StoredUpdates, openSeat: () => Promise<OpenPresence>) {
+  constructor(read: StoredUpdates, scheduler: Scheduler, openSeat: () => Promise<OpenPresence>) {
     this.doc = open(read).doc
     this.revision = read.revision
     this.createRevision = read.createRevision
     this.tail = tailOf(read)
     this.sizeBytes = this.tail.baseBytes + this.tail.bytes
-    this.cursors = new Cursors(openSeat, (message) => {
+    this.cursors = new Cursors(scheduler, openSeat, (message) => {
       for (const reader of this.readers) reader.broadcast(message)
     })
   }

@@ -3,6 +3,7 @@
  * more seat, the onlooker, publishes nothing and watches the others on behalf of all editors.
  */
 import { isNitroError } from '../../../base/index.ts'
+import type { Scheduler } from '../../../base/index.ts'
 import type { OpenPresence as Seat } from '../../api/index.ts'
 import { decodeMessage, encodeCursors } from './messages.ts'
 import type { Cursor } from './messages.ts'
@@ -29,14 +30,15 @@ export class Cursors {
   /** Resolves to undefined if the seat could not be opened. The document then works without cursors. */
   private readonly onlooker: Promise<Seat | undefined>
 
-  constructor(openSeat: () => Promise<Seat>, broadcast: (message: Uint8Array) => void) {
+  constructor(scheduler: Scheduler, openSeat: () => Promise<Seat>, broadcast: (message: Uint8Array) => void) {
     this.openSeat = openSeat
     this.broadcast = broadcast
     this.onlooker = openSeat().catch(() => undefined)
     void this.onlooker.then((seat) => {
       if (seat === undefined) return
       for (const [id, value] of seat.others()) this.onSeatChange(id, value)
-      seat.watch(({ id, value }) => this.onSeatChange(id, value))
+      // A room learns through a promise that it may no longer read. A cursor that came in the same read must not overtake that.
+      seat.watch(({ id, value }) => scheduler.endOfTurn(() => this.onSeatChange(id, value)))
     })
   }
 

@@ -59,14 +59,14 @@ export class Room implements Reader {
 
   /** Throws `Overloaded` if the open documents are too large already. */
   private newCopy(read: StoredUpdates): Copy {
-    const { cluster, copies, limits } = this.context
+    const { cluster, copies, limits, scheduler } = this.context
     let openBytes = 0
     for (const copy of copies.values()) openBytes += copy.sizeBytes
     if (openBytes >= limits.documentsBytesMax) {
       throw new NitroError('Overloaded', `the open documents have ${openBytes} bytes already`)
     }
     // The copy may outlive this room. A closure would keep the room in memory, and a bound function does not.
-    const copy = new Copy(read, cluster.presence.bind(cluster, this.name))
+    const copy = new Copy(read, scheduler, cluster.presence.bind(cluster, this.name))
     copies.set(this.name, copy)
     return copy
   }

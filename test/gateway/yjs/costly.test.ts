@@ -68,6 +68,7 @@ test('the cursors of a room are gone through once for a message, however many it
   const cursor = { client: 1, clock: 1, json: '1' }
   const onlooker = { others: () => new Map([['seat', encodeCursors([cursor])]]), watch: () => undefined }
   const cursors = new Cursors(
+    systemScheduler,
     async () => onlooker as never,
     () => undefined,
   )

@@ -1,6 +1,7 @@
 /** Random edits, and the same with damage, as an editor's messages are judged. */
 import { expect, test } from 'vitest'
 import * as Y from 'yjs'
+import { systemScheduler } from '../../../base/index.ts'
 import type { StoredUpdate } from '../../../src/api/index.ts'
 import { Copy } from '../../../src/gateway/yjs/copy.ts'
 import { folded } from '../../../src/gateway/yjs/folding.ts'
@@ -30,7 +31,7 @@ test('whatever is let into the log can be applied, edited further and folded', (
     const below = (bound: number): number => random.u32() % bound
     const updates: StoredUpdate[] = []
     const read = { createRevision: 1, revision: 0, base: undefined, updates }
-    const copy = new Copy(read, () => new Promise(() => undefined))
+    const copy = new Copy(read, systemScheduler, () => new Promise(() => undefined))
     const take = (bytes: Uint8Array): void => {
       const revision = updates.push({ revision: updates.length + 1, bytes })
       expect(() => copy.take(1, updates, revision), `seed ${seed}`).not.toThrow()
