@@ -84,14 +84,6 @@ with_test_data() {
   if [[ -n ${NITROSTATE_TEST_DATA:-} ]]; then "$@"; else echo "left out: NITROSTATE_TEST_DATA names no folder of test data"; fi
 }
 
-# Packing builds anew, which would take dist/ away from the steps that run meanwhile. So a command that packs gets a copy of the clone.
-in_a_copy() {
-  local copy
-  copy=$(mktemp -d "$scratch/copy.XXXXXX")
-  cp -a . "$copy"
-  (cd "$copy" && "$@")
-}
-
 # ---- Steps
 
 # While this names a suite, it is put before the names of steps, so that the summary shows which suite to run again.
