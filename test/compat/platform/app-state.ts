@@ -1,7 +1,7 @@
 /** Streams, records, settings, secrets and answers to repeated calls that an app of the release stored. */
 import { createRequire } from 'node:module'
 import type { Report } from '../../e2e/harness/index.ts'
-import { startPostgres } from '../../e2e/streams/postgres.ts'
+import { findPostgres, startPostgres } from '../../e2e/streams/postgres.ts'
 import { run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { checkStoredForms, compareOutputs, compile, prepare, scriptOf } from '../frozen.ts'
@@ -15,6 +15,9 @@ export async function appState(report: Report, builds: Builds, directory: string
 /** Runs the part for records in PostgreSQL. */
 export async function postgresRecords(report: Report, builds: Builds): Promise<void> {
   report.section('records in PostgreSQL')
+  if (findPostgres() === undefined) {
+    return report.note("left out: there is no PostgreSQL; install Debian's package postgresql to run it")
+  }
   await compile(builds)
   const name = 'services/postgres'
   const driver = createRequire(import.meta.url).resolve('pg')

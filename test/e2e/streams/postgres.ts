@@ -36,8 +36,8 @@ export interface Postgres {
   close(): Promise<void>
 }
 
-/** The folder of `initdb` and `postgres`. */
-function binaries(): string {
+/** The folder of `initdb` and `postgres`; undefined if PostgreSQL is not installed. */
+export function findPostgres(): string | undefined {
   const told = spawnSync('pg_config', ['--bindir'], { encoding: 'utf8' })
   const versions = existsSync(debian) ? readdirSync(debian).toSorted((a, b) => Number(b) - Number(a)) : []
   const folders = [
@@ -45,9 +45,7 @@ function binaries(): string {
     ...(told.status === 0 ? [told.stdout.trim()] : []),
     ...versions.map((version) => join(debian, version, 'bin')),
   ]
-  const found = folders.find((folder) => ['initdb', 'postgres'].every((name) => existsSync(join(folder, name))))
-  expect(found !== undefined, 'there is no initdb: is postgresql installed?')
-  return found
+  return folders.find((folder) => ['initdb', 'postgres'].every((name) => existsSync(join(folder, name))))
 }
 
 /** PostgreSQL refuses to run as root. */
@@ -64,7 +62,9 @@ function account(): { readonly uid: number; readonly gid: number } | undefined {
 /** Resolves when it answers. */
 export async function startPostgres(): Promise<Postgres> {
   const { Pool } = require('pg') as { readonly Pool: new (config: object) => Pool }
-  const [folder, as] = [binaries(), account()]
+  const folder = findPostgres()
+  expect(folder !== undefined, 'there is no initdb: is postgresql installed?')
+  const as = account()
   // Not in the script's directory, which no other user may enter.
   const data = mkdtempSync(join(tmpdir(), 'nitrostate-postgres-'))
   const remove = atExit(() => rmSync(data, { recursive: true, force: true, maxRetries: 5 }))
