@@ -12,6 +12,8 @@ export interface DaemonStart {
   readonly cwd: string
   /** Its standard error is appended here. */
   readonly logPath: string
+  /** The executable of another build. */
+  readonly main?: string
 }
 
 export class Daemon {
@@ -22,8 +24,8 @@ export class Daemon {
   readonly ended: Promise<Exit>
   private readonly child: ChildProcess
 
-  constructor({ args, environment, cwd, logPath }: DaemonStart) {
-    this.child = spawn(process.execPath, [mainPath, ...args], { cwd, env: environment })
+  constructor({ args, environment, cwd, logPath, main = mainPath }: DaemonStart) {
+    this.child = spawn(process.execPath, [main, ...args], { cwd, env: environment })
     const forget = atExit(() => void this.child.kill('SIGKILL'))
     this.child.stdin?.on('error', () => {})
     this.child.stdout?.setEncoding('utf8').on('data', (text: string) => (this.out += text))

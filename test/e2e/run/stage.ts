@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { readReport, reportedAt, reportsPrefix } from '../../../src/runner/codec.ts'
 import type { InstancePlace, Report as InstanceReport } from '../../../src/runner/codec.ts'
-import { atExit, expect, sleep, until } from '../harness/index.ts'
+import { atExit, expect, mainPath, sleep, until } from '../harness/index.ts'
 import type { CliRun, Cluster } from '../harness/index.ts'
 import { Daemon } from './daemon.ts'
 
@@ -41,6 +41,8 @@ export class RunStage {
   readonly directory: string
   /** Of all commands. */
   readonly environment: Record<string, string | undefined>
+  /** The executable that commands and runners are started with. */
+  main: string = mainPath
   private readonly daemons: Daemon[] = []
   private readonly endServices: () => void
 
@@ -78,6 +80,7 @@ export class RunStage {
       cwd,
       environment: { ...this.environment, ...environment },
       logPath: join(this.directory, `${name}.log`),
+      main: this.main,
     })
     this.daemons.push(daemon)
     return daemon

@@ -11,8 +11,11 @@ const inviteForm = /nsi1\.[\w-]+/
 export class Machine {
   readonly home: string
   private readonly environment: Readonly<Record<string, string>>
+  private readonly main: string
 
-  constructor(directory: string, name: string) {
+  /** `main` is the executable that is installed there. */
+  constructor(directory: string, name: string, main = mainPath) {
+    this.main = main
     this.home = join(directory, name)
     mkdirSync(this.home, { recursive: true })
     this.environment = { HOME: this.home, XDG_CONFIG_HOME: '', NITROSTATE_IDENTITY: '' }
@@ -24,7 +27,7 @@ export class Machine {
   }
 
   run(line: string | readonly string[], input = ''): Promise<CliRun> {
-    return nitrostate(typeof line === 'string' ? line.split(' ') : line, input, mainPath, this.environment)
+    return nitrostate(typeof line === 'string' ? line.split(' ') : line, input, this.main, this.environment)
   }
 
   /** What a command prints that must succeed. */
