@@ -1,0 +1,182 @@
+/** The runner of this build takes over the directory and the live services of the release's runner. */
+import { readFileSync, realpathSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { connect, ownerOf } from '../../../src/index.ts'
+import { createApp } from '../../../src/service/index.ts'
+import { Cluster, expect, until } from '../../e2e/harness/index.ts'
+import type { Report } from '../../e2e/harness/index.ts'
+import type { Daemon } from '../../e2e/run/daemon.ts'
+import { expectOnlyReported } from '../../e2e/run/programs.ts'
+import { onStage, signal } from '../../e2e/run/stage.ts'
+import type { RunStage } from '../../e2e/run/stage.ts'
+import { Machine } from '../../e2e/trust/machine.ts'
+import type { Build, Builds } from '../builds.ts'
+import { compile, expectSameLines, scriptOf } from '../frozen.ts'
+
+interface Scene {
+  readonly report: Report
+  readonly stage: RunStage
+  readonly current: Build
+  /** Calls an endpoint of the app `greeter`. */
+  readonly call: (endpoint: string, input?: string) => Promise<string>
+}
+
+const services = ['greeter', 'mailer', 'site']
+
+/** Runs the part. */
+export async function runner(report: Report, builds: Builds, directory: string): Promise<void> {
+  report.section("a runner's directory with live services")
+  await compile(builds)
+  const cluster = await Cluster.make({
+    directory,
+    founders: ['n1'],
+    args: ['--tls', 'on'],
+    entering: async () => ({ owner: await ownerOf(join(directory, 'n1')) }),
+  })
+  try {
+    cluster.main = builds.released.main
+    cluster.start('n1', { entry: [] })
+    await cluster.whole(['n1'])
+    await onStage(cluster, directory, 'stage', async (stage) => {
+      const old = await runServices(stage, builds)
+      await using client = await connect({ identity: join(stage.directory, 'admin.json') })
+      await using app = createApp({ cluster: client })
+      const call: Scene['call'] = (endpoint, input) => app.call('greeter', endpoint, input, { timeoutMs: 60_000 })
+      const scene = { report, stage, current: builds.current, call }
+      await takeOver(scene, old)
+      await startAgain(scene)
+    })
+  } finally {
+    await cluster.close()
+  }
+}
+
+/** Deploys a service of each kind with the release, upgrades the server, and resolves with the release's runner. */
+async function runServices(stage: RunStage, { released, current }: Builds): Promise<Daemon> {
+  const { cluster } = stage
+  const owner = new Machine(stage.directory, 'owner', released.main)
+  const invite = (flags: string): Promise<string> =>
+    owner.invite(`invite ${flags} --data-dir ${cluster.at('n1').dataDir}`)
+  const deploy = async (name: string, flags: string, files = {}): Promise<void> => {
+    const code = readFileSync(scriptOf(released, `runner/${name}`), 'utf8')
+    const folder = stage.folder(name, { 'service.mjs': code, ...files })
+    await stage.ok(`run ${name} ${flags}`)
+    rmSync(folder, { recursive: true })
+  }
+  stage.main = released.main
+  const old = await stage.runner('m1', ['--invite', await invite('--service nitro/runner')])
+  stage.environment['NITROSTATE_IDENTITY'] = join(stage.directory, 'admin.json')
+  await stage.ok(`login ${await invite('--user admin --role root')}`)
+  await stage.ok('service config set greeter password lovelace --secret')
+  await deploy('greeter', '--env LEVEL=info --env PASSWORD=config:password', { 'edition.txt': 'first' })
+  await deploy('greeter', '--env LEVEL=debug', { 'edition.txt': 'second' })
+  await deploy('site', '--kind port --health /')
+
+  await cluster.server('n1').kill()
+  cluster.main = current.main
+  await cluster.startWhole(['n1'])
+  // A single service ends when the cluster is away for long, so it is deployed after the restart.
+  await deploy('mailer', '--kind worker --single')
+  return old
+}
+
+async function takeOver({ report, stage, current, call }: Scene, old: Daemon): Promise<void> {
+  const written: string[] = []
+  const write = async (): Promise<void> => {
+    written.push(`call ${written.length}`)
+    await call('log', written.at(-1))
+  }
+  const readLog = (): Promise<string[]> =>
+    until('the log has the last call', async () => {
+      const lines = await rowsOf(stage, 'logs greeter --tail all', ['time', 'host', 'instance', 'stream', 'text'])
+      return lines.some((line) => line.endsWith(` out ${written.at(-1)}`)) && lines
+    })
+  const readHistory = (): Promise<string[]> =>
+    rowsOf(stage, 'services greeter --releases', ['release', 'wanted', 'kind', 'source', 'by', 'at', 'env'])
+  const instances = await instancesOf(stage)
+  await write()
+  const [log, history] = [await readLog(), await readHistory()]
+
+  await report.check('after kill -9 of the runner, the next one adopts all processes, and no call fails', async () => {
+    await old.kill()
+    await write()
+    stage.main = current.main
+    // The runner gets neither an invite nor an identity, so it has to use the identity in its directory.
+    const line = ['service', 'runner', '--name', 'm1', '--data-dir', join(stage.directory, 'm1'), '--exit-with-parent']
+    const next = stage.start('m1', line, { environment: { NITROSTATE_IDENTITY: '' } })
+    const failures: unknown[] = []
+    const hasAdopted = async (): Promise<boolean> => {
+      await write().catch((error: unknown) => failures.push(error))
+      const adopted = (await stage.reports()).filter((one) => one.adopted)
+      return adopted.length === services.length || failures.length > 0
+    }
+    await until('all processes are adopted', hasAdopted, { why: () => next.tail() })
+    expect(failures.length === 0, `a call has failed: ${String(failures[0])}\n${next.tail()}`)
+    expectSameLines('this build', await instancesOf(stage), instances)
+    await expectOnlyReported(stage)
+    return `${written.length} calls`
+  })
+  await report.check('the log has the lines of both releases, and goes on without a gap or a duplicate', async () => {
+    expect(
+      log.some((line) => line.endsWith('the first edition starts')),
+      `the release itself reads\n${log.join('\n')}`,
+    )
+    await write()
+    const found = await readLog()
+    expectSameLines('this build', found.slice(0, log.length), log)
+    expectSameLines(
+      'this build',
+      found.flatMap((line) => /call \d+$/.exec(line) ?? []),
+      written,
+    )
+  })
+  await report.check('the history of releases is the same', async () => {
+    expect(history.length === 2, `the release itself reads\n${history.join('\n')}`)
+    expectSameLines('this build', await readHistory(), history)
+  })
+}
+
+async function startAgain({ report, stage, current, call }: Scene): Promise<void> {
+  const expectAnswer = async (endpoint: string, expected: string): Promise<void> => {
+    const answer = await until('the app answers', () => call(endpoint))
+    expect(answer === expected, `the app answers ${answer} instead of ${expected}`)
+  }
+  const fencingToken = (): Promise<number> =>
+    until('the worker stores its token', async () =>
+      (await stage.client.store.get('default/mailer/token'))?.json<number>(),
+    )
+
+  await report.check('killed instances start again from the stored code, with variables and secret', async () => {
+    const [folder, token] = [await call('folder'), await fencingToken()]
+    // The process that holds the lock of the single service is spared, so that nobody has to wait for its lease to end.
+    for (const { pid, group, name } of stage.processes()) if (name !== 'mailer' || pid !== group) signal(pid, 'SIGKILL')
+    await until('all are restarted', async () => (await stage.reports()).every(({ restarts }) => restarts > 0))
+    for (const name of services) await stage.ready(name)
+    await until('the worker has a higher fencing token', async () => (await fencingToken()) > token)
+    await expectAnswer('describe', 'second, debug, lovelace')
+    await expectAnswer('folder', folder)
+    const library = fileURLToPath(await call('library'))
+    expect(library.startsWith(realpathSync(current.path)), `the app still imports ${library}`)
+  })
+  await report.check('a rollback brings back the code and the variables of the first release', async () => {
+    await stage.ok('service update greeter --to 1')
+    await stage.ready('greeter')
+    await expectAnswer('describe', 'first, info, lovelace')
+    await expectOnlyReported(stage)
+  })
+}
+
+/** Waits until all services are ready, and describes their processes. */
+async function instancesOf(stage: RunStage): Promise<string[]> {
+  const reports = (await Promise.all(services.map((name) => stage.ready(name)))).flat()
+  return reports.map(({ name, release, pid, address, restarts }) =>
+    JSON.stringify({ name, release, pid, address, restarts }),
+  )
+}
+
+/** These columns of the rows that a command prints. Later builds may add others. */
+async function rowsOf(stage: RunStage, command: string, columns: readonly string[]): Promise<string[]> {
+  const rows = (await stage.ok(`${command} -o jsonl`)).split('\n').map((line) => JSON.parse(line))
+  return rows.map((row) => columns.map((column) => String(row[column])).join(' '))
+}
