@@ -28,6 +28,8 @@ import { exchange } from './exchange.ts'
 import { brokenLibrary, library } from './library.ts'
 import { appState, postgresRecords } from './platform/app-state.ts'
 import { calls } from './platform/calls.ts'
+import { runner } from './platform/runner.ts'
+import { trust } from './platform/trust.ts'
 import { programs } from './programs.ts'
 import { routes } from './routes.ts'
 import { servers } from './servers.ts'
@@ -58,6 +60,8 @@ const parts: Readonly<Record<string, Part>> = {
   devices: { run: devices, since: '0.2.0' },
   browser: { run: browser, since: '0.2.0' },
   editors: { run: editors, since: '0.2.0' },
+  trust: { run: trust, since: '0.2.0' },
+  runner: { run: runner, since: '0.2.0' },
   'app-state': { run: appState, since: '0.2.0' },
   calls: { run: calls, since: '0.2.0' },
   postgres: { run: postgresRecords, since: '0.2.0' },
