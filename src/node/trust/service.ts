@@ -252,7 +252,9 @@ export class TrustService {
   invites(): readonly InviteInfo[] {
     const { replica } = this.options
     const nowMs = replica.group?.ordering.now() ?? 0
-    return [...this.options.authority.machine().trust.invites.values()].map((invite) => ({
+    // Stored invites are loaded in the order of their keys, which puts 10 before 2.
+    const invites = [...this.options.authority.machine().trust.invites.values()].sort((a, b) => a.number - b.number)
+    return invites.map((invite) => ({
       number: invite.number,
       kind: invite.kind,
       name: invite.name,
