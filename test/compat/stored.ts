@@ -68,6 +68,7 @@ async function cluster(report: Report, { released, current }: Builds, directory:
       servers.main = current.main
       await servers.startWhole(founders)
       await stopped
+      expectNoRepair(servers, founders)
       for (const name of founders) promises.verify(name, await servers.contents(name, 'linearizable'))
       return `${load.acknowledged} acknowledged writes, ${await servers.hashesAgree(founders)}`
     })
@@ -102,6 +103,14 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     })
   } finally {
     await Promise.all([servers.close(), fresh.close()])
+  }
+}
+
+/** A member that cannot read its state rebuilds it from the log or from a peer, which would hide a change of the stored form. */
+export function expectNoRepair(servers: Cluster, names: readonly string[]): void {
+  for (const name of names) {
+    const { stderr } = servers.server(name)
+    expect(!/state (?:is )?damaged/.test(stderr), `${name} could not read its state:\n${stderr}`)
   }
 }
 

@@ -7,6 +7,7 @@ import type { Report } from '../../e2e/harness/index.ts'
 import { Machine } from '../../e2e/trust/machine.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compareReadings, compile, expectSameLines, start } from '../frozen.ts'
+import { expectNoRepair } from '../stored.ts'
 
 const members = ['n1', 'n2']
 
@@ -93,9 +94,7 @@ async function withServers<T>(
     for (const name of names) cluster.start(name, { entry: [] })
     for (const name of names) await cluster.server(name).wrote(/\bready\b/)
     await cluster.whole(names)
-    // A member that cannot read its state rebuilds it from its log or from a peer, which would hide the fault.
-    for (const name of names)
-      expect(!cluster.server(name).stderr.includes('damaged'), () => cluster.server(name).stderr)
+    expectNoRepair(cluster, names)
     return await work(cluster)
   } finally {
     await cluster.close()

@@ -5,12 +5,23 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { openNode, restoreSnapshot } from 'nitrostate'
-import type { Node, NodeOptions } from 'nitrostate'
+import type { Logger, Node, NodeOptions } from 'nitrostate'
 
 export type Members = readonly [Node, ...Node[]]
 
 /** With these sizes nothing reaches the state database while a program runs. */
 export const neverFlush = { flushIntervalMs: 3_600_000, flushBytes: 1 << 30 }
+
+/** A member that cannot read its state rebuilds it from the log or from a peer. This prints that, so that the output differs. */
+export const logger: Logger = {
+  debug() {},
+  info() {},
+  warn() {},
+  error(fields, message) {
+    if (message.includes('state')) console.log(message, JSON.stringify(fields))
+  },
+  child: () => logger,
+}
 
 /** Opens the members `n1`, `n2` and so on, one for each address, in folders of these names. */
 export async function openMembers(
@@ -20,7 +31,7 @@ export async function openMembers(
 ): Promise<Members> {
   const peers = Object.fromEntries(addresses.map((address, at) => [`n${at + 1}`, address]))
   const opening = Object.entries(peers).map(([name, listen]) =>
-    openNode({ name, listen, peers, dataDir: join(directory, name), timeoutMs: 60_000, ...options }),
+    openNode({ name, listen, peers, dataDir: join(directory, name), timeoutMs: 60_000, logger, ...options }),
   )
   const [first, ...others] = await Promise.all(opening)
   if (first === undefined) throw new Error('no address was given')

@@ -15,7 +15,7 @@ import { openNode, restoreSnapshot } from 'nitrostate'
 import type { Node } from 'nitrostate'
 import { createApp } from 'nitrostate/service'
 import type { App } from 'nitrostate/service'
-import { kill, neverFlush } from '../engine/members.ts'
+import { kill, logger, neverFlush } from '../engine/members.ts'
 import { until } from '../engine/output.ts'
 import { answers, handlers } from './answers.ts'
 import { records } from './records.ts'
@@ -34,7 +34,7 @@ else await read()
 
 async function withApp(use: (app: App, node: Node) => Promise<void>): Promise<void> {
   const sizes = mode === 'kill' ? neverFlush : {}
-  await using node = await openNode({ name: 'n1', dataDir, listen, tls: 'on', timeoutMs: 60_000, sizes })
+  await using node = await openNode({ name: 'n1', dataDir, listen, tls: 'on', timeoutMs: 60_000, logger, sizes })
   await node.ready()
   await until('the cluster can encrypt secrets', () => node.auth.namespaceKey('shop').then(Boolean, () => false))
   await using app = createApp({ name: 'till', namespace: 'shop', cluster: node, timeoutMs: 60_000 }).handle(handlers)
