@@ -35,6 +35,15 @@ async function memory(): Promise<MemoryFiles> {
 }
 
 testFiles('node', async () => ({ files: nodeFiles, root: await temporary() }))
+it('node: each of two overlapping syncs after a truncation waits for the disk', async () => {
+  const file = await nodeFiles.open(`${await temporary()}/a`, { create: true, durableWrites: true })
+  await file.truncate(1)
+  const syncs = [file.sync(), file.sync()]
+  // The disk cannot answer before the present task has ended.
+  const endOfTask = new Promise((resolve) => process.nextTick(resolve, 'still waiting'))
+  expect(await Promise.race([...syncs, endOfTask])).toBe('still waiting')
+  await file.close()
+})
 testFiles('memory', async () => ({ files: await memory(), root: 'root' }))
 testKv('classic-level', async () => ({ factory: levelFactory, path: `${await temporary()}/db` }))
 it('classic-level: a database is opened once, however its path is spelt', async () => {

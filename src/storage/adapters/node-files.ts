@@ -48,7 +48,9 @@ class NodeFileHandle implements FileHandle {
   private readonly writesAreDurable: boolean
   private readonly running = new Set<Promise<unknown>>()
   private isClosed = false
-  private isTruncated = false
+  /** Durable writes do not cover a truncation, so `sync` has work to do while these two differ. */
+  private truncations = 0
+  private syncedTruncations = 0
 
   constructor(descriptor: number, path: string, writesAreDurable: boolean) {
     this.descriptor = descriptor
@@ -121,16 +123,17 @@ class NodeFileHandle implements FileHandle {
 
   sync(): Promise<void> {
     return this.whileOpen('sync', async () => {
-      if (this.writesAreDurable && !this.isTruncated) return
-      this.isTruncated = false
+      const { truncations } = this
+      if (this.writesAreDurable && this.syncedTruncations === truncations) return
       await call('sync', this.path, (settle: Settle<void>) => fs.fdatasync(this.descriptor, settle))
+      this.syncedTruncations = truncations
     })
   }
 
   truncate(size: number): Promise<void> {
-    return this.whileOpen('truncate', () => {
-      this.isTruncated = true
-      return call('truncate', this.path, (settle: Settle<void>) => fs.ftruncate(this.descriptor, size, settle))
+    return this.whileOpen('truncate', async () => {
+      await call('truncate', this.path, (settle: Settle<void>) => fs.ftruncate(this.descriptor, size, settle))
+      this.truncations++
     })
   }
 
