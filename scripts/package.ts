@@ -10,21 +10,28 @@ const inputFolders = ['base', 'consensus', 'crdt', 'execution', 'net', 'src', 's
 
 /** What builds remember. It lies in `dist/` so that removing that folder starts afresh, and is not packed. */
 const stateFolder = 'dist/.tsbuildinfo'
-const fingerprintPath = `${stateFolder}/fingerprint`
+const inputsPath = `${stateFolder}/inputs`
+const outputsPath = `${stateFolder}/outputs`
 
-/** Does nothing if no input has changed since the last build that succeeded, which keeps `npm start` quick. */
+/** Does nothing if no input and no output has changed since the last build that succeeded, which keeps `npm start` quick. */
 export async function buildPackage(): Promise<void> {
   // Taken first, so that a source that is edited during the build causes another build.
-  const fingerprint = fingerprintOfInputs()
-  if (existsSync(fingerprintPath) && readFileSync(fingerprintPath, 'utf8') === fingerprint) return
-  rmSync(fingerprintPath, { force: true })
+  const inputs = fingerprintOfInputs()
+  // The compiler trusts its record of what it has written, also after a build was killed or an output was edited or deleted.
+  if (!existsSync(outputsPath) || readFileSync(outputsPath, 'utf8') !== fingerprintOfOutputs()) {
+    rmSync(stateFolder, { recursive: true, force: true })
+  }
+  if (existsSync(inputsPath) && readFileSync(inputsPath, 'utf8') === inputs) return
+  rmSync(inputsPath, { force: true })
 
+  if (process.stderr.isTTY) process.stderr.write('Building the package...\n')
   // `--project` compares contents. `--build` goes by times of modification, and would miss a file restored from a backup.
   tsc('--project', 'tsconfig.package.json')
   chmodSync('dist/src/cli/main.js', 0o755)
   removeStaleOutputs()
   await bundleDashboard(`${stateFolder}/dashboard-metafile.json`)
-  writeFileSync(fingerprintPath, fingerprint)
+  writeFileSync(outputsPath, fingerprintOfOutputs())
+  writeFileSync(inputsPath, inputs)
 }
 
 /** A hash of the name, size and time of change of every file that the build depends on. */
@@ -38,10 +45,21 @@ function fingerprintOfInputs(): string {
   return hash.digest('hex')
 }
 
+/** A hash of the name and content of every output. Times would not do, since `npm run types` may touch these files. */
+function fingerprintOfOutputs(): string {
+  const hash = createHash('sha256')
+  for (const path of outputs().toSorted()) hash.update(`${path}\n`).update(readFileSync(path))
+  return hash.digest('hex')
+}
+
+function outputs(): string[] {
+  return filesUnder('dist').filter((path) => !path.startsWith(`${stateFolder}/`))
+}
+
 /** The compiler leaves the output of a deleted source behind, where it would be packed. */
 function removeStaleOutputs(): void {
-  for (const path of filesUnder('dist')) {
-    if (path.startsWith(`${stateFolder}/`) || path.startsWith(`${dashboardFolder}/`)) continue
+  for (const path of outputs()) {
+    if (path.startsWith(`${dashboardFolder}/`)) continue
     const [, name] = /^(.+?)\.(?:js|d\.ts)(?:\.map)?$/.exec(relative('dist', path)) ?? []
     if (name === undefined || !existsSync(`${name}.ts`)) rmSync(path)
   }

@@ -22,16 +22,32 @@ function emptyProject(): string {
   return project
 }
 
+function build(project: string): void {
+  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/build.ts'], { cwd: project })
+}
+
 test('a source that is replaced by an older file is compiled again', () => {
   const project = emptyProject()
   const source = join(project, 'src/cli/main.ts')
-  const build = () => execFileSync(process.execPath, ['--import', 'tsx', 'scripts/build.ts'], { cwd: project })
   writeFileSync(source, "export const origin = 'experiment'\n")
-  build()
+  build(project)
 
   writeFileSync(source, "export const origin = 'backup'\n")
   utimesSync(source, 1_000, 1_000)
-  build()
+  build(project)
 
   expect(readFileSync(join(project, 'dist/src/cli/main.js'), 'utf8')).toContain('backup')
+})
+
+test('an output that was cut short or deleted is written again, although no source has changed', () => {
+  const project = emptyProject()
+  const output = join(project, 'dist/src/cli/main.js')
+  writeFileSync(join(project, 'src/cli/main.ts'), "export const origin = 'source'\n")
+  build(project)
+
+  for (const damage of [() => writeFileSync(output, ''), () => rmSync(output)]) {
+    damage()
+    build(project)
+    expect(readFileSync(output, 'utf8')).toContain("'source'")
+  }
 })
