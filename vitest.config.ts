@@ -18,6 +18,7 @@ const long = [
   'test/examples/recipes.test.ts',
   'test/node/loaded.test.ts',
   'test/cli/dev.test.ts',
+  'test/reports/steps.test.ts',
   'test/compat/stored.test.ts',
   'test/draws/large.test.ts',
   'test/wasm/hostile.test.ts',

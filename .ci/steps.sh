@@ -17,7 +17,7 @@ clean_up() {
   rm -rf "$scratch"
 }
 trap clean_up EXIT
-trap 'exit 130' INT TERM HUP
+trap 'record_unfinished; cat "$scratch/endings" "$scratch/summary"; exit 130' INT TERM HUP
 touch "$scratch/summary" "$scratch/endings" "$scratch/counts"
 
 run='npm run --silent'
@@ -72,6 +72,10 @@ unit_tests() {
   local report code=0
   report=$(mktemp "$scratch/report.XXXXXX")
   "$@" --reporter=dot --reporter=json --outputFile.json="$report" || code=$?
+  if [[ ! -s $report ]]; then
+    echo "The tests have ended without a report."
+    return 1
+  fi
   npx --no-install tsx --conditions=source test/reports/main.ts "$report" "$scratch/counts" || code=1
   return "$code"
 }
@@ -93,6 +97,7 @@ suite=
 step() {
   local name=${suite:+$suite: }$1 command=$2 output code line took user system TIMEFORMAT='%0R %0U %0S'
   output=$(mktemp "$scratch/output.XXXXXX")
+  echo "$name" >"$output.running"
   echo "... $name"
   # Bash ignores -e in a command whose result is tested, so the result is taken from $? instead.
   set +e
@@ -108,17 +113,34 @@ step() {
   line=$(printf '%5d s, %4d s of processor time  %s' "$took" $((user + system)) "$name")
   if ((code != 0)); then
     line="FAIL $line (exit code $code)"
-    {
-      echo "--- how \"$name\" ended:"
-      { grep -a -m 3 -A 2 -E '^ ?FAIL ' "$output" || true; tail -n 25 "$output"; } | cut -c 1-400
-    } >>"$scratch/endings"
+    record_ending "$name" "$output"
   elif [[ $(head -c 9 "$output") == 'left out:' ]]; then
     line="skip $line ($(head -n 1 "$output"))"
   else
     line="pass $line"
   fi
   echo "$line" >>"$scratch/summary"
+  rm -f "$output.running"
   printf '\n=== %s: %s\n%s\n--- %s\n' "$name" "$command" "$(tr -d '\0' <"$output")" "$line"
+}
+
+# record_ending NAME OUTPUT: keeps the first failures and the last lines of a step, which are repeated before the summary.
+record_ending() {
+  {
+    echo "--- how \"$1\" ended:"
+    { grep -a -m 3 -A 2 -E '^ ?FAIL ' "$2" || true; tail -n 25 "$2"; } | cut -c 1-400
+  } >>"$scratch/endings"
+}
+
+# A step whose shell was killed or interrupted could not record its own failure.
+record_unfinished() {
+  local marker
+  for marker in "$scratch"/*.running; do
+    if [[ ! -e $marker ]]; then continue; fi
+    echo "FAIL $(<"$marker") (it did not come to its end)" >>"$scratch/summary"
+    record_ending "$(<"$marker")" "${marker%.running}"
+    rm "$marker"
+  done
 }
 
 # in_background COMMAND...: the command gets a process group of its own, which is ended when the script is interrupted.
@@ -138,12 +160,16 @@ queue() {
 }
 
 run_queue() {
-  local claims first
+  local claims first job
   claims=$(mktemp -d "$scratch/claims.XXXXXX")
   in_background lane lower "$claims"
   first=$!
   in_background lane upper "$claims"
-  wait "$first" "$!"
+  for job in "$first" "$!"; do
+    wait "$job" || echo "FAIL a lane of the queue (exit code $?)" >>"$scratch/summary"
+    # Ends the processes that its steps have left behind.
+    kill -- "-$job" 2>/dev/null || true
+  done
   queued_names=()
   queued_commands=()
 }
@@ -160,6 +186,7 @@ lane() {
 # Prints the summary, and ends the script. The last line counts tests and steps together.
 finish() {
   local passed failed skipped tests_passed tests_failed tests_skipped
+  record_unfinished
   passed=$(grep -c '^pass ' "$scratch/summary" || true)
   failed=$(grep -c '^FAIL ' "$scratch/summary" || true)
   skipped=$(grep -c '^skip ' "$scratch/summary" || true)
@@ -174,5 +201,6 @@ finish() {
 
 # Ends the script if a step has failed so far. Without the tools or the build, every later step would fail for the same reason.
 finish_if_failed() {
+  record_unfinished
   if grep -q '^FAIL ' "$scratch/summary"; then finish; fi
 }
