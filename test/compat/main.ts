@@ -7,7 +7,7 @@
  * name prints the known ones. The packages are installed by npm, as users do it.
  *
  *   --release VERSION  check against this release alone
- *   --short            run only the parts that are checked for every change
+ *   --short            run only the parts that are checked for every change, and those that are named
  *   --jobs N           how many parts run at the same time (default 3)
  */
 import { mkdirSync } from 'node:fs'
@@ -80,14 +80,21 @@ if (unknown !== undefined) {
   process.stderr.write(`there is no part ${unknown}; known are ${Object.keys(parts).join(', ')}\n`)
   process.exit(2)
 }
-const chosen = Object.entries(parts)
-  .filter(([name]) => positionals.length === 0 || positionals.includes(name))
-  .filter(([, { isShort = false }]) => isShort || !values.short)
+const chosen = Object.entries(parts).filter(([name, { isShort = false }]) => {
+  if (positionals.includes(name)) return true
+  return values.short ? isShort : positionals.length === 0
+})
 
 await main('compat', async ({ report, directory }) => {
   const jobs = Number(values.jobs)
   expect(Number.isInteger(jobs) && jobs > 0, `--jobs takes a positive whole number, not ${values.jobs}`)
-  const pairs = await install(directory, packedReleases(values.release))
+  const releases = packedReleases(values.release)
+  for (const name of positionals) {
+    const since = parts[name]?.since ?? '0.0.0'
+    const applies = releases.some((release) => isSince(since, release))
+    expect(applies, `the part ${name} needs the release ${since} or a later one`)
+  }
+  const pairs = await install(directory, releases)
   const waiting = chosen.flatMap(([name, { run, since = '0.0.0' }]) =>
     pairs.filter((builds) => isSince(since, builds)).map((builds) => ({ name, run, builds })),
   )
