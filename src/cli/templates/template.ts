@@ -34,6 +34,9 @@ const compilerOptions = {
   verbatimModuleSyntax: true,
 }
 
+/** By default a jsconfig.json also checks the JavaScript of packages without types, and reports their errors as the project's. */
+const javaScriptOptions = { checkJs: true, maxNodeModuleJsDepth: 0 }
+
 const json = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
 
 /** All files of a project. */
@@ -53,7 +56,7 @@ export function filesOf({ settings, dependencies, sources }: Template, project: 
     'nitrostate.json': json(settings),
     ...(project.language === 'ts'
       ? { 'tsconfig.json': json({ compilerOptions }) }
-      : { 'jsconfig.json': json({ compilerOptions: { ...compilerOptions, checkJs: true } }) }),
+      : { 'jsconfig.json': json({ compilerOptions: { ...compilerOptions, ...javaScriptOptions } }) }),
     '.gitignore': 'node_modules\n.env\n',
     ...sources(project),
   }
