@@ -1,16 +1,5 @@
 /** The files of a stopped node, and ways to damage them. */
-import {
-  closeSync,
-  fstatSync,
-  ftruncateSync,
-  openSync,
-  readFileSync,
-  readSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from 'node:fs'
+import { readFileSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 
@@ -96,24 +85,24 @@ export function damageFile(path: string, damage: Damage): string {
     rmSync(path)
     return 'removed'
   }
-  const file = openSync(path, 'r+')
-  try {
-    const { size } = fstatSync(file)
-    if (damage === 'truncate') {
-      ftruncateSync(file, Math.floor(size / 2))
-      return `cut from ${size} to ${Math.floor(size / 2)} bytes`
-    }
-    const at = offset(path, size, damage)
-    const byte = new Uint8Array(1)
-    readSync(file, byte, 0, 1, at)
-    writeSync(file, Uint8Array.of((byte[0] as number) ^ 0xff), 0, 1, at)
-    return `byte ${at} of ${size} flipped`
-  } finally {
-    closeSync(file)
+  const { size } = statSync(path)
+  if (damage === 'truncate') {
+    truncateSync(path, Math.floor(size / 2))
+    return `cut from ${size} to ${Math.floor(size / 2)} bytes`
   }
+  return flipByte(path, offset(path, size, damage))
 }
 
-function offset(path: string, size: number, damage: Damage): number {
+/** Inverts one byte of a file, and says so in words. */
+export function flipByte(path: string, at: number): string {
+  const bytes = readFileSync(path)
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 0xff, at)
+  writeFileSync(path, bytes)
+  return `byte ${at} of ${bytes.length} flipped`
+}
+
+/** The place of the byte that a damage flips. */
+export function offset(path: string, size: number, damage: Damage): number {
   switch (damage) {
     case 'flip first byte':
       return 0

@@ -2,6 +2,7 @@
 import { expect } from '../harness/index.ts'
 import { damageFile, databases, pathOf } from './files.ts'
 import type { Lane } from './lane.ts'
+import { damageTable } from './level-table.ts'
 import type { Case, Outcome } from './table.ts'
 
 /** Starts after the damage; LevelDB may end the process on a damaged table, once. */
@@ -18,7 +19,8 @@ export async function runStateCase(lane: Lane, { target, damage, outcome }: Case
   await client.close()
   await cluster.server(victim).stop()
   if (target === 'half-received snapshot') await dieWhileReceiving(lane, victim)
-  const done = damageFile(pathOf(target, cluster.at(victim).dataDir), damage)
+  const path = pathOf(target, cluster.at(victim).dataDir)
+  const done = target === 'state .ldb' ? await damageTable(path, damage) : damageFile(path, damage)
   const reading = lane.readAlong(victim)
   const starts = await startUntilItStays(lane, victim)
   const records = await reading.stop()
