@@ -1,6 +1,7 @@
 /** Processes that share a document without a cluster, and with one that has no majority. */
 import { join } from 'node:path'
 import { fromLatin1, latin1 } from '../../../base/index.ts'
+import { Doc } from '../../../crdt/index.ts'
 import { documentBounds, documentEventOf } from '../../../execution/format/document-codec.ts'
 import { expect, freePorts, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -59,36 +60,54 @@ export async function devices(report: Report, cluster: Cluster, directory: strin
   })
   await report.check('they end by themselves after close', () => allEnd(all))
 
-  await report.check('they meet a cluster, and each change is in its log once', async () => {
-    const { store } = await cluster.client()
-    const [from, to] = documentBounds('shed')
-    await using watch = store.watch({ start: fromLatin1(from), end: fromLatin1(to) })
-    await watch.opened
-    let log = ''
-    void (async () => {
-      for await (const { events } of watch) {
-        for (const { type: kind, key, entry } of events) {
-          if (entry && documentEventOf({ kind, key, entry, previous: undefined })?.type === 'merged')
-            log += latin1(entry.value)
+  await report.check(
+    'they meet a cluster, whose log has each change once and no update without a new one',
+    async () => {
+      const { store } = await cluster.client()
+      const [from, to] = documentBounds('shed')
+      await using watch = store.watch({ start: fromLatin1(from), end: fromLatin1(to) })
+      await watch.opened
+      const log: Uint8Array[] = []
+      void (async () => {
+        for await (const { events } of watch) {
+          for (const { type: kind, key, entry } of events) {
+            if (entry && documentEventOf({ kind, key, entry, previous: undefined })?.type === 'merged')
+              log.push(new Uint8Array(entry.value))
+          }
         }
-      }
-    })()
-    all = await Promise.all(ports.map((_, at) => start(at, cluster.endpoints())))
-    await type(all)
-    await allSay(all, ['receipts'], 'anchored')
-    await converge()
-    await using note = await store.doc('shed')
-    await allSay(all, ['text'], (await note.read()).text('body').toString())
-    await allEnd(all)
-    await note.change((doc) => doc.text('body').insert(0, '<last>')).anchored()
-    await until('the watch to have the whole log', () => log.includes('<last>'))
-    const counts = words.map((word) => log.split(word).length - 1)
-    expect(
-      counts.every((count) => count === 1),
-      `the changes are there ${counts.join(', ')} times`,
-    )
-    return `${words.length} changes`
-  })
+      })()
+      all = await Promise.all(ports.map((_, at) => start(at, cluster.endpoints())))
+      await type(all)
+      await allSay(all, ['receipts'], 'anchored')
+      await converge()
+      await using note = await store.doc('shed')
+      await allSay(all, ['text'], (await note.read()).text('body').toString())
+      await allEnd(all)
+      await note.change((doc) => doc.text('body').insert(0, '<last>')).anchored()
+      await until('the watch to have the whole log', () => log.some((update) => latin1(update).includes('<last>')))
+      const text = replay(log)
+      const counts = words.map((word) => text.split(word).length - 1)
+      expect(
+        counts.every((count) => count === 1),
+        `the changes are there ${counts.join(', ')} times`,
+      )
+      return `${words.length} changes`
+    },
+  )
+}
+
+/**
+ * The text that the updates of a log give. Each must add to it. The log keeps such an update as it came, so the bytes of a change may
+ * be there again if two devices have sent it at the same time.
+ */
+function replay(log: readonly Uint8Array[]): string {
+  const doc = new Doc({ replica: 1 })
+  for (const [at, update] of log.entries()) {
+    const { length } = doc.text('body')
+    doc.apply(update)
+    expect(doc.text('body').length > length, `update ${at + 1} of ${log.length} adds nothing`)
+  }
+  return doc.text('body').toString()
 }
 
 export async function minority(report: Report, cluster: Cluster): Promise<void> {
