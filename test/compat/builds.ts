@@ -32,6 +32,9 @@ interface Manifest {
 /** The compiler that programs of users are checked with; the project's own has no interface for programs. */
 const compiler = ['typescript@6.0.3', '@types/node@24.10.1']
 
+/** A command that runs for so long is taken to hang, and is ended. */
+const hungMs = 600_000
+
 /** All packed releases, oldest first, or only the one of this version. Fails if there is none. */
 export function packedReleases(version?: string): Release[] {
   const releases = findReleases(root).filter((release) => version === undefined || release.version === version)
@@ -107,7 +110,7 @@ export async function installed(project: string, archive: string, beside = compi
 /** Runs a command to its end and resolves with what it printed; fails with that when it ends otherwise than with `end`. */
 export function run(command: string, args: readonly string[], cwd: string, end: number | string = 0): Promise<string> {
   return new Promise((done, failed) => {
-    const child = spawn(command, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(command, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'], timeout: hungMs })
     let out = ''
     let err = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text))

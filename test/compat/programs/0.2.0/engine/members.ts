@@ -12,13 +12,15 @@ export type Members = readonly [Node, ...Node[]]
 /** With these sizes nothing reaches the state database while a program runs. */
 export const neverFlush = { flushIntervalMs: 3_600_000, flushBytes: 1 << 30 }
 
-/** A member that cannot read its state rebuilds it from the log or from a peer. This prints that, so that the output differs. */
+/** A member that cannot read its state would rebuild it unnoticed, or wait for a peer for ever. So this ends the program. */
 export const logger: Logger = {
   debug() {},
   info() {},
   warn() {},
   error(fields, message) {
-    if (message.includes('state')) console.log(message, JSON.stringify(fields))
+    if (!message.includes('state')) return
+    console.error(message, JSON.stringify(fields))
+    process.exit(1)
   },
   child: () => logger,
 }
