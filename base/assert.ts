@@ -21,3 +21,8 @@ export function present<T>(value: T | null | undefined, what: string): T {
   if (value === null || value === undefined) throw new AssertionError(`${what} is missing`)
   return value
 }
+
+/** For the default of a `switch`: it compiles only if every case is handled. */
+export function unreachable(value: never): never {
+  throw new AssertionError(`no case for ${JSON.stringify(value)}`)
+}

@@ -194,6 +194,11 @@ export class ByteReader {
     return this.end - this.at
   }
 
+  /** Reads all remaining bytes, as a view. */
+  rest(): Uint8Array {
+    return this.raw(this.remaining)
+  }
+
   private need(count: number): number {
     const start = this.at
     if (count > this.end - start) throw malformed(`needs ${count} bytes at ${start}, has ${this.end - start}`)

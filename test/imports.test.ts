@@ -113,7 +113,7 @@ const besides = new Set([
 const wings: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs machine',
+    'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs tables machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents draws modules group',
   'src/runner': 'state plan deploy sources host relay prepare system',
   'src/dashboard': 'parts session data access services overview frame',

@@ -82,7 +82,22 @@ export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, set
 /** Methods of the modules program by code. */
 export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
 
-const methodCodes: Readonly<Record<Builtin, Readonly<Record<string, number>>>> = {
+/** The numbered methods of each built-in program. Clients need only these; `../tables/` has the rest of each method. */
+export interface MethodCodes {
+  readonly kv: typeof kvMethods
+  readonly session: typeof sessionMethods
+  readonly lease: typeof leaseMethods
+  readonly sync: typeof syncMethods
+  readonly system: typeof systemMethods
+  readonly auth: typeof authMethods
+  readonly trust: typeof trustMethods
+  readonly documents: typeof documentMethods
+  readonly streams: typeof streamMethods
+  readonly draws: typeof drawMethods
+  readonly modules: typeof moduleMethods
+}
+
+const methodCodes: MethodCodes = {
   kv: kvMethods,
   session: sessionMethods,
   lease: leaseMethods,

@@ -12,9 +12,9 @@ import type { Hash128, NitroError } from '../../base/index.ts'
 import { Activation } from '../programs/activation.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import { Auth } from '../auth/auth.ts'
-import { MachineGate } from '../auth/machine-gate.ts'
+import { MachineGate } from './machine-gate.ts'
 import type { Caller } from '../format/principal.ts'
-import { Builtins } from '../programs/builtins.ts'
+import { Builtins } from './builtins.ts'
 import { CommandHeader, builtins, decodeCommandHeader } from '../format/command.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
 import { visitEvents } from '../keys/events.ts'
@@ -104,7 +104,8 @@ export class Machine {
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
     this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases)
-    this.builtins = new Builtins(parts, this.sessions, this.activation, this, options.lendsAnswers)
+    const { activation, auth, trust } = this
+    this.builtins = new Builtins({ ...parts, activation, auth, trust }, options.lendsAnswers)
     this.loader = new Loader(parts, this.auth, this.trust)
   }
 

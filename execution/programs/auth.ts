@@ -4,99 +4,153 @@ import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { authLimits } from '../format/auth-limits.ts'
 import { readPermission, rootPermission, writePermissions } from '../format/permission.ts'
-import { authMethods } from '../format/command.ts'
+import { groundFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okStatus } from '../format/result.ts'
+import type { Trust } from '../trust/trust.ts'
+import type { Activation } from './activation.ts'
 
-/** Applies an auth method with the arguments in `bytes[at, end)`. The first password of a user counts only if `mayBeFirst`. */
-export function runAuth(
-  auth: Auth,
-  limits: MachineLimits,
-  method: number,
-  bytes: Uint8Array,
-  at: number,
-  end: number,
-  mayBeFirst: boolean,
-): Uint8Array {
-  const change = readChange(auth, limits, method, new ByteReader(bytes, at, end), mayBeFirst)
-  change()
+interface AuthContext {
+  readonly activation: Activation
+  readonly auth: Auth
+  readonly limits: MachineLimits
+  readonly trust: Trust
+}
+
+export function enable({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const signingKey = args.blob()
+  args.finish()
+  auth.enable(signingKey)
+  return revisionOf(auth)
+}
+
+export function disable({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  args.finish()
+  auth.disable()
+  return revisionOf(auth)
+}
+
+export function addUser({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  const credential = readCredential(args)
+  args.finish()
+  auth.addUser(name, credential)
+  return revisionOf(auth)
+}
+
+export function deleteUser({ auth, trust }: AuthContext, args: ByteReader): Uint8Array {
+  const { bytes, at, end } = args
+  const name = args.latin1()
+  args.finish()
+  auth.deleteUser(name)
+  // The certificates of a deleted user must not count for a later user of the same name.
+  if (trust.authority !== undefined) trust.revoke(`user/${new ByteReader(bytes, at, end).string()}`)
+  return revisionOf(auth)
+}
+
+/** Only the owner can give a first password to a user who was made without one. */
+export function changePassword({ activation, auth }: AuthContext, args: ByteReader, isFromOwner: boolean): Uint8Array {
+  const name = args.latin1()
+  const credential = readCredential(args)
+  args.finish()
+  auth.changePassword(name, credential, isFromOwner && activation.flagOn(groundFlag))
+  return revisionOf(auth)
+}
+
+export function grantRole({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  const role = args.latin1()
+  args.finish()
+  auth.grantRole(name, role)
+  return revisionOf(auth)
+}
+
+export function revokeRole({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  const role = args.latin1()
+  args.finish()
+  auth.revokeRole(name, role)
+  return revisionOf(auth)
+}
+
+export function addRole({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  args.finish()
+  auth.addRole(name)
+  return revisionOf(auth)
+}
+
+export function deleteRole({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  args.finish()
+  auth.deleteRole(name)
+  return revisionOf(auth)
+}
+
+export function grantPermission({ auth, limits }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  const permission = readPermission(args)
+  for (const key of [permission.key, permission.rangeEnd]) checkKey(key, limits)
+  args.finish()
+  auth.grantPermission(name, permission)
+  return revisionOf(auth)
+}
+
+export function revokePermission({ auth }: AuthContext, args: ByteReader): Uint8Array {
+  const name = args.latin1()
+  const range = { key: args.latin1(), rangeEnd: args.latin1() }
+  args.finish()
+  auth.revokePermission(name, range)
+  return revisionOf(auth)
+}
+
+export function status({ auth }: AuthContext, args: Uint8Array): Uint8Array {
+  new ByteReader(args).finish()
   const writer = begin()
+  writer.u8(auth.enabled ? 1 : 0)
   writer.uint(auth.revision)
   return writer.take()
 }
 
-/** Reads all arguments, then returns the change as a function. Throws `MalformedFrame`, `KeyTooLarge`, `InvalidArgument`. */
-function readChange(
-  auth: Auth,
-  limits: MachineLimits,
-  method: number,
-  reader: ByteReader,
-  mayBeFirst: boolean,
-): () => void {
-  if (method === authMethods.enable) {
-    const key = reader.blob()
-    return done(reader, () => auth.enable(key))
-  }
-  if (method === authMethods.disable) return done(reader, () => auth.disable())
-  const name = reader.latin1()
-  switch (method) {
-    case authMethods.userAdd: {
-      const credential = readCredential(reader)
-      return done(reader, () => auth.addUser(name, credential))
-    }
-    case authMethods.userDelete:
-      return done(reader, () => auth.deleteUser(name))
-    case authMethods.userChangePassword: {
-      const credential = readCredential(reader)
-      return done(reader, () => auth.changePassword(name, credential, mayBeFirst))
-    }
-    case authMethods.userGrantRole: {
-      const role = reader.latin1()
-      return done(reader, () => auth.grantRole(name, role))
-    }
-    case authMethods.userRevokeRole: {
-      const role = reader.latin1()
-      return done(reader, () => auth.revokeRole(name, role))
-    }
-    case authMethods.roleAdd:
-      return done(reader, () => auth.addRole(name))
-    case authMethods.roleDelete:
-      return done(reader, () => auth.deleteRole(name))
-    case authMethods.roleGrantPermission: {
-      const permission = readPermission(reader)
-      for (const key of [permission.key, permission.rangeEnd]) checkKey(key, limits)
-      return done(reader, () => auth.grantPermission(name, permission))
-    }
-    default: {
-      const range = { key: reader.latin1(), rangeEnd: reader.latin1() }
-      return done(reader, () => auth.revokePermission(name, range))
-    }
-  }
-}
-
-function done(reader: ByteReader, change: () => void): () => void {
-  reader.finish()
-  return change
-}
-
-/** Answers a query of the auth program; undefined when there is no query of this name. Throws `UserNotFound`, `RoleNotFound`. */
-export function queryAuth(auth: Auth, method: string, args: Uint8Array): Uint8Array | undefined {
-  const reader = new ByteReader(args)
+export function listUsers({ auth }: AuthContext, args: Uint8Array): Uint8Array {
+  new ByteReader(args).finish()
   const writer = begin()
-  if (method === 'status') {
-    writer.u8(auth.enabled ? 1 : 0)
-    writer.uint(auth.revision)
-  } else if (method === 'userList') writeNames(writer, [...auth.users.keys()].sort())
-  else if (method === 'roleList') writeNames(writer, [...auth.roles.keys()].sort())
-  else if (method === 'userGet') {
-    const { credential, roles } = auth.user(reader.latin1())
-    writer.u8(credential.length > 0 ? 1 : 0)
-    writeNames(writer, roles)
-  } else if (method === 'roleGet') {
-    const { name, permissions } = auth.role(reader.latin1())
-    writePermissions(writer, name === root ? [rootPermission] : permissions)
-  } else return undefined
+  writeNames(writer, [...auth.users.keys()].sort())
+  return writer.take()
+}
+
+export function listRoles({ auth }: AuthContext, args: Uint8Array): Uint8Array {
+  new ByteReader(args).finish()
+  const writer = begin()
+  writeNames(writer, [...auth.roles.keys()].sort())
+  return writer.take()
+}
+
+/** Throws `UserNotFound`. */
+export function getUser({ auth }: AuthContext, args: Uint8Array): Uint8Array {
+  const reader = new ByteReader(args)
+  const { credential, roles } = auth.user(reader.latin1())
   reader.finish()
+  const writer = begin()
+  writer.u8(credential.length > 0 ? 1 : 0)
+  writeNames(writer, roles)
+  return writer.take()
+}
+
+/** Throws `RoleNotFound`. */
+export function getRole({ auth }: AuthContext, args: Uint8Array): Uint8Array {
+  const reader = new ByteReader(args)
+  const { name, permissions } = auth.role(reader.latin1())
+  reader.finish()
+  const writer = begin()
+  writePermissions(writer, name === root ? [rootPermission] : permissions)
+  return writer.take()
+}
+
+/** The answer to every command: the auth revision after it. */
+function revisionOf(auth: Auth): Uint8Array {
+  const writer = begin()
+  writer.uint(auth.revision)
   return writer.take()
 }
 

@@ -1,10 +1,10 @@
 /** The documents program: its commands. The machine keeps the changes of documents and never opens one. */
-import { emptyBytes, ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../base/index.ts'
+import { emptyBytes, ByteWriter, NitroError, isNitroError, latin1 } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
 import type { Judged, Ledger } from '../../crdt/index.ts'
 import { valueBytes } from '../documents/documents.ts'
 import type { DocumentHead, Documents } from '../documents/documents.ts'
 import { ledgerOf } from '../documents/ledgers.ts'
-import { documentMethods } from '../format/command.ts'
 import {
   decodeDocumentKey,
   decodeFoldArgs,
@@ -18,34 +18,8 @@ import type { MachineLimits } from '../format/limits.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import { okStatus } from '../format/result.ts'
 import { decodeUpdateArgs } from '../format/update-codec.ts'
-import type { AppendArgs } from '../format/update-codec.ts'
 import type { State } from '../keys/state.ts'
 import type { TxnContext } from './txn.ts'
-
-/** Applies a method with the arguments in `bytes[at, end)` and returns its result. */
-export function runDocuments(
-  context: TxnContext,
-  method: number,
-  bytes: Uint8Array,
-  at: number,
-  end: number,
-): Uint8Array {
-  const reader = new ByteReader(bytes, at, end)
-  switch (method) {
-    case documentMethods.merge:
-      return merge(context, decodeMergeArgs(reader))
-    case documentMethods.fold:
-      return fold(context, decodeFoldArgs(reader))
-    case documentMethods.append:
-      return append(context, decodeUpdateArgs(reader))
-    case documentMethods.replace:
-      return replace(context, decodeFoldArgs(reader))
-    case documentMethods.delete:
-      return remove(context, documentName(decodeDocumentKey(reader), context.limits))
-    default:
-      return hold(context, documentName(decodeDocumentKey(reader), context.limits))
-  }
-}
 
 /** The name of a document as latin1. Throws `KeyTooLarge`, and `InvalidArgument` for a reserved one. */
 export function documentName(key: Uint8Array, { keyBytes }: MachineLimits): string {
@@ -60,7 +34,8 @@ export function documentName(key: Uint8Array, { keyBytes }: MachineLimits): stri
   return name
 }
 
-function merge(context: TxnContext, args: MergeArgs): Uint8Array {
+export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
+  const args = decodeMergeArgs(reader)
   const { state, documents, leases, limits } = context
   const name = documentName(args.key, limits)
   const head = documents.find(name)
@@ -132,7 +107,8 @@ function checkSize(documents: Documents, { base, kind, tail }: DocumentHead, byt
   throw tail === undefined ? tooLarge('wholeBytes', whole) : overloaded('tail')
 }
 
-function fold({ state, documents, limits }: TxnContext, args: FoldArgs): Uint8Array {
+export function fold({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
+  const args = decodeFoldArgs(reader)
   const head = documents.find(documentName(args.key, limits))
   if (head === undefined || head.created !== args.created) throw gone(head)
   checkKind(head, documentKinds.nitro)
@@ -178,7 +154,8 @@ function ledgerWith(state: State, { tail }: DocumentHead, { document, upTo }: Fo
 }
 
 /** Keeps an update of kind 2. Nobody here can cut it into parts, so it may be as long as a base. */
-function append({ state, documents, limits }: TxnContext, { key, created, update }: AppendArgs): Uint8Array {
+export function append({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
+  const { key, created, update } = decodeUpdateArgs(reader)
   const name = documentName(key, limits)
   const head = documents.find(name)
   if (created !== 0 && created !== head?.created) throw gone(head)
@@ -193,7 +170,8 @@ function append({ state, documents, limits }: TxnContext, { key, created, update
 }
 
 /** A guest's fold of kind 2. One that ends no update has lost a race, and may lack what the present base has. */
-function replace({ state, documents, limits }: TxnContext, { key, created, upTo, document }: FoldArgs): Uint8Array {
+export function replace({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
+  const { key, created, upTo, document } = decodeFoldArgs(reader)
   const head = documents.find(documentName(key, limits))
   if (head === undefined || head.created !== created) throw gone(head)
   checkKind(head, documentKinds.yjs)
@@ -212,7 +190,8 @@ function checkKind(head: DocumentHead | undefined, kind: number): void {
   throw new NitroError('UnsupportedFormat', 'the document is of another kind', { details: { kind: head.kind } })
 }
 
-function remove({ state, documents }: TxnContext, name: string): Uint8Array {
+export function remove({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
+  const name = documentName(decodeDocumentKey(reader), limits)
   const key = baseKey(name)
   const revision = state.revision + 1
   if (!documents.remove(key, revision)) return answer(state.revision, 0)
@@ -221,7 +200,8 @@ function remove({ state, documents }: TxnContext, name: string): Uint8Array {
   return answer(revision, 1)
 }
 
-function hold({ state, documents }: TxnContext, name: string): Uint8Array {
+export function hold({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
+  const name = documentName(decodeDocumentKey(reader), limits)
   const head = documents.find(name)
   if (head === undefined) throw gone(head)
   checkKind(head, documentKinds.nitro)

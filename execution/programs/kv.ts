@@ -18,8 +18,13 @@ import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { isProductAt, reservedKey } from '../format/reserved.ts'
 
-/** Applies kv.put with the arguments in `bytes[at, end)` and returns its answer. */
-export function kvPut(state: State, limits: MachineLimits, bytes: Uint8Array, at: number, end: number): Answer {
+interface KvContext {
+  readonly state: State
+  readonly limits: MachineLimits
+}
+
+/** Applies kv.put and returns its answer. */
+export function kvPut({ state, limits }: KvContext, { bytes, at, end }: ByteReader): Answer {
   let keyLength = bytes[at] as number
   let keyAt = at + 1
   if (at >= end || keyLength >= 0x80) {
@@ -39,9 +44,8 @@ export function kvPut(state: State, limits: MachineLimits, bytes: Uint8Array, at
   return revision
 }
 
-/** Applies kv.delete with the arguments in `bytes[at, end)` and returns its result. */
-export function kvDelete(state: State, limits: MachineLimits, bytes: Uint8Array, at: number, end: number): Uint8Array {
-  const reader = new ByteReader(bytes, at, end)
+/** Applies kv.delete and returns its result. */
+export function kvDelete({ state, limits }: KvContext, reader: ByteReader): Uint8Array {
   const [start, stop] = changedBounds(readKeyRange(reader), state.takesProductKeys())
   reader.finish()
   const count = state.index.count(start, stop)
@@ -59,9 +63,8 @@ export function kvDelete(state: State, limits: MachineLimits, bytes: Uint8Array,
   return writer.take()
 }
 
-/** Applies kv.compact with the arguments in `bytes[at, end)` and returns its answer. A compaction takes no revision. */
-export function kvCompact(state: State, bytes: Uint8Array, at: number, end: number): Answer {
-  const reader = new ByteReader(bytes, at, end)
+/** Applies kv.compact and returns its answer. A compaction takes no revision. */
+export function kvCompact({ state }: KvContext, reader: ByteReader): Answer {
   const revision = reader.uint()
   reader.finish()
   const { history } = state
@@ -72,7 +75,7 @@ export function kvCompact(state: State, bytes: Uint8Array, at: number, end: numb
 }
 
 /** Answers the query kv.get; the next query overwrites the answer. */
-export function kvGet(state: State, limits: MachineLimits, args: Uint8Array): Uint8Array {
+export function kvGet({ state, limits }: KvContext, args: Uint8Array): Uint8Array {
   checkKey(args.length, limits)
   const entry = state.lookup(args, 0, args.length)
   const writer = begin(state.revision)
@@ -82,7 +85,7 @@ export function kvGet(state: State, limits: MachineLimits, args: Uint8Array): Ui
 }
 
 /** Answers the query kv.range; the next query overwrites the answer. */
-export function kvRange(state: State, limits: MachineLimits, args: Uint8Array): Uint8Array {
+export function kvRange({ state, limits }: KvContext, args: Uint8Array): Uint8Array {
   const request = decodeRangeArgs(args)
   checkRangeRequest(state, limits, request)
   results.clear()
@@ -104,7 +107,7 @@ export function rangePayload(
 }
 
 /** Answers the query kv.history; the next query overwrites the answer. */
-export function kvHistory(state: State, limits: MachineLimits, args: Uint8Array): Uint8Array {
+export function kvHistory({ state, limits }: KvContext, args: Uint8Array): Uint8Array {
   const { key, revision, limit } = decodeHistoryArgs(args)
   checkKey(key.length, limits)
   checkReadable(state, revision)

@@ -1,35 +1,25 @@
 /** The built-in lease program: its commands and queries. */
 import { ByteReader, ByteWriter, NitroError, fromLatin1 } from '../../base/index.ts'
-import { leaseMethods } from '../format/command.ts'
-import type { Leases } from '../leases/leases.ts'
-import type { MachineLimits } from '../format/limits.ts'
 import { okStatus } from '../format/result.ts'
 import type { TxnContext } from './txn.ts'
 
-/** Applies a lease method with the arguments in `bytes[at, end)` and returns its result. */
-export function runLease(
-  { state, leases, limits }: TxnContext,
-  method: number,
-  bytes: Uint8Array,
-  at: number,
-  end: number,
-): Uint8Array {
-  const reader = new ByteReader(bytes, at, end)
-  if (method === leaseMethods.keepAlive) return keepAlive(leases, limits, reader)
-  const id = reader.uint()
-  if (method === leaseMethods.grant) {
-    const ttlMs = reader.uint()
-    reader.finish()
-    const lease = leases.grant(id, ttlMs)
-    return ok([lease.id, lease.ttlMs])
-  }
-  reader.finish()
+export function grantLease({ leases }: TxnContext, args: ByteReader): Uint8Array {
+  const id = args.uint()
+  const ttlMs = args.uint()
+  args.finish()
+  const lease = leases.grant(id, ttlMs)
+  return ok([lease.id, lease.ttlMs])
+}
+
+export function revokeLease({ state, leases }: TxnContext, args: ByteReader): Uint8Array {
+  const id = args.uint()
+  args.finish()
   const deleted = leases.revoke(id)
   return ok([state.revision, deleted])
 }
 
 /** Keeps all leases of one command alive. A lease that is gone is answered with 0 and is no error. */
-function keepAlive(leases: Leases, limits: MachineLimits, reader: ByteReader): Uint8Array {
+export function keepAlive({ leases, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const count = reader.uint()
   if (count > limits.leaseBatch) {
     const details = { name: 'leaseBatch', limit: limits.leaseBatch }

@@ -1,23 +1,21 @@
 /** The built-in modules program. It takes a module unopened: the node that was asked has checked it, and each member will again. */
 import { NitroError, encodeValue } from '../../base/index.ts'
-import { moduleMethods } from '../format/command.ts'
+import type { ByteReader } from '../../base/index.ts'
 import { moduleFields } from '../format/module-args.ts'
 import { deployedName, isMethodName, moduleLimits } from '../format/module-codec.ts'
 import type { Deployment } from '../format/module-codec.ts'
 import { okResult } from '../format/result.ts'
 import type { Modules } from '../modules/modules.ts'
+import type { TxnContext } from './txn.ts'
 
-/** Applies a modules method. */
-export function runModules(modules: Modules, method: number, args: Uint8Array, logTime: number): Uint8Array {
-  const { versions } = modules
-  const fields = moduleFields(args)
+interface ModuleContext extends TxnContext {
+  readonly modules: Modules
+}
+
+export function deploy({ leases, modules }: ModuleContext, args: ByteReader): Uint8Array {
+  const fields = moduleFields(args.rest())
   const name = deployedName(fields.text('name'))
-  if (method === moduleMethods.remove) {
-    versions.remove(name)
-    return okResult(encodeValue({}))
-  }
   if (modules.isInCode(name)) throw inCode(name)
-  if (method === moduleMethods.rollback) return okResult(encodeValue(told(versions.rollback(name, logTime))))
   const module = fields.bytes('module')
   const methods = fields.texts('methods')
   const inMs = fields.count('delayMs')
@@ -26,7 +24,18 @@ export function runModules(modules: Modules, method: number, args: Uint8Array, l
   if (!isFit || !methods.every(isMethodName) || inMs < 1 || inMs > moduleLimits.delayMs) {
     throw new NitroError('InvalidModule', '', { details: { program: name } })
   }
-  return okResult(encodeValue({ ...told(versions.deploy(name, module, methods, logTime, inMs)), inMs }))
+  return okResult(encodeValue({ ...told(modules.versions.deploy(name, module, methods, leases.logTime, inMs)), inMs }))
+}
+
+export function rollback({ leases, modules }: ModuleContext, args: ByteReader): Uint8Array {
+  const name = deployedName(moduleFields(args.rest()).text('name'))
+  if (modules.isInCode(name)) throw inCode(name)
+  return okResult(encodeValue(told(modules.versions.rollback(name, leases.logTime))))
+}
+
+export function remove({ modules }: ModuleContext, args: ByteReader): Uint8Array {
+  modules.versions.remove(deployedName(moduleFields(args.rest()).text('name')))
+  return okResult(encodeValue({}))
 }
 
 /** The refusal of a name that a program in code has. */
@@ -34,19 +43,20 @@ export function inCode(program: string): NitroError {
   return new NitroError('InvalidArgument', '', { details: { program, isInCode: true } })
 }
 
-/** Answers `awaits`, and `list` in the order of names; undefined for other methods. */
-export function queryModules(
-  { versions }: Modules,
-  method: string,
-  args: Uint8Array,
-  logTime: number,
-): Uint8Array | undefined {
-  if (method === 'awaits') {
-    const fields = moduleFields(args)
-    const last = versions.byName.get(fields.text('name'))?.at(-1)
-    return okResult(encodeValue({ isAwaited: last?.version === fields.count('version') && last.fromMs > logTime }))
-  }
-  if (method !== 'list') return undefined
+/** The machine opens no module. A member answers this query itself, and never passes it on. */
+export function refuseCheck(): never {
+  throw new NitroError('UnknownMethod', '', { details: { program: 'nitro modules', method: 'check' } })
+}
+
+/** Answers whether a version is deployed, but not in force yet. */
+export function awaits({ modules }: ModuleContext, args: Uint8Array, logTime: number): Uint8Array {
+  const fields = moduleFields(args)
+  const last = modules.versions.byName.get(fields.text('name'))?.at(-1)
+  return okResult(encodeValue({ isAwaited: last?.version === fields.count('version') && last.fromMs > logTime }))
+}
+
+/** Answers with the programs in force, in the order of their names. */
+export function list({ modules: { versions } }: ModuleContext, _args: Uint8Array, logTime: number): Uint8Array {
   const inForce = [...versions.byName.keys()].sort().flatMap((name) => versions.inForce(name, logTime) ?? [])
   return okResult(encodeValue({ programs: inForce.map(told) }))
 }

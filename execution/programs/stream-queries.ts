@@ -13,7 +13,7 @@ import type { StreamRow } from '../format/stream-query-codec.ts'
 import { checkStreamName } from '../streams/checks.ts'
 import { Reading } from '../streams/reading.ts'
 import type { Stream } from '../streams/stream.ts'
-import type { Streams } from '../streams/streams.ts'
+import type { StreamContext } from './streams.ts'
 
 const groupsPerPage = 100
 const streamsPerPage = 1000
@@ -21,14 +21,7 @@ const streamsPerPage = 1000
 /** The events of a read are gathered here. */
 const gathered = new ByteWriter(1024)
 
-/** Answers a query; undefined when there is no such method. */
-export function queryStreams(streams: Streams, method: string, args: Uint8Array): Uint8Array | undefined {
-  if (method === 'read') return read(streams, args)
-  if (method === 'status') return status(streams, args)
-  return method === 'list' ? list(streams, args) : undefined
-}
-
-function read(streams: Streams, bytes: Uint8Array): Uint8Array {
+export function read({ streams }: StreamContext, bytes: Uint8Array): Uint8Array {
   const args = decodeStreamRead(bytes)
   const stream = streams.find(checkStreamName(args.stream))
   if (args.number !== 0 && args.number !== stream?.number) {
@@ -51,7 +44,7 @@ function read(streams: Streams, bytes: Uint8Array): Uint8Array {
   return writer.view()
 }
 
-function status(streams: Streams, bytes: Uint8Array): Uint8Array {
+export function status({ streams }: StreamContext, bytes: Uint8Array): Uint8Array {
   const args = decodeStreamStatus(bytes)
   const stream = streams.find(checkStreamName(args.stream))
   const only = latin1(args.group)
@@ -65,7 +58,7 @@ function status(streams: Streams, bytes: Uint8Array): Uint8Array {
   return okResult(writer.view())
 }
 
-function list(streams: Streams, bytes: Uint8Array): Uint8Array {
+export function list({ streams }: StreamContext, bytes: Uint8Array): Uint8Array {
   const args = decodeStreamList(bytes)
   const prefix = latin1(args.prefix)
   const after = latin1(args.after)

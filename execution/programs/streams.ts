@@ -3,7 +3,6 @@
  * operations first. None takes a revision: events are no keys.
  */
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
-import { streamMethods } from '../format/command.ts'
 import { okResult } from '../format/result.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs, SequenceRun, StreamMove } from '../format/stream-codec.ts'
@@ -28,28 +27,24 @@ export interface StreamContext {
 /** Carries out what was checked, and gives the payload of its result. */
 export type Checked = () => Uint8Array
 
-/** Applies a command with the arguments in `bytes[at, end)` and returns its result. */
-export function runStreams(
-  context: StreamContext,
-  method: number,
-  bytes: Uint8Array,
-  at: number,
-  end: number,
-): Uint8Array {
-  const reader = new ByteReader(bytes, at, end)
-  const commands = new StreamCommands(context)
-  switch (method) {
-    case streamMethods.append:
-      return okResult(commands.append(reader)())
-    case streamMethods.move:
-      return okResult(commands.move(reader))
-    case streamMethods.bury:
-      return okResult(commands.bury(reader))
-    case streamMethods.set:
-      return okResult(commands.set(reader))
-    default:
-      return okResult(commands.remove(reader))
-  }
+export function appendEvents(context: StreamContext, args: ByteReader): Uint8Array {
+  return okResult(new StreamCommands(context).append(args)())
+}
+
+export function moveGroup(context: StreamContext, args: ByteReader): Uint8Array {
+  return okResult(new StreamCommands(context).move(args))
+}
+
+export function buryEvent(context: StreamContext, args: ByteReader): Uint8Array {
+  return okResult(new StreamCommands(context).bury(args))
+}
+
+export function setStream(context: StreamContext, args: ByteReader): Uint8Array {
+  return okResult(new StreamCommands(context).set(args))
+}
+
+export function removeStream(context: StreamContext, args: ByteReader): Uint8Array {
+  return okResult(new StreamCommands(context).remove(args))
 }
 
 /** What one command of the log does with streams. */

@@ -1,6 +1,6 @@
 /** The built-in sync program: its commands. Everything that can fail is checked before the first change. */
-import { ByteReader, ByteWriter, NitroError, concatBytes, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
-import { syncMethods } from '../format/command.ts'
+import { ByteWriter, NitroError, concatBytes, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okStatus } from '../format/result.ts'
 import {
@@ -22,24 +22,7 @@ import type { TxnContext } from './txn.ts'
 /** How many holders the answer to a refused acquire names. */
 const holdersTold = 16
 
-/** Applies a sync method with the arguments in `bytes[at, end)` and returns its result. */
-export function runSync(context: TxnContext, method: number, bytes: Uint8Array, at: number, end: number): Uint8Array {
-  const reader = new ByteReader(bytes, at, end)
-  switch (method) {
-    case syncMethods.acquire:
-      return acquire(context, reader)
-    case syncMethods.release:
-      return release(context, reader)
-    case syncMethods.cancel:
-      return cancel(context, reader)
-    case syncMethods.proclaim:
-      return proclaim(context, reader)
-    default:
-      return set(context, reader)
-  }
-}
-
-function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
+export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   const { state, leases, sync, limits } = context
   const request = decodeAcquireArgs(reader)
   checkAcquire(request, limits)
@@ -66,13 +49,13 @@ function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   return answerOf(context, sync.add({ resource: name, capacity, lease, content }))
 }
 
-function release({ sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function release({ sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeReleaseArgs(reader)
   checkResource(request, limits)
   return okRevision(sync.end(holderOf({ sync }, request)))
 }
 
-function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
+export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
   const { state, leases, sync, limits } = context
   const request = decodeSyncCancelArgs(reader)
   checkResource(request, limits)
@@ -94,14 +77,14 @@ function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
   return cancelled(state.revision, 'remembered')
 }
 
-function proclaim({ sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function proclaim({ sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeProclaimArgs(reader)
   checkResource(request, limits)
   checkValue(request.value, limits)
   return okRevision(sync.proclaim(holderOf({ sync }, request), request.value))
 }
 
-function set({ state, sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function set({ state, sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeSetArgs(reader)
   const { token, ifRevision, value } = request
   checkResource(request, limits)

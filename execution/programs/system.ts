@@ -14,8 +14,11 @@ export function readActivateArgs(bytes: Uint8Array, at: number, end: number): Pr
 }
 
 /** Activates programs and flags from the next command on. Whatever is older than the active set changes nothing. */
-export function activate(activation: Activation, entry: Uint8Array, at: number, end: number): Uint8Array {
-  const changes = readActivateArgs(entry, at, end)
+export function activate(
+  { activation }: { readonly activation: Activation },
+  { bytes, at, end }: ByteReader,
+): Uint8Array {
+  const changes = readActivateArgs(bytes, at, end)
   activation.activate(changes)
   return okResult(emptyBytes)
 }

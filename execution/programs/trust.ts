@@ -1,4 +1,4 @@
-/** The built-in trust program: its commands. The right to call them has been checked before, except who may speak for a member. */
+/** The built-in trust program: its commands. The right to call them has been checked before. */
 import {
   NitroError,
   emptyBytes,
@@ -9,91 +9,26 @@ import {
   prefixEnd,
   utf8,
 } from '../../base/index.ts'
-import type { Fields, Value } from '../../base/index.ts'
+import type { ByteReader, Value } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { entriesOf, runner } from '../auth/runner.ts'
-import { trustMethods } from '../format/command.ts'
 import { okResult } from '../format/result.ts'
 import { inviteArgsOf, sealsOf, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import type { Access } from '../format/permission.ts'
 import { isProductKey } from '../format/reserved.ts'
 import type { Times, Trust } from '../trust/trust.ts'
+import type { TxnContext } from './txn.ts'
 
-/** Methods that only members themselves call, for what they have checked. */
-export const memberMethods: ReadonlySet<number> = new Set([
-  trustMethods.found,
-  trustMethods.seal,
-  trustMethods.admit,
-  trustMethods.issued,
-  trustMethods.device,
-  trustMethods.account,
-])
-
-/** Applies a trust method with the arguments in `bytes[at, end)`. */
-export function runTrust(
-  { trust, auth }: { readonly trust: Trust; readonly auth: Auth },
-  method: number,
-  bytes: Uint8Array,
-  at: number,
-  end: number,
-  { byOwner, ...times }: Times & { readonly byOwner: boolean },
-): Uint8Array {
-  if (memberMethods.has(method) && !byOwner) throw new NitroError('PermissionDenied', 'only members do this')
-  const fields = trustFields(bytes.subarray(at, end))
-  return okResult(encodeValue(run(trust, auth, method, fields, times)))
+interface TrustContext extends TxnContext {
+  readonly auth: Auth
+  readonly trust: Trust
 }
 
-function run(trust: Trust, auth: Auth, method: number, fields: Fields, times: Times): Value {
-  switch (method) {
-    case trustMethods.found:
-      return found(trust, auth, fields, times)
-    case trustMethods.seal:
-      trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
-      return {}
-    case trustMethods.invite: {
-      const args = inviteArgsOf(fields)
-      checkInvite(auth, args)
-      const number = trust.invite(args, times)
-      prepareUser(auth, args)
-      return { number }
-    }
-    case trustMethods.admit: {
-      const number = fields.count('number')
-      const endMs = fields.count('endMs')
-      const hash = fields.bytes('hash')
-      const taker = fields.bytes('taker')
-      const device = fields.bytes('device')
-      const { kind, name, learner, serial } = trust.admit({ number, hash, taker, endMs, device }, times)
-      return { kind, name, learner, serial }
-    }
-    case trustMethods.issued: {
-      const args = { holder: fields.text('holder'), basis: fields.count('basis'), endMs: fields.count('endMs') }
-      return { serial: trust.issued(args) }
-    }
-    case trustMethods.revoke:
-      if (fields.has('invite')) trust.revokeInvite(fields.count('invite'))
-      else {
-        const holder = fields.text('holder')
-        trust.revoke(holder)
-        // Logins were issued, too. Passwords stay.
-        auth.endLogins(latin1(utf8(holder.replace(/^user\//, ''))))
-      }
-      return {}
-    case trustMethods.require:
-      trust.require(fields.isTrue('required'))
-      return {}
-    case trustMethods.device:
-      trust.used(latin1(fields.bytes('id')), times)
-      return {}
-    default:
-      account(auth, latin1(utf8(fields.text('user'))), fields.texts('roles'))
-      return {}
-  }
-}
-
-function found(trust: Trust, auth: Auth, fields: Fields, times: Times): Value {
+export function found(context: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  const { auth, trust } = context
   const epoch = fields.count('epoch')
   const signingKey = fields.bytes('signingKey')
   const certificate = fields.bytes('certificate')
@@ -105,8 +40,84 @@ function found(trust: Trust, auth: Auth, fields: Fields, times: Times): Value {
     auth.grantRole(root, root)
     auth.enable(signingKey)
   }
-  trust.found({ epoch, certificate, key, seals: sealsOf(fields), required, signingKey }, times)
-  return { epoch: trust.authority?.epoch ?? 0 }
+  trust.found({ epoch, certificate, key, seals: sealsOf(fields), required, signingKey }, timesOf(context))
+  return answer({ epoch: trust.authority?.epoch ?? 0 })
+}
+
+export function seal({ trust }: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
+  return answer({})
+}
+
+export function invite(context: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  const request = inviteArgsOf(fields)
+  checkInvite(context.auth, request)
+  const number = context.trust.invite(request, timesOf(context))
+  prepareUser(context.auth, request)
+  return answer({ number })
+}
+
+export function admit(context: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  const number = fields.count('number')
+  const endMs = fields.count('endMs')
+  const hash = fields.bytes('hash')
+  const taker = fields.bytes('taker')
+  const device = fields.bytes('device')
+  const { kind, name, learner, serial } = context.trust.admit({ number, hash, taker, endMs, device }, timesOf(context))
+  return answer({ kind, name, learner, serial })
+}
+
+export function recordIssued({ trust }: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  const certificate = { holder: fields.text('holder'), basis: fields.count('basis'), endMs: fields.count('endMs') }
+  return answer({ serial: trust.issued(certificate) })
+}
+
+export function revoke({ auth, trust }: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  if (fields.has('invite')) trust.revokeInvite(fields.count('invite'))
+  else {
+    const holder = fields.text('holder')
+    trust.revoke(holder)
+    // Logins were issued, too. Passwords stay.
+    auth.endLogins(latin1(utf8(holder.replace(/^user\//, ''))))
+  }
+  return answer({})
+}
+
+export function setRequired({ trust }: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  trust.require(fields.isTrue('required'))
+  return answer({})
+}
+
+export function touchDevice(context: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  context.trust.used(latin1(fields.bytes('id')), timesOf(context))
+  return answer({})
+}
+
+/** Makes a user whom another login service knows, and gives it exactly those of the roles that exist. */
+export function setAccount({ auth }: TrustContext, args: ByteReader): Uint8Array {
+  const fields = trustFields(args.rest())
+  const user = latin1(utf8(fields.text('user')))
+  const names = fields.texts('roles')
+  if (!auth.users.has(user)) auth.addUser(user, emptyBytes)
+  const roles = names.map((name) => latin1(utf8(name))).filter((role) => role !== root && auth.roles.has(role))
+  for (const role of auth.user(user).roles) if (!roles.includes(role)) auth.revokeRole(user, role)
+  for (const role of roles) auth.grantRole(user, role)
+  return answer({})
+}
+
+function answer(value: Value): Uint8Array {
+  return okResult(encodeValue(value))
+}
+
+function timesOf({ leases, sync }: TxnContext): Times {
+  return { logTime: leases.logTime, wallTime: sync.wallTime }
 }
 
 /** Throws what {@link prepareUser} would throw, before anything has changed. */
@@ -185,12 +196,4 @@ function prepareRole(auth: Auth, { name, permissions }: ServiceRole): string {
     if (!isThere && (isNew || isProductKey(key))) auth.grantPermission(name, { access, key, rangeEnd })
   }
   return name
-}
-
-/** Makes a user whom another login service knows, and gives it exactly those of the roles that exist. */
-function account(auth: Auth, user: string, names: readonly string[]): void {
-  if (!auth.users.has(user)) auth.addUser(user, emptyBytes)
-  const roles = names.map((name) => latin1(utf8(name))).filter((role) => role !== root && auth.roles.has(role))
-  for (const role of auth.user(user).roles) if (!roles.includes(role)) auth.revokeRole(user, role)
-  for (const role of roles) auth.grantRole(user, role)
 }

@@ -2,7 +2,8 @@
  * kv.write, kv.remove and kv.txn on the state. Everything that can fail is checked before the first change. Then the
  * operations run in order on the state itself, so that reads see the changes of the operations before them.
  */
-import { ByteReader, ByteWriter, NitroError, assert, compareBytes, concatBytes, latin1 } from '../../base/index.ts'
+import { ByteWriter, NitroError, assert, compareBytes, concatBytes, latin1 } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import type { Documents } from '../documents/documents.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
@@ -25,23 +26,23 @@ export interface TxnContext extends StreamContext {
   readonly limits: MachineLimits
 }
 
-/** Applies kv.write with the arguments in `bytes[at, end)` and returns its result. */
-export function kvWrite(context: TxnContext, bytes: Uint8Array, at: number, end: number): Uint8Array {
-  const op = decodeWriteArgs(new ByteReader(bytes, at, end))
+/** Applies kv.write and returns its result. */
+export function kvWrite(context: TxnContext, args: ByteReader): Uint8Array {
+  const op = decodeWriteArgs(args)
   checkPut(op, context.limits, context.state.takesProductKeys())
   return new TxnRun(context).single(op)
 }
 
-/** Applies kv.remove with the arguments in `bytes[at, end)` and returns its result. */
-export function kvRemove(context: TxnContext, bytes: Uint8Array, at: number, end: number): Uint8Array {
-  const op = decodeRemoveArgs(new ByteReader(bytes, at, end))
+/** Applies kv.remove and returns its result. */
+export function kvRemove(context: TxnContext, args: ByteReader): Uint8Array {
+  const op = decodeRemoveArgs(args)
   checkDelete(op.range, context.limits, context.state.takesProductKeys())
   return new TxnRun(context).single(op)
 }
 
-/** Applies kv.txn with the arguments in `bytes[at, end)` and returns its result. */
-export function kvTxn(context: TxnContext, bytes: Uint8Array, at: number, end: number): Uint8Array {
-  const request = decodeTxnArgs(new ByteReader(bytes, at, end), context.state.txnParts())
+/** Applies kv.txn and returns its result. */
+export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
+  const request = decodeTxnArgs(args, context.state.txnParts())
   checkTxn(request, context.limits, context.state.takesProductKeys())
   let looks = context.limits.rangeRecords
   const path = pathOf(request, (condition) => {

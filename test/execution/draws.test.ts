@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { concatBytes, encodeValue, isNitroError, utf8 } from '../../base/index.ts'
+import { ByteReader, concatBytes, encodeValue, isNitroError, utf8 } from '../../base/index.ts'
 import type { ValueMap } from '../../base/index.ts'
 import { Draws } from '../../execution/draws/draws.ts'
-import { awaitedIn, drawMethods, thresholdOf } from '../../execution/index.ts'
+import { awaitedIn, thresholdOf } from '../../execution/index.ts'
 import { State } from '../../execution/keys/state.ts'
-import { runDraws } from '../../execution/programs/draws.ts'
+import { drawsTable } from '../../execution/tables/draws.ts'
+import type { BuiltinContext } from '../../execution/tables/row.ts'
 
 const cluster = Uint8Array.of(7)
 const points = (count: number, key: number, rest = key): Uint8Array =>
@@ -24,9 +25,9 @@ class Table {
   }
 
   /** The code of the error, or `ok`. */
-  run(method: keyof typeof drawMethods, args: Uint8Array): string {
+  run(method: keyof typeof drawsTable.commands, args: Uint8Array): string {
     try {
-      runDraws(this.draws, drawMethods[method], args)
+      drawsTable.commands[method].handler({ draws: this.draws } as BuiltinContext, new ByteReader(args), false)
       return 'ok'
     } catch (error) {
       if (isNitroError(error)) return error.code
@@ -34,7 +35,7 @@ class Table {
     }
   }
 
-  say(by: number, method: keyof typeof drawMethods, fields: ValueMap = {}): string {
+  say(by: number, method: keyof typeof drawsTable.commands, fields: ValueMap = {}): string {
     const when = { round: this.ceremony.rounds, phase: this.ceremony.round?.phase ?? '' }
     return this.run(method, concatBytes([new Uint8Array(64), encodeValue({ ...when, ...fields, by })]))
   }

@@ -5,7 +5,7 @@ import type { RawNode } from '../../consensus/index.ts'
 import { encodeCommand } from '../../execution/index.ts'
 import { ForwardedOwner, Forwarder } from '../../src/replica/raft/forwarder.ts'
 import { Intake } from '../../src/replica/commands/intake.ts'
-import type { ModulesIntake } from '../../src/replica/commands/intake.ts'
+import type { DeployedHooks } from '../../src/replica/commands/hooks.ts'
 import { Proposer } from '../../src/replica/raft/proposer.ts'
 import type { Peers } from '../../src/replica/members/peers.ts'
 import type { LogClock } from '../../src/replica/raft/log-clock.ts'
@@ -39,12 +39,12 @@ function setUp(leaderId: number) {
     proposals,
     ports,
     reads: reads as unknown as ReadBarrier,
-    impossible: new Set<string>(),
+    isBft: false,
     isLacking: () => false,
     now: () => 0,
     wake: () => undefined,
-    draws: { check: () => expect.unreachable('a draw'), begin: () => expect.unreachable('a draw') },
-    modules: {} as ModulesIntake,
+    hooks: {},
+    deployed: {} as DeployedHooks,
     failed: (error) => expect.unreachable(String(error)),
   })
   const peers = {

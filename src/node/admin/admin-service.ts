@@ -4,7 +4,15 @@
  * Only the leader makes changes. A node that does not lead passes a change on to the leader; a change is passed on only once.
  */
 import { NitroError, emptyBytes, hashText, hex, isNitroError } from '../../../base/index.ts'
-import { emptyProgramSet, flagsUpTo, lacking, namesOf } from '../../../execution/index.ts'
+import {
+  builtinCommand,
+  builtins,
+  drawMethods,
+  emptyProgramSet,
+  flagsUpTo,
+  lacking,
+  namesOf,
+} from '../../../execution/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
 import type { HashInfo, MemberInfo, NodeCard, NodePosition, NodeStatus, Role, WatchList } from '../../api/index.ts'
 import {
@@ -184,7 +192,7 @@ export class AdminService {
         await takeOut((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
         return null
       case 'newDrawKey':
-        group.intake.mustHaveDraws()
+        group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.begin }))
         await group.draws.renew()
         return null
       case 'transferLeadership':

@@ -1,6 +1,6 @@
 /** The user at the other end of a client's connection, and the requests that this user may make. */
 import { ByteReader, NitroError } from '../../../base/index.ts'
-import { CommandHeader, anonymous, builtins, callerOf, decodeCommandHeader } from '../../../execution/index.ts'
+import { CommandHeader, anonymous, builtinCommand, callerOf, decodeCommandHeader } from '../../../execution/index.ts'
 import type { Caller, Principal } from '../../../execution/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Session } from '../../../net/index.ts'
@@ -163,8 +163,9 @@ export class ConnectionLogin {
       const refusal = this.wrongCaller(command, header)
       if (refusal !== undefined) return refusal
     }
-    if (header.program !== builtins.lease) return undefined
-    return this.auth.leaseRefusal(this.current, header.method, new ByteReader(command, header.argsAt, header.argsEnd))
+    if (header.program === 0) return undefined
+    const args = new ByteReader(command, header.argsAt, header.argsEnd)
+    return this.auth.proposalRefusal(this.current, builtinCommand(header), args)
   }
 
   /** Whether permissions may be in force although this node says no: it lags behind, or repairs its state. */

@@ -2,7 +2,7 @@
 import { NitroError, emptyBytes, equalBytes, flagNumbers } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
-import type { Caller, Machine, Principal } from '../../../execution/index.ts'
+import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
 import type {
   Access,
   Auth,
@@ -236,11 +236,11 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     else if (needed === 'user') this.machine().gate.user(knownCaller(this.renewed(principal)))
   }
 
-  /** The error if the caller may not run this command of the lease program, else undefined. It is checked before the proposal. */
-  leaseRefusal(by: Caller, method: number, args: ByteReader): NitroError | undefined {
-    if (!this.enabled) return undefined
+  /** The error if this member may not propose a built-in command for the caller, else undefined. */
+  proposalRefusal(by: Caller, row: CommandRow, args: ByteReader): NitroError | undefined {
+    if (row.proposalPermission === undefined || !this.enabled) return undefined
     try {
-      this.machine().gate.leaseProposal(by, method, args)
+      this.machine().gate.proposal(by, row, args)
       return undefined
     } catch (error) {
       return error as NitroError

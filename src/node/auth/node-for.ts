@@ -1,7 +1,6 @@
 /** The interfaces of a node on behalf of a user. They put the user into every request, so no request goes unchecked. */
 import { ByteReader, isNitroError } from '../../../base/index.ts'
-import type { NitroError } from '../../../base/index.ts'
-import { anonymous, leaseMethods } from '../../../execution/index.ts'
+import { anonymous, findBuiltinCommand } from '../../../execution/index.ts'
 import type { Caller, Principal, Program } from '../../../execution/index.ts'
 import type {
   Admin,
@@ -117,18 +116,14 @@ function engineFor<List extends readonly Program[]>(options: NodeForOptions<List
     command: (program, method, args, given?: RequestOptions) =>
       stamped(auth, given, () => {
         const by = caller()
-        const refusal = program === 'lease' ? leaseRefusal(auth, by, method, args) : undefined
+        const row = findBuiltinCommand(program, method)
+        const refusal = row && auth.proposalRefusal(by, row, new ByteReader(args))
         return refusal === undefined ? commands.command(program, method, args, given, by) : Promise.reject(refusal)
       }),
     query: (program, method, args, given?: ReadOptions) =>
       stamped(auth, given, () => queries.query(program, method, args, given, caller())),
     watch: (request, listener) => watches.watch({ ...request, caller: principal }, listener),
   }
-}
-
-function leaseRefusal(auth: LocalAuth, by: Caller, method: string, args: Uint8Array): NitroError | undefined {
-  const known = (leaseMethods as Readonly<Record<string, number>>)[method]
-  return known === undefined ? undefined : auth.leaseRefusal(by, known, new ByteReader(args))
 }
 
 /** Runs a request. If this node lagged and the request had an old auth revision, it is run again after the node has caught up. */

@@ -4,61 +4,36 @@
 import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import {
   authFlag,
-  builtinName,
-  builtins,
-  calledName,
+  builtinCommand,
   checkCommand,
   datedOpen,
-  drawsFlag,
-  flagOfProgram,
-  moduleMethods,
+  findBuiltinQuery,
+  noFlag,
   streamsFlag,
-  wasmFlag,
 } from '../../../execution/index.ts'
-import type { Caller, CommandHeader } from '../../../execution/index.ts'
+import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { Standing } from '../members/standing.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
-import { StreamReads } from './stream-reads.ts'
 
-/** What draws need of commands and queries on their way in. */
-export interface DrawsIntake {
-  /** Throws unless a command may enter the log. */
-  check(method: number, args: Uint8Array): void
-  /** Gives whom the machine shall answer in place of `owner`. */
-  begin(
-    method: string,
-    args: Uint8Array,
-    timeoutMs: number,
-    owner: CommandOwner,
-    unflagged: () => NitroError,
-  ): CommandOwner
-}
-
-/** What deployed programs need of commands and queries on their way in. Whoever is given an owner tells it of the outcome. */
-export interface ModulesIntake {
-  /** Checks the module of a deploy, and then queues the command. */
-  deploy(command: Uint8Array, owner: CommandOwner, tag: number): void
-  /** Checks a module, and answers. */
-  check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): void
-  /** At the leader: whether a call has to wait for its program's share of time, and will be queued then. */
-  holds(name: string, command: Uint8Array, owner: CommandOwner, tag: number): boolean
-  /** Lets a query run when its module is ready, and its program has time. */
-  query(name: string, waiter: { run(): void; fail(error: NitroError): void }): void
-}
+/**
+ * From this flag on, a refusal says whether a member holds the flag back. For earlier flags, released clients expect that a command
+ * can be retried, and that the machine itself refuses a query.
+ */
+const firstExplainedFlag = streamsFlag
 
 export interface IntakeOptions {
   readonly standing: Standing
   readonly proposals: Proposals
   readonly reads: ReadBarrier
   readonly ports: ReplicaPorts
-  readonly draws: DrawsIntake
-  readonly modules: ModulesIntake
-  /** Programs that this cluster can't have. */
-  readonly impossible: ReadonlySet<string>
+  readonly hooks: Readonly<Partial<Record<Builtin, BuiltinHooks>>>
+  readonly deployed: DeployedHooks
+  readonly isBft: boolean
   /** Whether a member is known to lack a flag. */
   readonly isLacking: (flag: number) => boolean
   /** The time of the log, in ms, as far as this node knows it. */
@@ -109,21 +84,10 @@ class WaitingQuery implements BarrierWaiter {
 }
 
 export class Intake {
-  readonly streamReads: StreamReads
   private readonly options: IntakeOptions
-  /** The programs that this cluster can't have, by what queries call them. Whoever asks `auth` is told that there are no users. */
-  private readonly unanswered: ReadonlyMap<string, string>
 
   constructor(options: IntakeOptions) {
     this.options = options
-    const names = [...options.impossible].filter((name) => name !== 'auth')
-    this.unanswered = new Map(names.map((name) => [calledName(name), name]))
-    this.streamReads = new StreamReads({
-      ...options.ports,
-      machine: () => options.standing.machine,
-      unflagged: () => this.unflagged(streamsFlag, 'streams'),
-      answer: (method, args, owner, tag, caller) => this.answer('nitro streams', method, args, owner, tag, caller),
-    })
   }
 
   /** Puts a command on its way; `owner` hears of the outcome exactly once. */
@@ -144,9 +108,9 @@ export class Intake {
     try {
       const header = this.check(command)
       if (header.program === 0) return this.admitNamed(command, header, owner, tag)
-      if (header.program !== builtins.modules || header.method !== moduleMethods.deploy || isPassedOn) return true
-      this.options.modules.deploy(command, owner, tag)
-      return false
+      if (isPassedOn) return true
+      const hooks = this.options.hooks[builtinCommand(header).program]
+      return hooks?.takeCommand?.(header.method, command, owner, tag) !== true
     } catch (error) {
       if (!isNitroError(error)) throw error
       owner.failed(tag, error)
@@ -157,18 +121,19 @@ export class Intake {
   /** As {@link admit}, for a command that another member has admitted, whose state may be newer. Throws if it may not come into the log. */
   check(command: Uint8Array): CommandHeader {
     const header = checkCommand(command)
-    if (this.options.impossible.size > 0) this.refuseImpossible(header.program)
+    const row = header.program === 0 ? undefined : builtinCommand(header)
+    if (row !== undefined) this.requireAvailable(row)
+    // A command that names its caller has a format of its own.
     if (header.callerAt >= 0) this.refuseUnflagged(authFlag, 'auth')
-    const flag = flagOfProgram[header.program] ?? 0
-    if (flag === 0) return header
-    this.refuseUnflagged(flag, builtinName(header.program))
-    if (header.program === builtins.draws) this.options.draws.check(header.method, command.subarray(header.argsAt))
+    if (row !== undefined)
+      this.options.hooks[row.program]?.checkCommand?.(header.method, command.subarray(header.argsAt))
     return header
   }
 
-  private refuseImpossible(program: number): void {
-    const name = program === 0 ? '' : builtinName(program)
-    if (this.options.impossible.has(name)) throw notWithBft(name)
+  /** Throws unless this cluster has a built-in method: its consensus allows it, and its flag is on. */
+  requireAvailable({ bft, flag, program }: BuiltinMethod): void {
+    if (this.options.isBft && !bft) throw notWithBft(program)
+    if (flag !== noFlag) this.refuseUnflagged(flag, program)
   }
 
   /** Refuses, as retryable, a program of which no version is in force yet: it may be in force in a moment, so `unknown` would mislead. */
@@ -178,7 +143,7 @@ export class Intake {
     const { activation, modules } = machine
     if (!activation.offersMore && modules.count === 0) return true
     const name = latin1(command, header.nameAt, header.nameEnd)
-    if (modules.has(name)) return !isLeader || !this.options.modules.holds(name, command, owner, tag)
+    if (modules.has(name)) return !isLeader || !this.options.deployed.holds(name, command, owner, tag)
     if (activation.awaits(name)) throw notActive(name)
     return true
   }
@@ -188,20 +153,12 @@ export class Intake {
     if (this.options.standing.machine?.activation.flagOn(flag) !== true) throw this.unflagged(flag, program)
   }
 
-  /** Asking again is worth it unless a member is known to hold the flag back. Earlier flags are waited for in any case. */
+  /** Asking again is worth it unless a member is known to hold the flag back. */
   private unflagged(flag: number, program: string): NitroError {
-    if (flag < streamsFlag || !this.options.isLacking(flag)) return notActive(program)
+    if (flag < firstExplainedFlag || !this.options.isLacking(flag)) return notActive(program)
     const message = `${program} need flag ${flag}, which a member lacks: "nitrostate status" shows which one`
     return new NitroError('UnknownProgram', message, { details: { program } })
   }
-
-  /** Throws unless the log takes draws. */
-  mustHaveDraws(): void {
-    this.refuseImpossible(builtins.draws)
-    this.refuseUnflagged(drawsFlag, 'draws')
-  }
-
-  private readonly withoutDraws = (): NitroError => this.unflagged(drawsFlag, 'draws')
 
   /** Runs a query at the wished consistency; `owner` hears of the outcome exactly once. */
   query(
@@ -214,15 +171,14 @@ export class Intake {
     tag: number,
     caller: Caller,
   ): void {
-    const { ports, reads, standing, wake } = this.options
+    const { hooks, isBft, ports, reads, standing, wake } = this.options
+    if (standing.halted) return asker.failed(tag, stopping())
+    const row = findBuiltinQuery(program, method)
     let owner = asker
-    if (program === 'nitro streams')
-      owner = this.streamReads.begin({ method, args, consistency, timeoutMs, caller }, asker)
-    else if (program === 'nitro draws')
-      owner = this.options.draws.begin(method, args, timeoutMs, asker, this.withoutDraws)
-    if (standing.halted) return owner.failed(tag, stopping())
-    const impossible = this.unanswered.get(program)
-    if (impossible !== undefined) return owner.failed(tag, notWithBft(impossible))
+    if (row !== undefined) {
+      if (isBft && !row.bft) return asker.failed(tag, notWithBft(row.program))
+      owner = hooks[row.program]?.interceptAnswer?.({ method, args, consistency, timeoutMs, caller }, asker) ?? asker
+    }
     if (consistency === 'committed') return this.answer(program, method, args, owner, tag, caller)
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs
     reads.add(new WaitingQuery(this, deadlineMs, program, method, args, owner, tag, caller))
@@ -236,15 +192,20 @@ export class Intake {
       return
     }
     const { machine } = this.options.standing
-    if (machine?.modules.has(program) === true) {
+    const row = findBuiltinQuery(program, method)
+    if (row !== undefined) {
+      if (row.flag >= firstExplainedFlag && machine?.activation.flagOn(row.flag) === false) {
+        return owner.failed(tag, this.unflagged(row.flag, row.program))
+      }
+      if (this.options.hooks[row.program]?.takeQuery?.(method, args, caller, owner, tag) === true) return
+    } else if (machine?.modules.has(program) === true) {
       const run = (): void =>
         this[owner.isFull === true ? 'answer' : 'answerNow'](program, method, args, owner, tag, caller)
-      this.options.modules.query(program, { run, fail: (error) => owner.failed(tag, error) })
-    } else if (program === 'nitro modules' && machine?.activation.flagOn(wasmFlag) === false) {
-      owner.failed(tag, this.unflagged(wasmFlag, 'modules'))
-    } else if (program === 'nitro modules' && method === 'check') this.options.modules.check(args, caller, owner, tag)
-    else if (machine?.activation.awaits(program) === true) owner.failed(tag, notActive(program))
-    else this.answerNow(program, method, args, owner, tag, caller)
+      return this.options.deployed.query(program, { run, fail: (error) => owner.failed(tag, error) })
+    } else if (machine?.activation.awaits(program) === true) {
+      return owner.failed(tag, notActive(program))
+    }
+    this.answerNow(program, method, args, owner, tag, caller)
   }
 
   private answerNow(

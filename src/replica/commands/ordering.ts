@@ -44,8 +44,8 @@ export interface SignedMembers {
 
 /** Decides the order of commands for one member. */
 export interface Ordering {
-  /** Programs that are not possible with this order, by name. */
-  readonly impossible: ReadonlySet<string>
+  /** Whether members may be Byzantine. The tables of the built-in programs say which methods are allowed then. */
+  readonly isBft: boolean
   /** The member table that this member has applied. */
   readonly configuration: Configuration
   readonly isLeader: boolean

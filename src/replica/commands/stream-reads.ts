@@ -12,8 +12,8 @@ import {
   streamLimits,
 } from '../../../execution/index.ts'
 import type { Caller, Machine } from '../../../execution/index.ts'
-import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
+import type { BuiltinHooks, Query } from './hooks.ts'
 
 const waitingMax = 100_000
 /** The share of its deadline for which a read may wait. The rest is for the way of the answer. */
@@ -23,18 +23,8 @@ export interface StreamReadsOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly machine: () => Machine | undefined
-  /** What is answered while streams are not in force. */
-  readonly unflagged: () => NitroError
   /** Answers a query of the streams program from this node's state. */
   readonly answer: (method: string, args: Uint8Array, owner: CommandOwner, tag: number, caller: Caller) => void
-}
-
-interface Query {
-  readonly method: string
-  readonly args: Uint8Array
-  readonly consistency: Consistency
-  readonly timeoutMs: number
-  readonly caller: Caller
 }
 
 /** A read between two answers of the machine. */
@@ -45,7 +35,7 @@ interface Waiting {
   fail(error: NitroError): void
 }
 
-export class StreamReads {
+export class StreamReads implements BuiltinHooks {
   private readonly options: StreamReadsOptions
   /** By the name of the stream. */
   private readonly waiting = new Map<string, Set<Waiting>>()
@@ -56,12 +46,10 @@ export class StreamReads {
     this.options = options
   }
 
-  /** Gives whom the machine shall answer in place of `owner`. */
-  begin(query: Query, owner: CommandOwner): CommandOwner {
+  interceptAnswer(query: Query, owner: CommandOwner): CommandOwner {
     const startedMs = this.options.clock.monotonicMs()
     const completedLent = (tag: number, bytes: Uint8Array): void => {
       const result = decodeResult(bytes)
-      if (!result.ok && result.error.code === 'UnknownProgram') return owner.failed(tag, this.options.unflagged())
       if (result.ok && query.method === 'read' && this.keep(query, startedMs, result.payload, owner, tag)) return
       if (owner.completedLent === undefined) owner.completed(tag, bytes.slice())
       else owner.completedLent(tag, bytes)
@@ -107,7 +95,7 @@ export class StreamReads {
         answer(
           'read',
           args,
-          this.begin({ method: 'read', args, consistency, timeoutMs: Infinity, caller }, owner),
+          this.interceptAnswer({ method: 'read', args, consistency, timeoutMs: Infinity, caller }, owner),
           tag,
           caller,
         )

@@ -3,12 +3,12 @@ import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
 import { decodeResult } from '../../../execution/index.ts'
 import type { DrawsStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { DrawsIntake } from '../commands/intake.ts'
+import type { BuiltinHooks, Query } from '../commands/hooks.ts'
 import { Drawing } from './index.ts'
 import type { DrawsOptions } from './options.ts'
 import { checkStatement } from './statements.ts'
 
-export class MemberDraws implements DrawsIntake {
+export class MemberDraws implements BuiltinHooks {
   private readonly options: DrawsOptions
   private loading: Promise<Drawing> | undefined
   private drawing: Drawing | undefined
@@ -55,7 +55,7 @@ export class MemberDraws implements DrawsIntake {
     this.drawing?.message(from, payload)
   }
 
-  check(method: number, args: Uint8Array): void {
+  checkCommand(method: number, args: Uint8Array): void {
     const { home, peers, standing } = this.options
     const hasSigned = (id: number, text: Uint8Array, signature: Uint8Array): boolean =>
       home.hasSigned(peers.nameOf(id), text, signature)
@@ -63,18 +63,12 @@ export class MemberDraws implements DrawsIntake {
   }
 
   /** An answer that the machine does not have yet is waited for. */
-  begin(
-    method: string,
-    args: Uint8Array,
-    timeoutMs: number,
-    owner: CommandOwner,
-    unflagged: () => NitroError,
-  ): CommandOwner {
+  interceptAnswer({ method, args, timeoutMs }: Query, owner: CommandOwner): CommandOwner {
     const startedMs = this.options.ports.clock.monotonicMs()
     const name = method === 'value' ? Uint8Array.from(args) : undefined
     const completed = (tag: number, bytes: Uint8Array): void => {
       const result = decodeResult(bytes)
-      if (!result.ok) return owner.failed(tag, result.error.code === 'UnknownProgram' ? unflagged() : result.error)
+      if (!result.ok) return owner.failed(tag, result.error)
       this.loaded()
         .then((drawing) => drawing.answer(name, startedMs, timeoutMs))
         .then(

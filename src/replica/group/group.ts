@@ -34,6 +34,7 @@ import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
 import { ReadBarrier } from '../commands/reads.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
+import { StreamReads } from '../commands/stream-reads.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { Standing } from '../members/standing.ts'
 import { StoredState } from '../snapshots/stored-state.ts'
@@ -55,6 +56,7 @@ export class Group implements Standing {
   readonly peers: Peers
   readonly parts: GroupParts
   private readonly options: GroupOptions
+  private readonly streamReads: StreamReads
   private readonly stored: StoredState
   private readonly signal = new ChangeSignal()
   private readonly told = nothingTold()
@@ -156,14 +158,21 @@ export class Group implements Standing {
       changed: () => this.changed(),
       failed: (error) => this.fail(error),
     })
+    this.streamReads = new StreamReads({
+      clock,
+      scheduler,
+      machine: () => this.machine,
+      answer: (method, args, owner, tag, caller) =>
+        this.intake.answer('nitro streams', method, args, owner, tag, caller),
+    })
     this.intake = new Intake({
       standing: this,
       proposals: this.proposals,
       reads: this.reads,
-      draws: this.draws,
       ports,
-      modules: this.modules,
-      impossible: this.ordering.impossible,
+      hooks: { streams: this.streamReads, draws: this.draws, modules: this.modules },
+      deployed: this.modules,
+      isBft: this.ordering.isBft,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
       now: () => this.ordering.now(),
       wake: () => this.ordering.wake(),
@@ -288,7 +297,7 @@ export class Group implements Standing {
     if (this.ordering.reachesLeader) this.leaderlessSinceMs = ports.clock.monotonicMs()
     const isLeaderless = ports.clock.monotonicMs() - this.leaderlessSinceMs > 4 * electionMs
     if (isLeaderless) this.proposals.failLeaderless()
-    this.intake.streamReads.tick(isLeaderless)
+    this.streamReads.tick(isLeaderless)
     const { applier, ordering, proposals, watches } = this
     setGauges({ applier, links, ordering, proposals, watches }, ports.metrics, this.told)
   }
@@ -348,7 +357,7 @@ export class Group implements Standing {
     this.applier.resume()
     this.reads.applied()
     this.watches.wake()
-    this.intake.streamReads.wakeAll()
+    this.streamReads.wakeAll()
     this.configured(index, term)
   }
 
@@ -396,7 +405,7 @@ export class Group implements Standing {
     this.proposals.failAll()
     this.ordering.failForwarded(closed)
     this.reads.failAll(closed)
-    this.intake.streamReads.failAll(closed)
+    this.streamReads.failAll(closed)
     this.ordering.failChanges(closed)
     this.watches.stop(closed)
     this.folds?.stop()

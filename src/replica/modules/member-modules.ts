@@ -1,9 +1,10 @@
 /** A member's part in deployed programs, as the group sees it. Its code is loaded when the member first meets a module. */
 import { asNitroError } from '../../../base/index.ts'
+import { moduleMethods } from '../../../execution/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { Applier } from '../commands/applier.ts'
-import type { ModulesIntake } from '../commands/intake.ts'
+import type { BuiltinHooks, DeployedHooks } from '../commands/hooks.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { Proposals } from '../commands/proposals.ts'
 import type { Standing } from '../members/standing.ts'
@@ -49,7 +50,7 @@ export function modulesOf(
   })
 }
 
-export class MemberModules implements ModulesIntake {
+export class MemberModules implements BuiltinHooks, DeployedHooks {
   private readonly loadCode: LoadModules
   private readonly options: ModulesOptions
   private loading: Promise<Deployed> | undefined
@@ -91,14 +92,19 @@ export class MemberModules implements ModulesIntake {
     this.deployed?.tick()
   }
 
-  deploy(command: Uint8Array, owner: CommandOwner, tag: number): void {
+  /** Checks the module of a deploy before the command is queued. */
+  takeCommand(method: number, command: Uint8Array, owner: CommandOwner, tag: number): boolean {
+    if (method !== moduleMethods.deploy) return false
     const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
     this.use(({ examiner }) => void examiner.deploy(command, owner, tag).catch(failed), failed)
+    return true
   }
 
-  check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): void {
+  takeQuery(method: string, args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): boolean {
+    if (method !== 'check') return false
     const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
     this.use(({ examiner }) => void examiner.check(args, caller, owner, tag).catch(failed), failed)
+    return true
   }
 
   holds(name: string, command: Uint8Array, owner: CommandOwner, tag: number): boolean {

@@ -51,7 +51,7 @@ export interface RaftOptions {
 }
 
 export class RaftOrdering implements Ordering, InboxParts {
-  readonly impossible: ReadonlySet<string> = new Set()
+  readonly isBft = false
   readonly neededFrom: number = Infinity
   private readonly options: RaftOptions
   readonly core: RawNode

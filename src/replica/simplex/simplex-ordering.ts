@@ -52,7 +52,7 @@ export interface SimplexOrderingOptions extends RaftOptions, Signing, VotesPlace
 }
 
 export class SimplexOrdering extends Leaderless implements Ordering {
-  readonly impossible: ReadonlySet<string> = new Set(['auth', 'trust', 'documents', 'draws', 'modules'])
+  readonly isBft = true
   private readonly options: SimplexOrderingOptions
   private readonly logClock: LogClock
   private readonly batches: Batches

@@ -1,0 +1,42 @@
+/** Runs the commands and queries of the built-in programs as their tables say. Permissions have been checked before. */
+import { ByteReader, NitroError } from '../../base/index.ts'
+import type { Answer } from '../format/answer-codec.ts'
+import type { CommandHeader } from '../format/command.ts'
+import { builtinCommand, builtinQuery } from '../tables/all.ts'
+import type { BuiltinMethod } from '../tables/all.ts'
+import { noFlag } from '../tables/row.ts'
+import type { BuiltinContext } from '../tables/row.ts'
+
+export class Builtins {
+  private readonly context: BuiltinContext
+  private readonly lendsAnswers: boolean
+
+  /** With `lendsAnswers`, the next query may overwrite the answer of the query before. */
+  constructor(context: BuiltinContext, lendsAnswers = false) {
+    this.context = context
+    this.lendsAnswers = lendsAnswers
+  }
+
+  /** Applies a command and returns its answer. A NitroError that it throws is an answer, too. */
+  run(entry: Uint8Array, header: CommandHeader): Answer {
+    const row = builtinCommand(header)
+    this.requireFlag(row)
+    const isFromOwner = header.callerAt >= 0 && header.callerAt === header.callerEnd
+    if (row.membersOnly === true && !isFromOwner) throw new NitroError('PermissionDenied', 'only members do this')
+    return row.handler(this.context, new ByteReader(entry, header.argsAt, header.argsEnd), isFromOwner)
+  }
+
+  /** Answers a query, or returns undefined if no built-in program has this name. */
+  query(program: string, method: string, args: Uint8Array, nowMs: number): Uint8Array | undefined {
+    const row = builtinQuery(program, method)
+    if (row === undefined) return undefined
+    this.requireFlag(row)
+    const answer = row.handler(this.context, args, nowMs)
+    return row.reusesBuffer === true && !this.lendsAnswers ? answer.slice() : answer
+  }
+
+  private requireFlag({ flag, program }: BuiltinMethod): void {
+    if (flag === noFlag || this.context.activation.flagOn(flag)) return
+    throw new NitroError('UnknownProgram', '', { details: { program } })
+  }
+}

@@ -1,0 +1,58 @@
+/** The table of the auth program. Its queries are answered without its flag and on BFT, where they say that there are no users. */
+import type { authMethods } from '../format/command.ts'
+import { authFlag } from '../format/flags.ts'
+import {
+  addRole,
+  addUser,
+  changePassword,
+  deleteRole,
+  deleteUser,
+  disable,
+  enable,
+  getRole,
+  getUser,
+  grantPermission,
+  grantRole,
+  listRoles,
+  listUsers,
+  revokePermission,
+  revokeRole,
+  status,
+} from '../programs/auth.ts'
+import { rootOnly } from './permissions.ts'
+import { noFlag } from './row.ts'
+import type { PermissionCheck, Table } from './row.ts'
+
+/** As in etcd, users may look at themselves, even if they were identified before the last change. */
+const maySeeUser: PermissionCheck = (gate, caller, args) => {
+  const isSelf = args.latin1() === caller.name && caller.name !== ''
+  if (!isSelf) gate.root(caller)
+}
+
+const maySeeRole: PermissionCheck = (gate, caller, args) => {
+  const hasRole = gate.auth.users.get(caller.name)?.roles.includes(args.latin1()) === true
+  if (!hasRole) gate.root(caller)
+}
+
+export const authTable: Table<typeof authMethods> = {
+  commands: {
+    enable: { number: 1, flag: authFlag, bft: false, permission: rootOnly, handler: enable },
+    disable: { number: 2, flag: authFlag, bft: false, permission: rootOnly, handler: disable },
+    userAdd: { number: 3, flag: authFlag, bft: false, permission: rootOnly, handler: addUser },
+    userDelete: { number: 4, flag: authFlag, bft: false, permission: rootOnly, handler: deleteUser },
+    userChangePassword: { number: 5, flag: authFlag, bft: false, permission: rootOnly, handler: changePassword },
+    userGrantRole: { number: 6, flag: authFlag, bft: false, permission: rootOnly, handler: grantRole },
+    userRevokeRole: { number: 7, flag: authFlag, bft: false, permission: rootOnly, handler: revokeRole },
+    roleAdd: { number: 8, flag: authFlag, bft: false, permission: rootOnly, handler: addRole },
+    roleDelete: { number: 9, flag: authFlag, bft: false, permission: rootOnly, handler: deleteRole },
+    roleGrantPermission: { number: 10, flag: authFlag, bft: false, permission: rootOnly, handler: grantPermission },
+    roleRevokePermission: { number: 11, flag: authFlag, bft: false, permission: rootOnly, handler: revokePermission },
+  },
+  queries: {
+    status: { flag: noFlag, bft: true, permission: rootOnly, handler: status },
+    userList: { flag: noFlag, bft: true, permission: rootOnly, handler: listUsers },
+    roleList: { flag: noFlag, bft: true, permission: rootOnly, handler: listRoles },
+    userGet: { flag: noFlag, bft: true, permission: maySeeUser, handler: getUser },
+    roleGet: { flag: noFlag, bft: true, permission: maySeeRole, handler: getRole },
+  },
+}

@@ -1,0 +1,25 @@
+/** The table of the draws program. All commands but `draw` are signed by members, which nodes check before they enter the log. */
+import type { drawMethods } from '../format/command.ts'
+import { drawnKey } from '../format/draw-codec.ts'
+import { drawsFlag } from '../format/flags.ts'
+import { beginRound, closePhase, draw, drawKey, drawnValue, settle, speak, wantRound } from '../programs/draws.ts'
+import { anyUser, checkedBeforeProposal } from './permissions.ts'
+import type { PermissionCheck, Table } from './row.ts'
+
+/** A draw counts as the key of its name, and to ask for its value is part of drawing it. */
+const mayDraw: PermissionCheck = (gate, caller, args) => gate.key(caller, 'write', drawnKey(args.rest()))
+
+export const drawsTable: Table<typeof drawMethods> = {
+  commands: {
+    draw: { number: 1, flag: drawsFlag, bft: false, permission: mayDraw, handler: draw },
+    want: { number: 2, flag: drawsFlag, bft: false, permission: checkedBeforeProposal, handler: wantRound },
+    begin: { number: 3, flag: drawsFlag, bft: false, permission: checkedBeforeProposal, handler: beginRound },
+    speak: { number: 4, flag: drawsFlag, bft: false, permission: checkedBeforeProposal, handler: speak },
+    close: { number: 5, flag: drawsFlag, bft: false, permission: checkedBeforeProposal, handler: closePhase },
+    settle: { number: 6, flag: drawsFlag, bft: false, permission: checkedBeforeProposal, handler: settle },
+  },
+  queries: {
+    key: { flag: drawsFlag, bft: false, permission: anyUser, handler: drawKey },
+    value: { flag: drawsFlag, bft: false, permission: mayDraw, handler: drawnValue },
+  },
+}

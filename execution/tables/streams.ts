@@ -1,0 +1,52 @@
+/** The table of the streams program. For permissions, a stream counts as a key. */
+import { latin1, prefixEnd } from '../../base/index.ts'
+import type { Gate } from '../auth/gate.ts'
+import type { streamMethods } from '../format/command.ts'
+import { streamsFlag } from '../format/flags.ts'
+import { resourcePermissionKey, streamPermissionKey, streamsPermissionPrefix } from '../format/permission-key.ts'
+import type { KnownCaller } from '../format/principal.ts'
+import { decodeMoveArgs } from '../format/stream-codec.ts'
+import type { MoveArgs } from '../format/stream-codec.ts'
+import { auditStream } from '../format/stream-event-codec.ts'
+import { decodeBuryArgs } from '../format/stream-set-codec.ts'
+import { list, read, status } from '../programs/stream-queries.ts'
+import { appendEvents, buryEvent, moveGroup, removeStream, setStream } from '../programs/streams.ts'
+import type { PermissionCheck, Table } from './row.ts'
+
+const mayWrite: PermissionCheck = (gate, caller, args) => {
+  const name = args.latin1()
+  if (name === auditStream) gate.root(caller)
+  else gate.key(caller, 'write', streamPermissionKey(name))
+}
+
+const mayMove: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeMoveArgs(args))
+
+const mayBury: PermissionCheck = (gate, caller, args) => checkConsumer(gate, caller, decodeBuryArgs(args))
+
+const mayRead: PermissionCheck = (gate, caller, args) => gate.key(caller, 'read', streamPermissionKey(args.latin1()))
+
+const mayList: PermissionCheck = (gate, caller, args) => {
+  const start = streamsPermissionPrefix(args.latin1())
+  gate.range(caller, 'read', start, prefixEnd(start))
+}
+
+export const streamsTable: Table<typeof streamMethods> = {
+  commands: {
+    append: { number: 1, flag: streamsFlag, bft: true, permission: mayWrite, handler: appendEvents },
+    move: { number: 2, flag: streamsFlag, bft: true, permission: mayMove, handler: moveGroup },
+    bury: { number: 3, flag: streamsFlag, bft: true, permission: mayBury, handler: buryEvent },
+    set: { number: 4, flag: streamsFlag, bft: true, permission: mayWrite, handler: setStream },
+    remove: { number: 5, flag: streamsFlag, bft: true, permission: mayWrite, handler: removeStream },
+  },
+  queries: {
+    read: { flag: streamsFlag, bft: true, permission: mayRead, handler: read },
+    status: { flag: streamsFlag, bft: true, permission: mayRead, handler: status },
+    list: { flag: streamsFlag, bft: true, permission: mayList, handler: list },
+  },
+}
+
+/** Whoever may read a stream may move the offsets of its groups. */
+function checkConsumer(gate: Gate, caller: KnownCaller, { stream, held }: Pick<MoveArgs, 'stream' | 'held'>): void {
+  gate.key(caller, 'read', streamPermissionKey(latin1(stream)))
+  if (held !== undefined) gate.key(caller, 'read', resourcePermissionKey(held))
+}

@@ -1,0 +1,46 @@
+/** The table of the trust program. */
+import { mayRunnerInvite, runner } from '../auth/runner.ts'
+import type { trustMethods } from '../format/command.ts'
+import { trustFlag } from '../format/flags.ts'
+import { inviteArgsOf, trustFields } from '../format/trust-codec.ts'
+import {
+  admit,
+  found,
+  invite,
+  recordIssued,
+  revoke,
+  seal,
+  setAccount,
+  setRequired,
+  touchDevice,
+} from '../programs/trust.ts'
+import { rootOnly } from './permissions.ts'
+import type { PermissionCheck, Table } from './row.ts'
+
+/** Root may invite anybody, and a runner the services that it starts. */
+const mayInvite: PermissionCheck = (gate, caller, args) => {
+  if (caller.name === runner && mayRunnerInvite(gate.auth, inviteArgsOf(trustFields(args.rest())))) gate.user(caller)
+  else gate.root(caller)
+}
+
+export const trustTable: Table<typeof trustMethods> = {
+  commands: {
+    found: { number: 1, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: found },
+    seal: { number: 2, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: seal },
+    invite: { number: 3, flag: trustFlag, bft: false, permission: mayInvite, handler: invite },
+    admit: { number: 4, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: admit },
+    issued: { number: 5, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: recordIssued },
+    revoke: { number: 6, flag: trustFlag, bft: false, permission: rootOnly, handler: revoke },
+    require: { number: 7, flag: trustFlag, bft: false, permission: rootOnly, handler: setRequired },
+    device: { number: 8, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: touchDevice },
+    account: { number: 9, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: setAccount },
+  },
+  queries: {},
+}
+
+/** The numbers of the methods of the trust program that only members call. */
+export const memberMethods: ReadonlySet<number> = new Set(
+  Object.values(trustTable.commands)
+    .filter((row) => row.membersOnly)
+    .map((row) => row.number),
+)
