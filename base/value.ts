@@ -23,6 +23,7 @@
 import { ByteReader, ByteWriter } from './buffer.ts'
 import { compareBytes, utf8 } from './bytes.ts'
 import { NitroError, isNitroError } from './errors.ts'
+import { RefusedValue } from './value-path.ts'
 
 /** Any value that has a canonical form. */
 export type Value = null | boolean | number | bigint | string | Uint8Array | readonly Value[] | ValueMap
@@ -81,7 +82,7 @@ function write(writer: ByteWriter, value: Value | undefined, depth: number, end:
   else if (typeof value === 'bigint') writeBig(writer, value)
   else if (typeof value === 'string') writeText(writer, value, end)
   else if (typeof value === 'object') writeObject(writer, value, depth, end)
-  else throw notCanonical(`${typeof value} has no canonical form`)
+  else throw refused(`${typeof value} has no canonical form`)
   if (writer.length > end) throw tooLong()
 }
 
@@ -90,7 +91,7 @@ function writeNumber(writer: ByteWriter, value: number): void {
     writer.u8(value < 0 ? tags.negative : tags.int)
     writer.uint(value < 0 ? -1 - value : value)
   } else {
-    if (!Number.isFinite(value)) throw notCanonical(`${value} has no canonical form`)
+    if (!Number.isFinite(value)) throw refused(`${value} has no canonical form`)
     writer.u8(tags.double)
     writer.f64(value)
   }
@@ -114,7 +115,7 @@ function writeBig(writer: ByteWriter, value: bigint): void {
 
 function writeText(writer: ByteWriter, value: string, end: number): void {
   if (value.length > end - writer.length) throw tooLong()
-  if (loneSurrogate.test(value)) throw notCanonical('a string holds a lone surrogate')
+  if (loneSurrogate.test(value)) throw refused('a string holds a lone surrogate')
   writer.u8(longTags.string)
   writer.string(value)
 }
@@ -131,13 +132,19 @@ function writeObject(writer: ByteWriter, value: object, depth: number, end: numb
     if (value.length > end - writer.length) throw tooLong()
     writer.u8(longTags.array)
     writer.uint(value.length)
-    for (let i = 0; i < value.length; i++) write(writer, value[i] as Value, depth + 1, end)
+    for (let i = 0; i < value.length; i++) {
+      try {
+        write(writer, value[i] as Value, depth + 1, end)
+      } catch (thrown) {
+        throw RefusedValue.at(thrown, i)
+      }
+    }
     return
   }
   const prototype = Object.getPrototypeOf(value) as unknown
   if (prototype !== null && prototype !== Object.prototype) {
     const { name } = (value.constructor as { readonly name: string } | undefined) ?? { name: 'value of no class' }
-    throw notCanonical(`a ${name} is no plain object`)
+    throw refused(`a ${name} is no plain object`)
   }
   const map = value as ValueMap
   const keys = Object.keys(map)
@@ -145,9 +152,13 @@ function writeObject(writer: ByteWriter, value: object, depth: number, end: numb
   writer.u8(longTags.map)
   writer.uint(keys.length)
   for (const key of keys) {
-    if (loneSurrogate.test(key)) throw notCanonical('a key holds a lone surrogate')
+    if (loneSurrogate.test(key)) throw refused('a key holds a lone surrogate')
     writer.string(key)
-    write(writer, map[key], depth + 1, end)
+    try {
+      write(writer, map[key], depth + 1, end)
+    } catch (thrown) {
+      throw RefusedValue.at(thrown, key)
+    }
   }
 }
 
@@ -254,6 +265,10 @@ function readCount(reader: ByteReader, depth: number, itemBytes: number): number
 /** Whether two values have the same canonical bytes. Throws `NotCanonical`. */
 export function equalValues(a: Value, b: Value): boolean {
   return compareBytes(encodeValue(a), encodeValue(b)) === 0
+}
+
+function refused(what: string): NitroError {
+  return new RefusedValue(`no canonical value: ${what}`)
 }
 
 function tooLong(): NitroError {

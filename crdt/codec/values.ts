@@ -5,6 +5,7 @@
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import {
   NitroError,
+  RefusedValue,
   decodeValue,
   decodeValueFrom,
   encodeValue,
@@ -27,7 +28,7 @@ const longText = 1024
 export function ownValue(value: Value): Value {
   if (typeof value === 'number') {
     if (!Number.isSafeInteger(value))
-      throw notCanonical(`${value} is no safe integer; use bigint, or text for fractions`)
+      throw new RefusedValue(`not the canonical form: ${value} is no safe integer; use bigint, or text for fractions`)
     return value === 0 ? 0 : value
   }
   if (typeof value === 'string') {
@@ -43,7 +44,13 @@ export function ownValue(value: Value): Value {
 export function ownValues(values: readonly Value[], own: (value: Value) => Value = ownValue): Value[] {
   if (!Array.isArray(values)) throw new NitroError('InvalidArgument', 'elements are given as an array')
   // Unlike map, this does not skip holes.
-  return Array.from(values as readonly Value[], (value) => own(value))
+  return Array.from(values as readonly Value[], (value, index) => {
+    try {
+      return own(value)
+    } catch (thrown) {
+      throw RefusedValue.at(thrown, index)
+    }
+  })
 }
 
 /** Throws `NotCanonical` for a value with a fraction anywhere inside, or nested too deeply, perhaps because it contains itself. */
@@ -52,7 +59,13 @@ function refuseFractions(value: Value, depth: number = 0): void {
   else if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array)) {
     if (depth >= maxValueDepth) throw notCanonical(`nested deeper than ${maxValueDepth}`)
     const items = Array.isArray(value) ? (value as readonly Value[]) : Object.values(value)
-    for (const item of items) refuseFractions(item, depth + 1)
+    for (let i = 0; i < items.length; i++) {
+      try {
+        refuseFractions(items[i] as Value, depth + 1)
+      } catch (thrown) {
+        throw RefusedValue.at(thrown, Array.isArray(value) ? i : (Object.keys(value)[i] as string))
+      }
+    }
   }
 }
 

@@ -1,8 +1,8 @@
 /** Everything outside that a command uses: streams, environment, time and connections. Tests provide their own. */
+import { decodeInput } from '../../base/index.ts'
 import type { Clock, Random, Scheduler } from '../../base/index.ts'
 import type { Transport } from '../../net/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
-import { decodeInput } from '../server/index.ts'
 import type { ChildRun } from './child.ts'
 import type { Obstacle } from './runnable.ts'
 

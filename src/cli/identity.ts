@@ -1,6 +1,6 @@
 /** The identity that commands use: the one that is named, or that of whoever is logged in on this machine. */
 import { readFile } from 'node:fs/promises'
-import { NitroError, messageOf, systemClock } from '../../base/index.ts'
+import { NitroError, decodeInput, messageOf, systemClock } from '../../base/index.ts'
 import { Identity } from '../client/index.ts'
 import {
   identityPath,
@@ -10,7 +10,7 @@ import {
   tokenEndMs,
   writeIdentityFile,
 } from '../identity/index.ts'
-import { decodeInput, homePath } from '../server/index.ts'
+import { homePath } from '../server/index.ts'
 import type { CliContext } from './context.ts'
 import { readText } from './context.ts'
 import { environmentInUse, type Environment } from './environments.ts'

@@ -1,6 +1,6 @@
 /** What the commands of `nitrostate mesh` do. Labels, addresses and values come from others, and are printed as text. */
 import type { Command } from 'commander'
-import { NitroError, silentLogger } from '../../base/index.ts'
+import { NitroError, isNitroError, parseExactJson, silentLogger } from '../../base/index.ts'
 import type { Logger, Value } from '../../base/index.ts'
 import { openMesh } from '../mesh/index.ts'
 import type { Mesh, MeshMember, MeshOptions } from '../mesh/index.ts'
@@ -86,8 +86,9 @@ async function publish(context: CliContext, command: Command): Promise<void> {
 
 function valueOf(json: string): Value {
   try {
-    return JSON.parse(json) as Value
-  } catch {
+    return parseExactJson(json, 'bigint') as Value
+  } catch (error) {
+    if (isNitroError(error)) throw error
     throw new NitroError('InvalidArgument', `the value is not JSON; a text needs quotes of its own: '"hello"'`)
   }
 }

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { NitroError, messageOf } from '../../base/index.ts'
-import { decodeInput, parseJson } from './input-text.ts'
+import { NitroError, decodeInput, messageOf } from '../../base/index.ts'
+import { parseJson } from './input-text.ts'
 
 /** Reads and parses the file at `path`. Throws `InvalidArgument` if it can't be read, is not text or not JSON. */
 export async function readConfigFile(path: string): Promise<{ readonly path: string; readonly content: unknown }> {

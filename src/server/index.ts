@@ -3,7 +3,7 @@
  * prom-client and the etcd gateway is listed in `daemon.ts`, which only `nitrostate server` loads.
  */
 export { homePath, pathFrom, readConfigFile } from './config-file.ts'
-export { decodeChunks, decodeInput, parseJson } from './input-text.ts'
+export { decodeChunks, parseJson } from './input-text.ts'
 export { processHost, type ServerHost } from './host.ts'
 export { asTyped, namesCommand } from './invocation.ts'
 export { resolveServerOptions, type ServerOptions, type ServerOptionSources } from './options.ts'

@@ -5,13 +5,12 @@
 import { readFile } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { hostname } from 'node:os'
-import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
+import { NitroError, decodeInput, equalBytes, messageOf } from '../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../net/index.ts'
 import { decodeInvite } from '../identity/index.ts'
 import { readMembership } from '../replica/index.ts'
 import { nodeFiles, readIdentity } from '../storage/index.ts'
 import { homePath } from './config-file.ts'
-import { decodeInput } from './input-text.ts'
 import type { ServerOptions } from './options.ts'
 
 const defaultPort = 7401

@@ -135,6 +135,8 @@ describe('a call', () => {
     ['shop call --json {', 2, 'invalid JSON'],
     ['shop call --json no-such-file', 2, 'cannot read no-such-file'],
     ['shop call --json - --name Jane', 2, '--json gives the whole input'],
+    ['shop count --json {"to":-1234567890123456789}', 2, 'to: expected number, received bigint'],
+    ['shop order --firstName a --lines [{"item":"a","cents":1234567890123456789}]', 2, 'lose digits (at [0].cents)'],
     ['shop refuse', 1, 'error: OutOfStock: only 3 are left\n'],
     ['shop ordr', 3, 'no endpoint ordr; did you mean order?'],
     ['shopp call', 3, 'no service shopp; did you mean shop?'],
@@ -143,6 +145,17 @@ describe('a call', () => {
     ['--namespace far shop call', 3, 'the namespace far has no service shop'],
   ])('%s ends with %i', async (line, code, message) => {
     expect(await run(line)).toMatchObject({ code, out: '', err: expect.stringContaining(message) })
+  })
+
+  test('keeps the digits of a large integer', async () => {
+    expect(await answer('shop free --json {"id":1234567890123456789}')).toEqual({ id: '1234567890123456789' })
+  })
+
+  test.each(['', '\ufeff', ' \r\n'])('is not made if --json reads only %j', async (input) => {
+    expect(await run('shop free --json -', { input })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('standard input is empty'),
+    })
   })
 
   test('tells a service that is down from one that has no endpoints', async () => {

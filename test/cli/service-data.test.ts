@@ -28,6 +28,12 @@ const run = (line: string, options: BoxOptions = {}): Promise<Outcome> =>
 const json = async (line: string): Promise<unknown> => JSON.parse((await run(`${line} -o json`)).out)
 
 describe('service config', () => {
+  test('keeps the digits of large integers', async () => {
+    const id = 9876543210987654321n
+    for (const line of [`text ${id}`, `json ${id} --json`, `list [${id}]`]) await run(`config set large ${line}`)
+    expect(await app.settings('large').get()).toEqual({ text: String(id), json: id, list: [id] })
+  })
+
   test('writes what an app reads, with the type that was meant', async () => {
     const lines = ['size 20', 'on true', 'url pg://db', 'version 1.10', 'zip 3000 --text', 'list [1,"a"]']
     for (const line of lines) expect((await run(`config set typed db.${line}`)).code, line).toBe(0)

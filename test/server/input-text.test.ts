@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { concatBytes, utf8 } from '../../base/index.ts'
-import { decodeChunks, decodeInput } from '../../src/server/index.ts'
+import { concatBytes, decodeInput, utf8 } from '../../base/index.ts'
+import { decodeChunks } from '../../src/server/index.ts'
 
 const text = '{ "name": "Zürich 日本 😀" }\r\n\n{ "b": 1 }\n'
 

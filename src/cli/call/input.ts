@@ -15,6 +15,10 @@ export async function oneMessage(context: CliContext, given: string): Promise<Ui
     text += part
     if (text.length > lengthMax) throw new NitroError('RequestTooLarge', 'the input has more than 4 MiB')
   }
+  if (text.trim() === '') {
+    const source = given === '-' ? 'standard input' : given
+    throw new NitroError('InvalidArgument', `--json: ${source} is empty; for a call without input, leave --json out`)
+  }
   return utf8(text)
 }
 

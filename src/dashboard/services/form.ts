@@ -1,5 +1,5 @@
 /** The form for an endpoint: its fields from the input's schema, the input from what was typed, and the equal `curl` line. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError, parseExactJson } from '../../../base/index.ts'
 import type { DashboardSettings } from '../../api/index.ts'
 import { fieldsOf, isSwitch, shapeOf } from '../../service/codec.ts'
 import type { EndpointDescription, Field } from '../../service/codec.ts'
@@ -44,16 +44,17 @@ export function inputOf(fields: readonly FormField[], typed: ReadonlyMap<string,
 
 function valueOf({ kind, name }: FormField, text: string): unknown {
   if (kind === 'text') return text
-  if (kind !== 'number') return parsed(text, name)
+  if (kind !== 'number' || /^\s*-?[1-9]\d*\s*$/.test(text)) return parsed(text, name)
   if (Number.isFinite(Number(text))) return Number(text)
   throw new NitroError('InvalidArgument', `${name} is no number`)
 }
 
 /** Throws `InvalidArgument`. */
-export function parsed(text: string, what: string): unknown {
+export function parsed(text: string, what: string, largeIntegers: 'bigint' | 'refuse' = 'refuse'): unknown {
   try {
-    return JSON.parse(text)
-  } catch {
+    return parseExactJson(text, largeIntegers)
+  } catch (error) {
+    if (isNitroError(error)) throw new NitroError('InvalidArgument', `${what}: ${error.message}`)
     throw new NitroError('InvalidArgument', `${what} is no JSON, such as "text", 1, [1, 2] or {"a": 1}`)
   }
 }

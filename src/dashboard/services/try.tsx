@@ -72,7 +72,7 @@ function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
   const json = own.json ?? (fields.length === 0 ? '{}' : undefined)
   const bodyOf = (): string => {
     if (json === undefined) return JSON.stringify(inputOf(fields, own.typed))
-    for (const one of endpoint.manyInputs ? json.trim().split('\n') : [json]) parsed(one, 'the input')
+    for (const one of endpoint.manyInputs ? json.trim().split('\n') : [json]) parsed(one, 'the input', 'bigint')
     return json.trim()
   }
   const tried = (run: () => void): void => {

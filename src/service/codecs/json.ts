@@ -6,21 +6,27 @@
  *   Uint8Array          base64
  *   bigint              its decimal digits, as text
  *   Map, Set            an object with the keys as texts; a list
- *   NaN, Infinity       null
- *   undefined, functions, symbols   left out in objects, null in lists
+ *   NaN                 null
+ *   undefined           left out in objects, null in lists
+ *
+ * Whatever else would be lost is refused. An integer whose digits a number would change is read as a bigint.
  *
  * No value at all is an empty message as input, and `null` as output, because browsers refuse to read an empty answer as JSON.
  */
-import { emptyBytes, plainBytes, strictText } from '../../../base/index.ts'
+import { emptyBytes, isNitroError, parseExactJson, plainBytes, strictText } from '../../../base/index.ts'
+import { describeEndpoint } from '../definition/describe.ts'
 import type { Codec } from './codec.ts'
 import { jsonErrorPlace } from './json-place.ts'
+import { hasParts, isPlainObject, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
 import { depthMax, malformed, tooDeep, unsendable } from './refusals.ts'
 
 export const json: Codec = {
   name: 'json',
   types: ['application/json'],
-  encode(value, { side }) {
-    const text = JSON.stringify(isPlain(value, 0) ? value : plain(value, 0)) as string | undefined
+  encode(value, { side, endpoint }) {
+    // A contract may have Infinity as a timeout or a bound. In its description, null says that there is no limit.
+    const infinity = endpoint === describeEndpoint ? 'null' : 'refuse'
+    const text = JSON.stringify(isPlain(value, 0) ? value : plain(value, 0, infinity)) as string | undefined
     if (text !== undefined) return Buffer.from(text)
     return side === 'input' ? emptyBytes : Buffer.from('null')
   },
@@ -31,9 +37,9 @@ export const json: Codec = {
 export function parseJson(text: string): unknown {
   let value: unknown
   try {
-    value = JSON.parse(text)
-  } catch {
-    throw invalid(text)
+    value = parseExactJson(text, 'bigint')
+  } catch (error) {
+    throw isNitroError(error) ? error : invalid(text)
   }
   // Nothing can be nested deeper than half of its length, and only an escape can hide a name.
   if (text.length > 2 * depthMax || text.includes('__proto__') || text.includes('\\u')) checkParsed(value, 0)
@@ -70,32 +76,22 @@ function checkParsed(value: unknown, depth: number): void {
 
 /** Whether `JSON.stringify` alone does what this codec promises. It is fastest without a function that replaces values. */
 function isPlain(value: unknown, depth: number): boolean {
-  if (typeof value === 'bigint') return false
-  if (typeof value !== 'object' || value === null) return true
+  if (typeof value === 'number') return Number.isFinite(value)
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean' || value === undefined
+  if (value === null) return true
   if (depth >= depthMax) throw tooDeep('JSON')
   if (Array.isArray(value)) {
     for (const item of value) if (!isPlain(item, depth + 1)) return false
     return true
   }
-  const prototype: unknown = Object.getPrototypeOf(value)
-  if (prototype !== Object.prototype && prototype !== null) return false
+  if (!isPlainObject(value)) return false
   for (const key in value) if (!isPlain((value as Record<string, unknown>)[key], depth + 1)) return false
   return true
 }
 
 /** A copy of which `JSON.stringify` makes what this codec promises. */
-function plain(value: unknown, depth: number): unknown {
-  if (typeof value === 'bigint') return String(value)
-  if (typeof value !== 'object' || value === null) return value
-  if (depth >= depthMax) throw tooDeep('JSON')
-  const item = (one: unknown): unknown => plain(one, depth + 1)
-  if (Array.isArray(value)) return value.map(item)
-  if (value instanceof Set) return [...value].map(item)
-  if (value instanceof Map) return Object.fromEntries([...value].map(([key, one]) => [String(key), item(one)]))
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')
-  if (value instanceof ArrayBuffer) return Buffer.from(value).toString('base64')
-  if (ArrayBuffer.isView(value)) throw unsendable(`a ${value.constructor.name}`, 'JSON')
-  const { toJSON } = value as { readonly toJSON?: unknown }
-  if (typeof toJSON === 'function') return item(toJSON.call(value))
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, item(one)]))
+function plain(value: unknown, depth: number, infinity: 'null' | 'refuse'): unknown {
+  const level = plainLevel(value, 'JSON', depth)
+  if (infinity === 'refuse' && (level === Infinity || level === -Infinity)) throw unsendable(String(level), 'JSON')
+  return hasParts(level) ? mapParts(level, (part) => plain(part, depth + 1, infinity)) : jsonScalar(level)
 }

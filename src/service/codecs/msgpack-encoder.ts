@@ -8,9 +8,11 @@
  *   Date, Map, Set, undefined  extensions
  *   object                     its own fields, without those that are undefined; what `toJSON` says if a class has that
  */
+import { RefusedValue } from '../../../base/index.ts'
 import { isDate } from './dates.ts'
+import { fieldsOfInstance } from './instances.ts'
 import { extension } from './msgpack-types.ts'
-import { depthMax, tooDeep, unsendable } from './refusals.ts'
+import { checkWellFormed, depthMax, tooDeep, unsendable } from './refusals.ts'
 
 const two32 = 0x1_0000_0000
 const pieceBytes = 32 * 1024
@@ -75,19 +77,25 @@ class Encoder {
       return this.fields(value as Record<string, unknown>, depth)
     if (value instanceof Uint8Array) return this.binary(value)
     if (value instanceof ArrayBuffer) return this.binary(new Uint8Array(value))
-    if (value instanceof Map) return this.nested(extension.map, [...value].flat(1), depth)
+    if (value instanceof Map) return this.nested(extension.map, [...value].flat(1), depth, stepInMap)
     if (value instanceof Set) return this.nested(extension.set, [...value], depth)
     if (isDate(value)) return this.time(value)
     if (ArrayBuffer.isView(value)) throw unsendable(`a ${value.constructor.name}`, format)
     const { toJSON } = value as { readonly toJSON?: () => unknown }
     if (typeof toJSON === 'function') return this.value(toJSON.call(value), depth + 1)
-    this.fields(value as Record<string, unknown>, depth)
+    this.fields(fieldsOfInstance(value, format) as Record<string, unknown>, depth)
   }
 
-  private list(list: readonly unknown[], depth: number): void {
+  private list(list: readonly unknown[], depth: number, stepOf?: typeof stepInMap): void {
     this.head(list.length, 0x90, 0xdc)
     // Not forEach: it leaves out holes.
-    for (let i = 0; i < list.length; i++) this.value(list[i], depth + 1)
+    for (let i = 0; i < list.length; i++) {
+      try {
+        this.value(list[i], depth + 1)
+      } catch (thrown) {
+        throw RefusedValue.at(thrown, stepOf?.(list, i) ?? i)
+      }
+    }
   }
 
   private fields(map: Readonly<Record<string, unknown>>, depth: number): void {
@@ -101,8 +109,14 @@ class Encoder {
         absent++
         continue
       }
-      this.text(key)
-      this.value(value, depth + 1)
+      try {
+        // The decoder refuses this name, so a record or event with it could never be read.
+        if (key === '__proto__') throw unsendable('a field named __proto__', format)
+        this.text(key)
+        this.value(value, depth + 1)
+      } catch (thrown) {
+        throw RefusedValue.at(thrown, key)
+      }
     }
     if (absent > 0) this.recount(this.from + start, keys.length - absent)
   }
@@ -116,11 +130,12 @@ class Encoder {
   }
 
   /** An extension that holds a list. */
-  private nested(type: number, items: readonly unknown[], depth: number): void {
+  private nested(type: number, items: readonly unknown[], depth: number, stepOf?: typeof stepInMap): void {
+    if (depth + 1 >= depthMax) throw tooDeep(format)
     this.reserve(6)
     const start = this.at - this.from
     this.at += 6
-    this.list(items, depth + 1)
+    this.list(items, depth + 1, stepOf)
     const at = this.from + start
     this.bytes[at] = 0xc9
     this.view().setUint32(at + 1, this.at - at - 6)
@@ -206,6 +221,7 @@ class Encoder {
     this.reserve(5 + 3 * length)
     const start = this.at + 5
     const written = this.buffer.write(text, start)
+    if (written !== length) checkWellFormed(text, format)
     if (written < 0x20) this.u8(0xa0 | written)
     else if (written < 0x100) this.typed(0xd9, written, 1)
     else if (written < 0x1_0000) this.typed(0xda, written, 2)
@@ -283,9 +299,15 @@ class Encoder {
   }
 }
 
+/** The step of a path for an index into a Map's alternating keys and values: the key if it can be shown, else the entry's position. */
+function stepInMap(items: readonly unknown[], index: number): string | number {
+  const key = items[index - (index % 2)]
+  return typeof key === 'string' || typeof key === 'number' ? key : Math.floor(index / 2)
+}
+
 const encoder = new Encoder()
 
-/** The bytes of a value. Throws `NotCanonical` for functions, symbols, invalid Dates, numbers in typed arrays, and too deep a nesting. */
+/** The bytes of a value. Throws `NotCanonical` for a part whose content would be lost, with its path, and for too deep a nesting. */
 export function encodeMsgpack(value: unknown): Uint8Array {
   return encoder.encode(value)
 }

@@ -7,6 +7,7 @@ import { createRequire } from 'node:module'
 import type { Field, NamespaceBase, ReflectionObject, Root, Type } from 'protobufjs'
 import { messageOf, NitroError } from '../../../base/index.ts'
 import type { Codec, MessagePlace } from './codec.ts'
+import { protoJsonOf } from './protobuf-values.ts'
 
 type Library = typeof import('protobufjs')
 type JsonForm = typeof import('protobufjs/ext/protojson.js')
@@ -40,7 +41,9 @@ export function protobuf(source: string): Codec {
       const type = typeOf(place)
       try {
         // A handler may know more than the file: what has no field there is not sent.
-        return type.encode(form.fromJson(type, jsonValue(value ?? {}), { ignoreUnknownFields: true })).finish()
+        return type
+          .encode(form.fromJson(type, protoJsonOf(value ?? {}, type, 0), { ignoreUnknownFields: true }))
+          .finish()
       } catch (error) {
         throw new NitroError('NotCanonical', `this is no ${type.name}: ${messageOf(error)}`, { cause: error })
       }
@@ -101,17 +104,6 @@ function callsOf(root: Root, { Service }: Library): ReadonlyMap<string, Rpc> {
 
 function plain(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
-}
-
-/** A handler's value as JSON has it. */
-function jsonValue(value: unknown): unknown {
-  if (typeof value === 'bigint') return String(value)
-  if (typeof value !== 'object' || value === null) return value
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')
-  if (Array.isArray(value)) return value.map(jsonValue)
-  if ('toJSON' in value && typeof value.toJSON === 'function') return (value.toJSON as () => unknown)()
-  const fields = Object.entries(value).filter(([, one]) => one !== undefined)
-  return Object.fromEntries(fields.map(([name, one]) => [name, jsonValue(one)]))
 }
 
 interface FieldPlan {

@@ -1,5 +1,5 @@
 /** What codecs refuse, in the same words. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, RefusedValue } from '../../../base/index.ts'
 
 /** How deeply lists and objects of a message may be nested. Checks and encoders of others recurse, and a stack has an end. */
 export const depthMax = 64
@@ -12,9 +12,18 @@ export function malformed(message: string, place?: number): NitroError {
 
 /** For a value that can't be sent. */
 export function unsendable(what: string, format: string): NitroError {
+  return new RefusedValue(`${what} can't be sent as ${format}`)
+}
+
+/** Has no path, which for a cycle would only repeat itself. */
+export function tooDeep(format: string): NitroError {
+  const what = `a value that is nested more than ${depthMax} deep, or contains itself,`
   return new NitroError('NotCanonical', `${what} can't be sent as ${format}`)
 }
 
-export function tooDeep(format: string): NitroError {
-  return unsendable(`a value that is nested more than ${depthMax} deep, or contains itself,`, format)
+/** Throws `NotCanonical` for half of a surrogate pair, which UTF-8 would replace by another character. */
+export function checkWellFormed(text: string, format: string): void {
+  // Node 20 has this method of ES2024.
+  if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return
+  throw unsendable('a string with a lone surrogate, which toWellFormed() would replace,', format)
 }

@@ -1,5 +1,5 @@
 /** Values from a file that people edit while the app runs. */
-import { NitroError, equalBytes, messageOf } from '../../../base/index.ts'
+import { NitroError, decodeInput, equalBytes, messageOf } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { parseJson } from '../codecs/json.ts'
 import { isBranch, over } from './merge.ts'
@@ -103,19 +103,9 @@ class FollowedFile {
 
 /** Throws `InvalidArgument`. */
 function valuesIn(bytes: Uint8Array): Branch {
-  const values = parseJson(textOf(bytes))
+  const text = decodeInput(bytes, 'the file')
+  if (text.trim() === '') throw new NitroError('InvalidArgument', 'the file is empty; write {} for no values')
+  const values = parseJson(text)
   if (isBranch(values)) return values
   throw new NitroError('InvalidArgument', 'it must be an object such as { "port": 8080 }')
-}
-
-/** What editors and shells write: UTF-8, and UTF-16 with its mark. */
-function textOf(bytes: Uint8Array): string {
-  const [first, second] = bytes
-  const encoding =
-    first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    throw new NitroError('InvalidArgument', `the text is no ${encoding.toUpperCase()}`)
-  }
 }

@@ -4,6 +4,7 @@
  */
 import { ByteWriter, utf8 } from '../../../base/index.ts'
 import type { ErrorDetails, Value } from '../../../base/index.ts'
+import { sendableDetails } from '../codecs/error-details.ts'
 
 export interface DetailMessage {
   /** The full name of the message's type. */
@@ -12,7 +13,8 @@ export interface DetailMessage {
 }
 
 /** The messages for an error's reason and details. */
-export function detailMessages(reason: string, details: ErrorDetails): readonly DetailMessage[] {
+export function detailMessages(reason: string, given: ErrorDetails): readonly DetailMessage[] {
+  const details = sendableDetails(given)
   const info = { type: 'google.rpc.ErrorInfo', value: message((out) => text(out, 1, reason)) }
   if (Object.keys(details).length === 0) return [info]
   return [info, { type: 'google.protobuf.Struct', value: struct(details) }]

@@ -1,6 +1,8 @@
 /** Errors as bodies of answers. */
 import { NitroError } from '../../../base/index.ts'
 import type { ErrorCode, ErrorDetails } from '../../../base/index.ts'
+import { sendableDetails } from '../codecs/error-details.ts'
+import { jsonScalar } from '../codecs/plain-data.ts'
 import { detailMessages } from './details.ts'
 import { connectCodes, toldOf } from './statuses.ts'
 import type { ServiceErrorFacts, Told } from './statuses.ts'
@@ -57,7 +59,7 @@ export function errorFields(error: NitroError, isConnect: boolean): Readonly<Rec
   return {
     code: connectCodes[statusOf(error).code].connect,
     message,
-    details: isConnect ? listed() : details,
+    details: isConnect ? listed() : sendableDetails(details),
     reason,
     executed,
   }
@@ -65,8 +67,5 @@ export function errorFields(error: NitroError, isConnect: boolean): Readonly<Rec
 
 /** A value as JSON: bytes become base64, and 64-bit numbers text. */
 export function jsonOf(value: unknown): string {
-  return JSON.stringify(value, (_key, one: unknown) => {
-    if (typeof one === 'bigint') return String(one)
-    return one instanceof Uint8Array ? Buffer.from(one).toString('base64') : one
-  })
+  return JSON.stringify(value, (_key, one: unknown) => jsonScalar(one))
 }

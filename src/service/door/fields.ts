@@ -3,6 +3,7 @@
  * Schema wants a number, a boolean or a list, texts become one. A text that can't stays as it is, so that the schema refuses it by its
  * path.
  */
+import { isNitroError, parseExactJson } from '../../../base/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
 import { referred } from '../definition/shape.ts'
 import { invalid } from './errors.ts'
@@ -124,11 +125,12 @@ function typed(text: string, types: ReadonlySet<string>): unknown {
   return isNested ? (jsonIn(text) ?? text) : text
 }
 
-/** The value of a JSON text; undefined if it is none. */
-export function jsonIn(text: string): unknown {
+/** The value of a JSON text; undefined if it is none. Throws `InvalidArgument` for a number that would change. */
+function jsonIn(text: string): unknown {
   try {
-    return JSON.parse(text)
-  } catch {
+    return parseExactJson(text, 'refuse')
+  } catch (error) {
+    if (isNitroError(error)) throw error
     return undefined
   }
 }

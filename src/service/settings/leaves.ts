@@ -1,5 +1,5 @@
 /** Settings as a set of leaves: values by their paths. No leaf stands below another one. */
-import { NitroError, equalBytes, equalValues } from '../../../base/index.ts'
+import { NitroError, RefusedValue, encodeValue, equalBytes, equalValues } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { depthMax } from '../codecs/refusals.ts'
 import { isBranch } from '../config/merge.ts'
@@ -28,14 +28,24 @@ export function pathOf(typed: string): Path {
   throw new NitroError('InvalidArgument', `"${typed}" is no path of a setting; write one such as db.url`)
 }
 
-/** The leaves of a value: objects are taken apart, so that their fields can be changed alone. Throws `InvalidArgument`. */
+/** The leaves of a value: objects are taken apart, so that their fields can be changed alone. Throws `InvalidArgument`, `NotCanonical`. */
 export function leavesOf(path: Path, value: unknown): readonly Leaf[] {
   if (path.length > depthMax || path.at(-1) === '__proto__') {
     throw new NitroError('InvalidArgument', `no setting can be at ${path.slice(0, 8).join('.')}`)
   }
   const fields = isBranch(value) ? Object.entries(value).filter(([, field]) => field !== undefined) : []
-  if (fields.length === 0) return [{ path, content: { value: (isBranch(value) ? {} : value) as Value } }]
+  if (fields.length === 0) return [{ path, content: { value: isBranch(value) ? {} : checkedValue(path, value) } }]
   return fields.flatMap(([name, field]) => leavesOf([...path, name], field))
+}
+
+/** Returns a value that can be stored. Throws `NotCanonical`, with the path from the root of the settings. */
+export function checkedValue(path: Path, value: unknown): Value {
+  try {
+    encodeValue(value as Value)
+    return value as Value
+  } catch (thrown) {
+    throw RefusedValue.at(thrown, ...path)
+  }
 }
 
 /** The leaves with other ones in place of everything at a path. Throws `InvalidArgument` within a secret. */

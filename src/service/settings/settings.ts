@@ -1,6 +1,6 @@
 /** Settings in the cluster. Each change is one transaction on their present state, which holds only if nobody was quicker. */
 import { NitroError, checkObject, isNitroError } from '../../../base/index.ts'
-import type { Clock, Random, Value } from '../../../base/index.ts'
+import type { Clock, Random } from '../../../base/index.ts'
 import type { Auth, Entry, RequestOptions, Store } from '../../api/index.ts'
 import { del, key as testOf, put } from '../../store/index.ts'
 import { followKeys } from '../config/keys.ts'
@@ -9,7 +9,7 @@ import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
 import { checkKnown } from '../known-options.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
-import { isBelow, leavesOf, nameOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
+import { checkedValue, isBelow, leavesOf, nameOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
 import type { Leaf, Leaves, Path } from './leaves.ts'
 import {
   changeKey,
@@ -75,7 +75,7 @@ export class StoredSettings implements Settings {
     const { secret = false, ...options } = given
     if (value === undefined) throw new NitroError('InvalidArgument', `${typed} has no value; use delete to remove it`)
     if (!secret) return this.change((leaves) => replaced(leaves, path, leavesOf(path, value)), options)
-    const sealed = await this.seals.seal(placeOf(await this.prefix(), path), value as Value)
+    const sealed = await this.seals.seal(placeOf(await this.prefix(), path), checkedValue(path, value))
     return this.change((leaves) => replaced(leaves, path, [{ path, content: { sealed } }]), options)
   }
 

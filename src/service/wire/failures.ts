@@ -11,11 +11,12 @@ import {
   NitroError,
   type Value,
 } from '../../../base/index.ts'
+import { notSent, sendableDetails } from '../codecs/error-details.ts'
 import { ServiceError } from '../definition/service-error.ts'
 
 const outcomes: readonly Executed[] = ['no', 'maybe', 'yes']
 const messageCharsMax = 16 * 1024
-/** Longer details are left out: an error must always come through. */
+/** Longer details are replaced by a note: an error must always come through. */
 const detailsBytesMax = 256 * 1024
 
 export function writeFailure(writer: ByteWriter, error: NitroError): void {
@@ -48,18 +49,16 @@ export function readFailure(reader: ByteReader): NitroError {
   return new ServiceError(reason, message, { status, details })
 }
 
-const noDetails = encodeValue({})
+const tooLarge = encodeValue({ value: notSent(`the details have more than ${detailsBytesMax} bytes`) })
 
 function detailsBytes(details: ErrorDetails): Uint8Array {
-  for (const attempt of [details, () => JSON.parse(JSON.stringify(details)) as Value]) {
-    try {
-      const bytes = encodeValue(typeof attempt === 'function' ? attempt() : attempt)
-      return bytes.length <= detailsBytesMax ? bytes : noDetails
-    } catch {
-      // Handlers give what they like as details, such as dates and undefined fields: then what JSON makes of it travels.
-    }
+  try {
+    const bytes = encodeValue(sendableDetails(details))
+    return bytes.length <= detailsBytesMax ? bytes : tooLarge
+  } catch {
+    // The details exceed even the limits of canonical values.
+    return tooLarge
   }
-  return noDetails
 }
 
 function readDetails(reader: ByteReader): ErrorDetails {

@@ -18,6 +18,7 @@ describe('a file', () => {
     ['a byte order mark and line ends of Windows', '\ufeff{\r\n  "name": "Käse"\r\n}\r\n'],
     ['UTF-16', utf16('{ "name": "Käse" }')],
     ['UTF-16 the other way round', utf16('{ "name": "Käse" }', true)],
+    ['UTF-16 without a mark', utf16('{ "name": "Käse" }').subarray(2)],
   ])('may have %s', async (_what, text) => {
     const scene = new Scene()
     scene.write('shop.json', text)
@@ -43,12 +44,18 @@ describe('a file', () => {
     const told = 'a file of the configuration is not read; its last values stay'
     expect(scene.log).toEqual([
       `${told}: invalid JSON at line 1, column 9: it ends too early`,
-      `${told}: invalid JSON at line 1, column 1: it ends too early`,
+      `${told}: the file is empty; write {} for no values`,
       `${told}: the file is gone`,
       `${told}: it must be an object such as { "port": 8080 }`,
     ])
     await config.close()
     await expect(scene.time.pass(2_000)).resolves.toBeUndefined()
+  })
+
+  test('keeps the digits of a large integer', async () => {
+    const scene = new Scene()
+    scene.write('shop.json', '{ "channel": 1234567890123456789 }')
+    expect((await scene.follow({ sources })).value).toEqual({ channel: 1234567890123456789n })
   })
 
   test('may come later than the app', async () => {
@@ -69,7 +76,8 @@ describe('a file', () => {
     scene.write('shop.json', Uint8Array.of(0x22, 0xff, 0x22))
     await expect(scene.follow({ sources })).rejects.toMatchObject({
       code: 'InvalidArgument',
-      message: 'shop.json is no configuration: the text is no UTF-8',
+      message:
+        'shop.json is no configuration: the file: line 1 is not UTF-8, but perhaps of a code page such as Windows-1252: save it as UTF-8',
     })
   })
 })

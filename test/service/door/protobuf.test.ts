@@ -56,6 +56,35 @@ test('handlers may give bytes, large numbers, dates, numbers for enums, and fiel
   })
 })
 
+test('a Map fills a map field and a Set a repeated one, and a field that the file lacks may hold anything', () => {
+  expect(there({ stock: new Map([['tea', 2]]), items: new Set([{ price_in_cents: 5n }]), more: /a/ })).toMatchObject({
+    stock: { tea: 2 },
+    items: [{ priceInCents: '5' }],
+  })
+})
+
+describe('an enum', () => {
+  const states = protobuf(`syntax = "proto2"; package shop; import "google/protobuf/any.proto";
+    enum State { OPEN = 0; PAID = 1; }
+    message Order {
+      optional State state = 1; repeated State past = 2; map<string, State> parts = 3; optional google.protobuf.Any any = 4;
+      extensions 10 to 20;
+    }
+    extend Order { optional State next_state = 10; }
+    service OrderDesk { rpc PlaceOrder (Order) returns (Order); }`)
+
+  test.each<[string, (state: string) => object]>([
+    ['state', (state) => ({ state })],
+    ['past[1]', (state) => ({ past: ['OPEN', state] })],
+    ['parts.tea', (state) => ({ parts: { tea: state } })],
+    ['any.state', (state) => ({ any: { '@type': 'type.googleapis.com/shop.Order', state } })],
+    ['["[shop.next_state]"]', (state) => ({ '[shop.next_state]': state })],
+  ])('at %s takes its own names, and refuses others', (path, order) => {
+    expect(states.decode(states.encode(order('PAID'), place), place)).toMatchObject(order('PAID'))
+    expect(() => states.encode(order('paid'), place)).toThrow(`no value "paid"; it has OPEN, PAID (at ${path})`)
+  })
+})
+
 test('what was not sent has its default value, unless it can be absent', () => {
   expect(codec.decode(new Uint8Array(0), place)).toEqual({
     id: '',

@@ -1,6 +1,6 @@
 /** `nitrostate service config get|set|delete|versions|rollback` */
 import { Argument, Command, Option } from 'commander'
-import { isNitroError, NitroError, text } from '../../../../base/index.ts'
+import { NitroError, isNitroError, parseExactJson, text } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../service/index.ts'
 import { json, withoutSecrets } from '../../../service/tools.ts'
 import { withApp, type Guest } from '../../app.ts'
@@ -118,10 +118,12 @@ async function typed(context: CliContext, { secret }: SetFlags): Promise<string>
 function valueOf(given: string, flags: SetFlags): unknown {
   if (flags.json !== true && (flags.text === true || flags.secret === true)) return given
   try {
-    const value: unknown = JSON.parse(given)
-    return typeof value === 'number' && String(value) !== given && flags.json !== true ? given : value
-  } catch {
+    const value = parseExactJson(given, 'bigint')
+    const losesDigits = typeof value === 'bigint' || (typeof value === 'number' && String(value) !== given)
+    return losesDigits && flags.json !== true ? given : value
+  } catch (error) {
     if (flags.json !== true && !/^\s*[{[]/.test(given)) return given
+    if (isNitroError(error)) throw error
     // The parser's message would quote a secret.
     throw new NitroError('InvalidArgument', 'the value is no JSON; if it is a text, say so with --text')
   }

@@ -1,0 +1,37 @@
+/**
+ * Refusals that name the refused part of a value. Encoders add the path while the error passes up through the enclosing objects and
+ * arrays, so a valid value costs nothing. The path is in the message only: details of errors can become results of the state machine,
+ * which must be equal in all releases.
+ */
+import { NitroError } from './errors.ts'
+
+/** Field names and array indexes, from the outside in. */
+export type ValuePath = readonly (string | number)[]
+
+/** A `NotCanonical` error about one part of a value. */
+export class RefusedValue extends NitroError {
+  readonly #problem: string
+  readonly #path: ValuePath
+
+  constructor(problem: string, path: ValuePath = []) {
+    super('NotCanonical', withPath(problem, path))
+    this.#problem = problem
+    this.#path = path
+  }
+
+  /** The error to throw when encoding the part at `path` has thrown. Errors of other classes stay as they are. */
+  static at(thrown: unknown, ...path: ValuePath): unknown {
+    return thrown instanceof RefusedValue ? new RefusedValue(thrown.#problem, [...path, ...thrown.#path]) : thrown
+  }
+}
+
+/** Adds a path to a message, as in `... (at items[2].price)`. */
+export function withPath(message: string, path: ValuePath): string {
+  if (path.length === 0) return message
+  return `${message} (at ${path.map(stepText).join('').replace(/^\./, '')})`
+}
+
+function stepText(step: string | number): string {
+  if (typeof step === 'number') return `[${step}]`
+  return /^[a-z_$][\w$]{0,99}$/i.test(step) ? `.${step}` : `[${JSON.stringify(step.slice(0, 100))}]`
+}

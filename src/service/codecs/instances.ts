@@ -1,0 +1,48 @@
+/** Instances of classes are sent as their own enumerable fields. This file finds the objects whose content is somewhere else. */
+import { types } from 'node:util'
+import { unsendable } from './refusals.ts'
+
+/** The object whose own enumerable fields stand for an instance. Throws `NotCanonical` if its content is not in such fields. */
+export function fieldsOfInstance(value: object, format: string): object {
+  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1)
+  const hasFields = Object.keys(value).length > 0
+  // The message of an error is an own field, too, but not an enumerable one.
+  if (hasFields && (tag === 'Error' || value instanceof Error)) return { ...value, message: (value as Error).message }
+  if (!hidesContent(value, tag, hasFields)) return value
+  const className = (value as { readonly constructor?: { readonly name?: string } }).constructor?.name
+  const name = tag === 'Object' ? className || tag : tag
+  throw unsendable(`${/^[AEIO]/.test(name) ? 'an' : 'a'} ${name}`, format)
+}
+
+function hidesContent(value: object, tag: string, hasFields: boolean): boolean {
+  if (isPending(value)) return true
+  // Built-in classes have tags, but an application may give one to its own class, too.
+  if (tag !== 'Object') return !hasFields || isBuiltIn(value, tag)
+  return !hasFields && hasStateInClass(value)
+}
+
+/** Promises of any library, and Node's streams. Their fields are bookkeeping, and their content comes later. */
+function isPending(value: { readonly then?: unknown; readonly pipe?: unknown }): boolean {
+  return typeof value.then === 'function' || (typeof value.pipe === 'function' && Symbol.asyncIterator in value)
+}
+
+function isBuiltIn(value: object, tag: string): boolean {
+  if (ArrayBuffer.isView(value) || types.isBoxedPrimitive(value)) return true
+  const builtIn = (globalThis as Record<string, unknown>)[tag]
+  return typeof builtIn === 'function' && value instanceof builtIn
+}
+
+/** Tells an empty instance from one with an iterator, getters, inherited data or private fields. */
+function hasStateInClass(value: object): boolean {
+  if (Symbol.iterator in value || Symbol.asyncIterator in value) return true
+  const prototype = Object.getPrototypeOf(value) as object | null
+  // The last prototype is `Object.prototype`, possibly that of another realm.
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return false
+  return Object.values(Object.getOwnPropertyDescriptors(prototype)).some(revealsState) || hasStateInClass(prototype)
+}
+
+function revealsState(member: PropertyDescriptor): boolean {
+  // Reflection does not show private fields; only the source text of the class does.
+  if (typeof member.value === 'function') return String(member.value).includes('this.#')
+  return member.get !== undefined || member.enumerable === true
+}

@@ -1,0 +1,32 @@
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { parseExactJson } from '../../base/index.ts'
+
+test('every integer keeps its digits, whatever strings are around it', () => {
+  const strings = fc.string({ unit: fc.constantFrom('"', '\\', '\n', '1234567890123456789', '1e999', ' ') })
+  fc.assert(
+    fc.property(fc.bigInt({ min: -(2n ** 80n), max: 2n ** 80n }), strings, (integer, string) => {
+      const quoted = JSON.stringify(string)
+      const parsed = parseExactJson(`{${quoted}: [${quoted}, ${integer}]}`, 'bigint') as Record<string, unknown[]>
+      expect(parsed[string]?.map(String)).toEqual([string, String(integer)])
+    }),
+    { seed: 1, numRuns: 1000 },
+  )
+})
+
+test.each([2 ** 53, 2 ** 60, -1e20, 1e21, Number.MAX_VALUE, 0.1 + 0.2])('the number %d stays a number', (number) => {
+  expect(parseExactJson(JSON.stringify([number]), 'refuse')).toEqual([number])
+})
+
+test('a refusal names the path and the cause', () => {
+  expect(() => parseExactJson('{"a b":[0,{"id":9007199254740993}]}', 'refuse')).toThrow(
+    'an integer beyond 2^53 would lose digits (at ["a b"][1].id); write it as a string',
+  )
+  expect(() => parseExactJson('{"a":-1e999}', 'bigint')).toThrow('too large for floating point (at a)')
+})
+
+test('an integer is found at the top and at any depth', () => {
+  expect(parseExactJson('9007199254740993', 'bigint')).toBe(9007199254740993n)
+  const deep = `${'['.repeat(50_000)}9007199254740993${']'.repeat(50_000)}`
+  expect(() => parseExactJson(deep, 'refuse')).toThrow('would lose digits')
+})

@@ -1,0 +1,106 @@
+/** Values on their ways through a real app: calls, HTTP, broadcasts, streams, records and settings. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { silentLogger } from '../../base/index.ts'
+import { openNode, type Node } from '../../src/node/index.ts'
+import { ServiceError, createApp, service, type App } from '../../src/service/index.ts'
+
+const cycle: Record<string, unknown> = {}
+Object.assign(cycle, { left: cycle, right: cycle })
+const details = {
+  order: 2n ** 60n,
+  until: new Date(0),
+  seal: Buffer.of(1, 2, 3),
+  absent: undefined,
+  stock: new Map<string, unknown>([
+    ['tea', 2],
+    ['milk', Promise.resolve(1)],
+  ]),
+  cycle,
+}
+const arrived = {
+  until: '1970-01-01T00:00:00.000Z',
+  stock: { tea: 2, milk: "[not sent: a Promise can't be sent as a detail of an error]" },
+  cycle: expect.stringContaining('contains itself'),
+}
+
+let node: Node
+let app: App
+
+beforeAll(async () => {
+  node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
+  await node.ready()
+  app = createApp({ name: 'shop', cluster: node, listen: '127.0.0.1:0', logger: silentLogger }).handle({
+    show: ({ id }: { id: bigint }) => `${typeof id} ${id}`,
+    pattern: () => ({ pattern: /a/ }),
+    refuse() {
+      throw new ServiceError('Taken', 'it is taken', { details })
+    },
+    flood() {
+      throw new ServiceError('Taken', 'it is taken', { details: { text: 'a'.repeat(300_000) } })
+    },
+  })
+  app.handle(service('slow', { wait: { timeoutMs: Infinity } }), { wait: () => 1 })
+  app.subscribe('orders', () => undefined)
+  await app.start()
+})
+
+afterAll(async () => {
+  await app.close()
+  await node.close()
+})
+
+const post = (endpoint: string, body = '{}', headers = {}) =>
+  fetch(`http://${app.address}/shop/${endpoint}`, {
+    method: 'POST',
+    body,
+    headers: { 'content-type': 'application/json', ...headers },
+  })
+
+const db = { patterns: [/a/] }
+
+test.each<[string, () => Promise<unknown>]>([
+  ['a call', () => app.call('shop', 'show', { db })],
+  ['a broadcast', () => app.broadcast('orders', { db })],
+  ['a stream', () => app.stream('orders').append({ db })],
+  ['a record', () => app.records('orders').put('1', { db })],
+  ['a setting', () => app.settings().set('db', db)],
+  ['a secret', () => app.settings().set('db', db, { secret: true })],
+])('%s refuses a value that would be emptied, with its path', async (_what, send) => {
+  await expect(send()).rejects.toMatchObject({
+    code: 'NotCanonical',
+    message: expect.stringContaining('(at db.patterns[0])'),
+  })
+})
+
+test('a contract without a time limit can be described in JSON', async () => {
+  const description = await app.call('slow', 'nitro.describe', undefined, { contentType: 'application/json' })
+  expect(description).toMatchObject({ endpoints: [{ name: 'wait', timeoutMs: null }] })
+})
+
+test('an answer that would be emptied fails the call', async () => {
+  await expect(app.call('shop', 'pattern')).rejects.toMatchObject({ code: 'HandlerFailed' })
+  expect(await (await post('pattern')).json()).toMatchObject({ reason: 'HandlerFailed' })
+})
+
+test('details of an error reach an app, with a note for each part that could not be sent', async () => {
+  await expect(app.call('shop', 'refuse')).rejects.toMatchObject({
+    details: { ...arrived, order: 2n ** 60n, seal: Uint8Array.of(1, 2, 3) },
+  })
+  await expect(app.call('shop', 'flood')).rejects.toMatchObject({
+    reason: 'Taken',
+    details: { value: '[not sent: the details have more than 262144 bytes]' },
+  })
+})
+
+test('details of an error reach callers by HTTP and Connect', async () => {
+  expect(await (await post('refuse')).json()).toMatchObject({
+    details: { ...arrived, order: '1152921504606846976', seal: 'AQID' },
+  })
+  const answer = await post('refuse', '{}', { 'connect-protocol-version': '1' })
+  const body = (await answer.json()) as { details: { value: string }[] }
+  expect(atob(body.details[1].value)).toContain(arrived.until)
+})
+
+test('a large integer in a JSON body reaches the handler with all its digits', async () => {
+  expect(await (await post('show', '{"id":1234567890123456789}')).json()).toBe('bigint 1234567890123456789')
+})
