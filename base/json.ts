@@ -68,8 +68,10 @@ function quoteInexactNumbers(text: string): string {
   let isInString = false
   return text.replaceAll(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
     if (token === '"') isInString = !isInString
-    else if (!isInString && isInexact(token)) return `"${token}"`
-    return token
+    if (isInString || token === '"') return token
+    // Exports of decimal columns write integers as `12.0`.
+    const literal = token.replace(/\.0+$/, '')
+    return isInexact(literal) ? `"${literal}"` : token
   })
 }
 

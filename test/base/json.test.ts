@@ -18,6 +18,10 @@ test.each([2 ** 53, 2 ** 60, -1e20, 1e21, Number.MAX_VALUE, 0.1 + 0.2])('the num
   expect(parseExactJson(JSON.stringify([number]), 'refuse')).toEqual([number])
 })
 
+test('an integer may be written with a fraction of zeros', () => {
+  expect(parseExactJson('[1234567890123456789.00, 2.0]', 'bigint')).toEqual([1234567890123456789n, 2])
+})
+
 test('a refusal names the path and the cause', () => {
   expect(() => parseExactJson('{"a b":[0,{"id":9007199254740993}]}', 'refuse')).toThrow(
     'an integer beyond 2^53 would lose digits (at ["a b"][1].id); write it as a string',

@@ -43,8 +43,12 @@ export function mapParts(level: object, convert: (part: unknown, key: string | n
     }
   }
   if (Array.isArray(level)) return Array.from(level, (item, index) => converted(item, index) ?? null)
-  const fields = Object.entries(level).map(([name, field]) => [name, converted(field, name)] as const)
-  return Object.fromEntries(fields.filter(([, field]) => field !== undefined))
+  const fields: [string, unknown][] = []
+  for (const name of Object.keys(level)) {
+    const field = converted((level as Record<string, unknown>)[name], name)
+    if (field !== undefined) fields.push([name, field])
+  }
+  return Object.fromEntries(fields)
 }
 
 /** Writes bigints as decimal strings and bytes in base64. Other scalars stay as they are. */
