@@ -15,7 +15,7 @@ export interface Tenure {
   readonly store: Store
   readonly guard: Condition
   readonly signal: AbortSignal
-  /** By the monotonic clock; Infinity until the partition is to be given up. */
+  /** By the monotonic clock; Infinity until the consumer leaves its group. */
   deadlineMs: number
   /** The operation that moves the group behind an event. */
   readonly behind: (sequence: number) => Op

@@ -181,6 +181,7 @@ export class GroupConsumer implements Consumer {
       number,
       pageBytes,
       startOver,
+      leaving: leaving.signal,
       barrierOf: (partition) => state.sync.barrier(`${resource}${partition}`, { namespace }),
     }
     const assignment = state.sync.assign(
@@ -189,7 +190,8 @@ export class GroupConsumer implements Consumer {
         group: resource,
         ttl: facts.ttlMs,
         items: Array.from({ length: partitions }, (_, at) => String(at)),
-        grace: Math.min(timerMsMax, facts.drainMs + partingMs),
+        // Each partition decides for itself how long its handler may take.
+        grace: timerMsMax,
         onError: (error) => (isNitroError(error, 'Closed') ? broken(error) : persistence.tell(error)),
       },
       (owned) => this.own(work, owned),

@@ -26,6 +26,8 @@ const carefulEvents = 1_000
 const deathsLeast = 3
 const firstPauseMs = 100
 const longestPauseMs = 30_000
+/** How often a handover that waits for a handler checks that the consumer is still healthy. */
+const healthCheckMs = 50
 /** How long the last write of a place may take. */
 export const partingMs = 1_000
 
@@ -36,6 +38,8 @@ export interface Work extends Omit<StreamPorts, 'site'>, Described {
   readonly around: readonly Around[]
   readonly attempts: number
   readonly drainMs: number
+  /** Aborts when the consumer leaves its group, to close or to start over. */
+  readonly leaving: AbortSignal
   readonly turns: SharedTurns
   /** Runs an attempt while no other event of this app runs that may have ended a process. */
   readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
@@ -70,6 +74,8 @@ export class Partition {
   private carefulLeft = carefulEvents
   /** Whether the log has this consumer's place, so that it is to be written at the end. */
   private isTaken = false
+  private isAttempting = false
+  private windDownTimer: Timer | undefined
 
   constructor(work: Work, owned: OwnedItem) {
     const { owner, name, clock, state, stream, number, group } = work
@@ -104,14 +110,13 @@ export class Partition {
   async run(): Promise<void> {
     const { scheduler } = this.work
     const { owned, over } = this
-    let timer: Timer | undefined
-    const leave = onAbort(owned.signal, () => (timer = this.windDown()))
+    const leave = onAbort(owned.signal, () => this.windDown())
     const working = this.handleAll().catch((error: unknown) => {
       if (!owned.signal.aborted) this.giveUp(error)
     })
     await Promise.race([working, whenAborted(over.signal)])
     leave()
-    timer?.cancel()
+    this.windDownTimer?.cancel()
     const isCutShort = over.signal.aborted
     over.abort(owned.signal.reason)
     if (this.isTaken) await atMost(scheduler, partingMs, this.handOver(isCutShort))
@@ -133,16 +138,23 @@ export class Partition {
     if (!this.owned.signal.aborted) this.work.startOver(why)
   }
 
-  private windDown(): Timer | undefined {
-    const { clock, scheduler, drainMs } = this.work
+  /**
+   * A healthy consumer hands a partition over between events, however long the running one takes: aborting a handler does not stop it, so
+   * the next owner would run the event at the same time. `owned.signal` has aborted already, and can't tell of a later loss of the grant.
+   */
+  private windDown(): void {
+    const { clock, scheduler, drainMs, leaving } = this.work
     try {
       this.owned.throwIfLost()
     } catch (error) {
-      this.giveUp(error)
-      return undefined
+      return this.giveUp(error)
+    }
+    if (this.isAttempting && !leaving.aborted) {
+      this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown())
+      return
     }
     this.tenure.deadlineMs = clock.monotonicMs() + drainMs
-    return scheduler.after(drainMs, () => this.over.abort(this.owned.signal.reason))
+    this.windDownTimer = scheduler.after(drainMs, () => this.over.abort(this.owned.signal.reason))
   }
 
   private get isEnding(): boolean {
@@ -237,6 +249,7 @@ export class Partition {
   private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure> {
     const { place, over } = this
     const { metrics, places } = this.work
+    this.isAttempting = true
     place.next = event.sequence
     if (isCounted) {
       // After a death, the predecessor may have begun the event once.
@@ -255,6 +268,7 @@ export class Partition {
     }
     const committing = Attempt.end(attempt)
     if (committing !== undefined) await committing
+    this.isAttempting = false
     const found = Attempt.place(attempt)
     if (found === 'unknown')
       this.giveUp(new NitroError('LockLost', `the transaction of event ${event.sequence} has no answer`))

@@ -1,0 +1,64 @@
+/** A second consumer joins while the first one handles events that take much longer than `drainMs`. */
+import { expect, test } from 'vitest'
+import { Scene } from './scene.ts'
+
+async function joinBusyConsumer() {
+  const scene = await Scene.begin()
+  const started: string[] = []
+  const running = new Set<AbortSignal>()
+  const join = async (name: string) => {
+    const guest = await scene.guest({ drainMs: 2_000 })
+    const stream = guest.app.stream<string>('s', { partitions: 2 })
+    const consumer = stream.consume(
+      'g',
+      async ({ value }, { signal }) => {
+        started.push(`${name} ${value}`)
+        running.add(signal)
+        await guest.pause(value === 'slow' ? 60_000 : 1)
+        running.delete(signal)
+      },
+      { from: 'earliest' },
+    )
+    return { ...guest, stream, consumer }
+  }
+  const first = await join('first')
+  await scene.answer(first.stream.append(['slow', 'slow', 'quick', 'quick']))
+  await scene.until(() => running.size === 2)
+  const signals = [...running]
+  const second = await join('second')
+  await scene.world.run(20_000)
+  return { scene, first, second, started, aborted: () => signals.map(({ aborted }) => aborted) }
+}
+
+test('a partition moves only after its running event has ended', async () => {
+  const { scene, started, aborted } = await joinBusyConsumer()
+  expect(aborted()).toEqual([false, false])
+  await scene.world.run(41_000)
+  expect(started.toSorted()).toEqual(['first quick', 'first slow', 'first slow', 'second quick'])
+  expect(scene.log).toEqual([])
+})
+
+test('nothing is repeated if the new consumer leaves before the partition has moved', async () => {
+  const { scene, second, started } = await joinBusyConsumer()
+  await scene.answer(second.consumer.close())
+  await scene.world.run(41_000)
+  expect(started).toEqual(['first slow', 'first slow', 'first quick', 'first quick'])
+})
+
+test('a consumer that closes during a handover gives its handlers drainMs from then on', async () => {
+  const { scene, first, started, aborted } = await joinBusyConsumer()
+  void first.consumer.close()
+  await scene.world.run(1_900)
+  expect(aborted()).toEqual([false, false])
+  await scene.world.run(600)
+  expect(aborted()).toEqual([true, true])
+  expect(started).toContain('second slow')
+})
+
+test('a consumer that loses its locks during a handover aborts all its handlers', async () => {
+  const { scene, first, aborted } = await joinBusyConsumer()
+  expect(aborted()).toEqual([false, false])
+  await scene.answer(first.client.close())
+  await scene.world.run(100)
+  expect(aborted()).toEqual([true, true])
+})
