@@ -24,6 +24,7 @@ interface PoolConfig {
   readonly max?: number
   /** As on the command line of the server. */
   readonly options?: string
+  readonly statement_timeout?: number
 }
 
 export interface Postgres {

@@ -22,6 +22,8 @@ export async function records(report: Report, cluster: Cluster): Promise<void> {
     await report.check('a write that has waited for the declaration of an index keeps that index', () =>
       waited(postgres),
     )
+    await report.check('a write that statement_timeout has ended does not commit later', () => timedOut(postgres))
+    await report.check('a write that arrives late does not overwrite a newer one', () => arrivesLate(postgres))
     await report.check('a user of PostgreSQL needs rights to the two tables, and no others', () => rights(postgres))
     await report.check('without PostgreSQL, calls say so', async () => {
       const app = appOn(postgres.pool())
@@ -116,6 +118,43 @@ async function waited(postgres: Postgres): Promise<void> {
   await Promise.all([old.close(), young.close()])
   const { rows } = await pool.query('SELECT id FROM nitrostate_entries WHERE tab = $1', ['default/waited'])
   deepStrictEqual(rows, [{ id: Buffer.from('late') }])
+}
+
+/** The table is locked as by CREATE INDEX: reads go on, and writes wait. */
+async function timedOut(postgres: Postgres): Promise<void> {
+  const [patient, hasty] = [appOn(postgres.pool()), appOn(postgres.pool({ statement_timeout: 2_000 }))]
+  const blocker = postgres.pool({ max: 1 })
+  await patient.records('bills').put('7', 'open')
+  await blocker.query('BEGIN; LOCK nitrostate_records IN SHARE MODE')
+  await rejects(
+    hasty.records('bills').put('7', 'paid'),
+    ({ cause }: { cause: { code: string } }) => cause.code === '57014',
+  )
+  // The second lock queues behind any write that still waits.
+  await blocker.query('COMMIT; BEGIN; LOCK nitrostate_records IN SHARE MODE; COMMIT')
+  deepStrictEqual((await patient.records('bills').get('7'))?.value, 'open')
+  await Promise.all([patient.close(), hasty.close()])
+}
+
+async function arrivesLate(postgres: Postgres): Promise<void> {
+  const pool = postgres.pool()
+  const delayed: (() => Promise<unknown>)[] = []
+  const direct = appOn(pool)
+  const delaying = appOn({
+    query(text, values) {
+      if (!text.includes('INSERT')) return pool.query(text, values)
+      delayed.push(() => pool.query(text, values))
+      return Promise.reject(new Error('Query read timeout'))
+    },
+  })
+  await direct.records('late').put('present', 'first')
+  for (const id of ['present', 'absent']) {
+    await rejects(delaying.records('late').put(id, 'late'), { executed: 'maybe' })
+    await direct.records('late').put(id, 'newer')
+    for (const arrive of delayed.splice(0)) await arrive()
+    deepStrictEqual((await direct.records('late').get(id))?.value, 'newer')
+  }
+  await Promise.all([direct.close(), delaying.close()])
 }
 
 async function rights(postgres: Postgres): Promise<void> {
