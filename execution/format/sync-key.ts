@@ -43,6 +43,7 @@ export const syncKinds = {
   latch: 7,
   once: 8,
   assign: 9,
+  // 10 is taken by the grants with which scheduled jobs read the time (`src/sync/cluster-clock.ts`).
 } as const
 
 /** The key of an entry. */

@@ -75,7 +75,7 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly token?: string | undefined
   /** The address of the node that the client is connected to; empty while it is disconnected. */
   readonly endpoint: string
-  /** Rejects pending requests with `Closed`, and ends the session and the connection. */
+  /** Leaves the queues of locks and elections, rejects pending requests with `Closed`, and ends the session and the connection. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -358,7 +358,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   private async shutDown(): Promise<void> {
     this.renewal?.cancel()
     this.network.tell()
-    await this.documents.close()
+    await Promise.all([this.sync.withdraw(), this.documents.close()])
     this.login?.close()
     // A command line may live for no longer than this: its renewal must not be lost.
     if (this.renewing !== undefined)

@@ -100,7 +100,7 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   ready(options?: RequestOptions): Promise<void>
   /** Settles when the node has ended: undefined after `close`, otherwise the reason. */
   readonly stopped: Promise<NitroError | undefined>
-  /** Hands leadership over (unless `transfer` is false), flushes and stops. */
+  /** Leaves the queues of locks and elections, hands leadership over (unless `transfer` is false), flushes and stops. */
   close(options?: { readonly transfer?: boolean }): Promise<void>
 }
 
@@ -414,7 +414,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
 
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
     this.clients.tellLeader(true)
-    await this.audit.close()
+    const withdrawals = [this.sync, ...this.syncs].map((sync) => sync.withdraw())
+    await Promise.all([...withdrawals, this.audit.close()])
     await this.replica.close(options)
     await this.stopped
   }

@@ -29,6 +29,7 @@ import type { Wanted } from './options.ts'
 import type { SyncPorts } from './ports.ts'
 import { SessionPool } from './shared-session.ts'
 import type { SharedSession } from './shared-session.ts'
+import { Waiters } from './waiters.ts'
 
 const retryMs = 250
 /** How many sessions are tried if each turns out to be over. */
@@ -47,12 +48,19 @@ interface Attempt {
 
 export class Acquirer {
   readonly ports: SyncPorts
+  readonly waiters: Waiters = new Waiters()
   private readonly pool: SessionPool
   private closed = false
 
   constructor(ports: SyncPorts) {
     this.ports = ports
     this.pool = new SessionPool(ports)
+  }
+
+  /** Refuses new acquisitions, and cancels those that no caller holds yet. */
+  withdraw(): Promise<void> {
+    this.pool.close()
+    return this.waiters.withdraw(this.ports.scheduler)
   }
 
   /** Stops all acquisitions and cancels. Leases that are left end when their time to live is over. */
@@ -71,6 +79,7 @@ export class Acquirer {
         let shared: SharedSession | undefined
         try {
           shared = await this.session(options, stop.signal)
+          this.pool.throwIfClosed()
           return await this.attempt(wanted, options, shared, stop)
         } catch (error) {
           // A lease that ended before the grant is replaced, unless it belongs to the caller's own session.
@@ -124,6 +133,7 @@ export class Acquirer {
     const leave = shared.use((reason) => {
       stop.abort(new NitroError('LockLost', 'the session was lost before it was granted', { cause: reason }))
     })
+    const done = this.waiters.add((reason) => stop.abort(reason))
     let grant: Grant | undefined
     try {
       grant = await this.request(attempt)
@@ -137,6 +147,7 @@ export class Acquirer {
       throw error
     } finally {
       leave()
+      done()
     }
   }
 
@@ -210,10 +221,7 @@ export class Acquirer {
     return held === undefined ? sentMs : sentMs + this.ports.holderMs(held.remainingMs)
   }
 
-  private async inspect(
-    resource: SyncResource,
-    options: RequestOptions,
-  ): Promise<ReturnType<typeof decodeInspectResult>> {
+  async inspect(resource: SyncResource, options: RequestOptions): Promise<ReturnType<typeof decodeInspectResult>> {
     return decodeInspectResult(await this.ports.engine.query('sync', 'inspect', encodeInspectArgs(resource), options))
   }
 
@@ -244,7 +252,12 @@ export class Acquirer {
   private abandon({ wanted: { resource }, shared, acquireId }: Attempt): void {
     const args = encodeSyncCancelArgs(resource, shared.session.lease, acquireId)
     let isOver = false
-    const leave = shared.use(() => (isOver = true))
+    const leaveSession = shared.use(() => (isOver = true))
+    const done = this.waiters.add()
+    const leave = (): void => {
+      leaveSession()
+      done()
+    }
     const cancel = async (): Promise<void> => {
       if (isOver || this.closed || !shared.isAlive) return leave()
       try {

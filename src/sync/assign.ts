@@ -11,7 +11,7 @@ import { onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
-import { isWithin, runWithin } from './reentrancy.ts'
+import { Scope } from './reentrancy.ts'
 import { groupResource } from './names.ts'
 import { sharesOf } from './shares.ts'
 import { tell } from './tell.ts'
@@ -24,8 +24,8 @@ interface Job {
   readonly acquirer: Acquirer
   readonly options: AssignOptions
   readonly work: (item: OwnedItem) => unknown
-  /** The member that runs the work. */
-  readonly member: GroupMember
+  /** Marks the code of this member's work. */
+  readonly scope: Scope
 }
 
 export class GroupMember implements Assignment {
@@ -36,11 +36,11 @@ export class GroupMember implements Assignment {
   private readonly detach: () => void
 
   constructor(acquirer: Acquirer, options: AssignOptions, work: (item: OwnedItem) => unknown) {
-    this.job = { acquirer, options, work, member: this }
+    this.job = { acquirer, options, work, scope: new Scope(acquirer.ports.context) }
     const { signal } = options
     this.detach = onAbort(signal, () => void this.leave())
     if (signal?.aborted === true) this.leaving.abort(signal.reason)
-    this.done = this.takePart()
+    this.done = this.takePart().finally(() => this.job.scope.end())
   }
 
   get owned(): readonly string[] {
@@ -51,7 +51,7 @@ export class GroupMember implements Assignment {
     this.detach()
     this.leaving.abort()
     // Work that calls `leave` of its own member can't wait for its own end.
-    return isWithin(this.job.acquirer.ports.context, this) ? Promise.resolve() : this.done
+    return this.job.scope.isActive ? Promise.resolve() : this.done
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -172,7 +172,7 @@ class ItemKeeper {
 
   /** Runs the work. Once the item is lost or to be given up, resolves when the work has ended or the grace time is over. */
   private async workUnder(grant: Grant): Promise<void> {
-    const { acquirer, options, work, member } = this.job
+    const { acquirer, options, work, scope } = this.job
     const { scheduler } = acquirer.ports
     const either = new AbortController()
     const lost = (): void => either.abort(grant.signal.reason)
@@ -192,7 +192,7 @@ class ItemKeeper {
     const working = (async () => {
       while (!either.signal.aborted) {
         try {
-          await runWithin(acquirer.ports.context, member, async () => work(owned))
+          await scope.run(async () => work(owned))
           return
         } catch (error) {
           if (either.signal.aborted) return

@@ -4,21 +4,27 @@
  * Members queue for a lock, and its holder runs the job. Before a run, the holder notes the scheduled time in a cell beside the lock,
  * under its fencing token. A member that has lost the lock can't write the note, and a noted time is never run again. So a run happens
  * at most once. If the member dies between the note and the run, that run does not happen.
+ *
+ * Times are those of the cluster's clock. A noted time that is far in the future by both that clock and the local one was written under a
+ * wrong clock. Waiting for it could stop the job for years, so the job reports it and goes on from the present. Only then can a time repeat.
  */
-import { ByteReader, ByteWriter, isNitroError } from '../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, isNitroError } from '../../base/index.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import type { OnceJob, OnceOptions, OnceRun } from '../api/index.ts'
 import { onAbort, pause } from '../waiting/index.ts'
 import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
+import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
 import { tell } from './tell.ts'
-import { isWithin, runWithin } from './reentrancy.ts'
+import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 
 const retryMs = 1_000
 /** The longest wait between two looks at the wall clock, which may jump. */
 const lookMs = 10_000
+/** A noted time that is ahead by no more than this is waited for, so that small corrections of clocks repeat no run. */
+const aheadMsMax = 60_000
 
 export interface OnceFacts {
   readonly resource: SyncResource
@@ -32,6 +38,7 @@ export class ScheduledJob implements OnceJob {
   private readonly acquirer: Acquirer
   private readonly facts: OnceFacts
   private readonly cell: Cell
+  private readonly scope: Scope
   private readonly stopping = new AbortController()
   private readonly done: Promise<void>
   private grant: Grant | undefined
@@ -41,10 +48,11 @@ export class ScheduledJob implements OnceJob {
     this.acquirer = acquirer
     this.facts = facts
     this.cell = new Cell(acquirer.ports, facts.resource)
+    this.scope = new Scope(acquirer.ports.context)
     const { signal } = facts.options
     this.detach = onAbort(signal, () => void this.stop())
     if (signal?.aborted === true) this.stopping.abort(signal.reason)
-    this.done = this.takePart()
+    this.done = this.takePart().finally(() => this.scope.end())
   }
 
   get isRunner(): boolean {
@@ -56,7 +64,7 @@ export class ScheduledJob implements OnceJob {
     this.detach()
     this.stopping.abort()
     // A run that stops its own job can't wait for its own end.
-    return isWithin(this.acquirer.ports.context, this) ? Promise.resolve() : this.done
+    return this.scope.isActive ? Promise.resolve() : this.done
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -92,18 +100,16 @@ export class ScheduledJob implements OnceJob {
 
   /** Runs the job at its times until the grant is lost or the job is stopped. */
   private async serve(grant: Grant, schedule: Schedule): Promise<void> {
-    const { options } = this.facts
-    const { clock } = this.acquirer.ports
+    const { resource, options } = this.facts
+    const clock = new ClusterClock(this.acquirer, resource, { ttl: options.ttl, signal: this.stopping.signal })
     let noted = await this.cell.read()
-    if (noted === undefined) noted = await this.note(grant, noted, Math.floor(clock.wallMs()))
-    while (this.goesOn(grant) && noted !== undefined) {
-      let dueMs = schedule(timeOf(noted))
-      if (dueMs !== undefined && dueMs <= clock.wallMs() && options.missed !== 'run') dueMs = schedule(clock.wallMs())
-      // After the last time of the schedule the lock stays held, so that the other members go on waiting.
-      if (!(await this.waitUntil(dueMs ?? Infinity, grant)) || dueMs === undefined) return
+    if (noted === undefined) noted = await this.note(grant, noted, Math.floor(await clock.nowMs()))
+    while (noted !== undefined) {
+      const due = await this.untilDue(grant, schedule, clock, timeOf(noted))
+      if (due === undefined || !this.goesOn(grant)) return
+      const { dueMs, nowMs } = due
       // Several missed times get one run, for the first of them, and all of them count as noted.
-      const noteMs = Math.max(dueMs, lastBefore(schedule, dueMs, clock.wallMs()))
-      noted = await this.note(grant, noted, noteMs)
+      noted = await this.note(grant, noted, lastBefore(schedule, dueMs, nowMs))
       if (noted !== undefined && this.goesOn(grant)) await this.run(grant, dueMs)
     }
   }
@@ -112,17 +118,35 @@ export class ScheduledJob implements OnceJob {
     return !this.stopping.signal.aborted && !grant.signal.aborted
   }
 
-  /** Waits until a time of the wall clock. Resolves with false if the grant is lost or the job is stopped. */
-  private async waitUntil(atMs: number, grant: Grant): Promise<boolean> {
-    const { clock, scheduler } = this.acquirer.ports
-    const either = new AbortController()
-    const abort = (): void => either.abort()
-    for (const signal of [grant.signal, this.stopping.signal]) signal.addEventListener('abort', abort)
-    for (let leftMs = atMs - clock.wallMs(); leftMs > 0 && this.goesOn(grant); leftMs = atMs - clock.wallMs()) {
-      await pause(scheduler, Math.min(leftMs, lookMs), either.signal)
+  /** Waits for the next time of the schedule. Resolves with undefined if the grant is lost or the job is stopped. */
+  private async untilDue(
+    grant: Grant,
+    schedule: Schedule,
+    clock: ClusterClock,
+    notedMs: number,
+  ): Promise<{ readonly dueMs: number; readonly nowMs: number } | undefined> {
+    // After the last time of the schedule the lock stays held, so that the other members go on waiting.
+    let dueMs = Infinity
+    while (this.goesOn(grant)) {
+      const nowMs = presentTime(notedMs, await clock.nowMs(), this.acquirer.ports.clock.wallMs())
+      const nextMs = nextTime(schedule, notedMs, nowMs, this.facts.options.missed)
+      const wasRewound = dueMs < notedMs
+      if (nextMs < notedMs && !wasRewound) this.report(notedInFuture(notedMs - nowMs))
+      // A planned time stays due when the clock passes it, unless it was planned by a clock that has turned out to be behind.
+      dueMs = wasRewound && nowMs >= notedMs ? nextMs : Math.min(dueMs, nextMs)
+      if (dueMs <= nowMs) return { dueMs, nowMs }
+      await this.sleep(Math.min(dueMs - nowMs, lookMs), grant)
     }
-    for (const signal of [grant.signal, this.stopping.signal]) signal.removeEventListener('abort', abort)
-    return this.goesOn(grant)
+    return undefined
+  }
+
+  /** Ends early if the grant is lost or the job is stopped. */
+  private async sleep(ms: number, grant: Grant): Promise<void> {
+    if (!this.goesOn(grant)) return
+    const either = new AbortController()
+    const listeners = [grant.signal, this.stopping.signal].map((signal) => onAbort(signal, () => either.abort()))
+    await pause(this.acquirer.ports.scheduler, ms, either.signal)
+    for (const detach of listeners) detach()
   }
 
   /** Notes a time. Undefined if another member has written a note, which is impossible while the grant is held. Throws `NotHeld`. */
@@ -143,7 +167,7 @@ export class ScheduledJob implements OnceJob {
       guard: () => grant.guard(),
     }
     try {
-      await runWithin(this.acquirer.ports.context, this, async () => this.facts.job(run))
+      await this.scope.run(async () => this.facts.job(run))
     } catch (error) {
       this.report(error)
     }
@@ -157,6 +181,30 @@ export class ScheduledJob implements OnceJob {
 /** The time up to which all scheduled times have been run or skipped. */
 function timeOf(cell: SyncCell): number {
   return new ByteReader(cell.value).uint()
+}
+
+function isInFuture(notedMs: number, nowMs: number): boolean {
+  return notedMs - nowMs > aheadMsMax
+}
+
+/** The cluster's time, unless both the noted time and the local clock say that it has fallen behind. */
+function presentTime(notedMs: number, clusterMs: number, localMs: number): number {
+  return isInFuture(notedMs, clusterMs) && !isInFuture(notedMs, localMs) ? localMs : clusterMs
+}
+
+/** The scheduled time to run next; Infinity if there is none. It is never the noted time itself, which has been run. */
+function nextTime(schedule: Schedule, notedMs: number, nowMs: number, missed: OnceOptions['missed']): number {
+  if (isInFuture(notedMs, nowMs)) {
+    const upcomingMs = schedule(nowMs) ?? Infinity
+    if (upcomingMs < notedMs) return upcomingMs
+  }
+  return schedule(missed === 'run' ? notedMs : Math.max(notedMs, nowMs)) ?? Infinity
+}
+
+function notedInFuture(aheadMs: number): NitroError {
+  const seconds = Math.round(aheadMs / 1_000)
+  const message = `the last run of the job is stored as ${seconds} s in the future, so a clock is or was wrong; the job goes on from the present`
+  return new NitroError('Conflict', message, { details: { aheadMs } })
 }
 
 /** `nowMs` if further scheduled times have passed since `fromMs`, else `fromMs`. Going through years of scheduled times would take long. */

@@ -5,52 +5,63 @@
 import { NitroError, latin1 } from '../../base/index.ts'
 import type { AsyncContext } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
+import { onAbort } from '../waiting/index.ts'
 import type { Grant } from './grant.ts'
 import { text } from './names.ts'
 
-/** A lock that the current code runs under, or a job that it is part of. `outer` is the next lock or job around it. */
-interface Frame {
-  readonly owner: object
-  readonly key: string
-  /** The grant of the lock; undefined for a job. */
-  readonly grant: Grant | undefined
-  readonly outer: Frame | undefined
-}
+/**
+ * A lock that code runs under, or a job that it is part of. The asynchronous context is a list of scopes.
+ *
+ * Timers and promises keep their context alive, and pass it on to the work that they start. So a scope refers to no grant, job or other
+ * scope, and a new context leaves out the scopes that have ended. Otherwise rounds that each start the next one would never be freed.
+ */
+export class Scope {
+  /** Which lock this is, and of which node or client; undefined for a job. */
+  readonly lock: { readonly owner: symbol; readonly key: string } | undefined
+  private readonly context: AsyncContext
+  private hasEnded = false
 
-/** Throws `Reentrant` if the calling code runs under a lock of this resource that is still held. */
-export function refuseReentrant(context: AsyncContext, owner: object, resource: SyncResource): void {
-  const key = keyOf(resource)
-  for (const frame of frames(context)) {
-    if (frame.owner !== owner || frame.key !== key || frame.grant?.signal.aborted === true) continue
-    throw new NitroError(
-      'Reentrant',
-      `${text(resource.name)} is held by the code that asks for it: it would wait for itself`,
-    )
+  constructor(context: AsyncContext, lock?: Scope['lock']) {
+    this.context = context
+    this.lock = lock
+  }
+
+  /** The scopes around the calling code that have not ended. */
+  static active(context: AsyncContext): readonly Scope[] {
+    const scopes = (context.get() ?? []) as readonly Scope[]
+    return scopes.filter((scope) => !scope.hasEnded)
+  }
+
+  /** Whether the calling code runs within this scope. */
+  get isActive(): boolean {
+    return Scope.active(this.context).includes(this)
+  }
+
+  run<T>(body: () => T): T {
+    return this.context.run([...Scope.active(this.context).filter((scope) => scope !== this), this], body)
+  }
+
+  end(): void {
+    this.hasEnded = true
   }
 }
 
-/** Runs `body` and marks it as code under this grant. */
-export function runUnder<T>(context: AsyncContext, owner: object, grant: Grant, body: () => T): T {
-  const frame: Frame = { owner, key: keyOf(grant.resource), grant, outer: context.get() as Frame | undefined }
-  return context.run(frame, body)
+/** Throws `Reentrant` if the calling code runs under a lock of this resource that is still held. */
+export function refuseReentrant(context: AsyncContext, owner: symbol, resource: SyncResource): void {
+  const key = keyOf(resource)
+  if (!Scope.active(context).some(({ lock }) => lock?.owner === owner && lock.key === key)) return
+  throw new NitroError(
+    'Reentrant',
+    `${text(resource.name)} is held by the code that asks for it: it would wait for itself`,
+  )
 }
 
-/** Runs `body` and marks it as code of this job. */
-export function runWithin<T>(context: AsyncContext, owner: object, body: () => T): T {
-  const frame: Frame = { owner, key: '', grant: undefined, outer: context.get() as Frame | undefined }
-  return context.run(frame, body)
-}
-
-/** Whether the calling code is part of this job. */
-export function isWithin(context: AsyncContext, owner: object): boolean {
-  return frames(context).some((frame) => frame.owner === owner)
-}
-
-/** The frames around the current code, with the innermost frame first. */
-function frames(context: AsyncContext): readonly Frame[] {
-  const all: Frame[] = []
-  for (let frame = context.get() as Frame | undefined; frame !== undefined; frame = frame.outer) all.push(frame)
-  return all
+/** Runs `body` and marks it as code under this grant, until the grant ends. */
+export function runUnder<T>(context: AsyncContext, owner: symbol, grant: Grant, body: () => T): T {
+  if (grant.signal.aborted) return body()
+  const scope = new Scope(context, { owner, key: keyOf(grant.resource) })
+  onAbort(grant.signal, () => scope.end())
+  return scope.run(body)
 }
 
 function keyOf({ kind, namespace, name }: SyncResource): string {

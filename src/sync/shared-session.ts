@@ -65,7 +65,7 @@ export class SessionPool {
 
   /** The shared session for a time to live, or the given session. Throws what opening throws, `LockLost` if the given session is over. */
   async get(ttl: number | undefined, given: Session | undefined): Promise<SharedSession> {
-    if (this.closed) throw new NitroError('Closed', 'the node or client was closed')
+    this.throwIfClosed()
     if (given !== undefined) return this.wrap(given)
     const ttlMs = checkMs(ttl, 'ttl', 1) ?? timeToLiveMs
     for (;;) {
@@ -81,6 +81,10 @@ export class SessionPool {
     for (const [ttlMs, opening] of this.opened) {
       if ((await opening.catch(() => undefined)) === shared) this.forget(ttlMs, opening)
     }
+  }
+
+  throwIfClosed(): void {
+    if (this.closed) throw new NitroError('Closed', 'the node or client was closed')
   }
 
   /** Opens no more sessions. */

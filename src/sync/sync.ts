@@ -74,10 +74,17 @@ export function createSync(ports: SyncPorts): EngineSync {
 export class EngineSync implements Sync {
   private readonly ports: SyncPorts
   private readonly acquirer: Acquirer
+  /** Tells the locks of this node or client from those of others in the same process. */
+  private readonly owner = Symbol('sync')
 
   constructor(ports: SyncPorts) {
     this.ports = ports
     this.acquirer = new Acquirer(ports)
+  }
+
+  /** The first step of an orderly close: takes all waiters out of their queues, while the engine still works. */
+  withdraw(): Promise<void> {
+    return this.acquirer.withdraw()
   }
 
   /** Must be called before the engine is closed. */
@@ -100,7 +107,7 @@ export class EngineSync implements Sync {
     checkFunction(body, 'the body of withLock')
     const grant = await this.grant(named('lock', name, options), 'exclusive', 1, options)
     try {
-      const result = await runUnder(this.ports.context, this, grant, async () => body(new HeldLock(grant)))
+      const result = await runUnder(this.ports.context, this.owner, grant, async () => body(new HeldLock(grant)))
       if (grant.state === 'lost') grant.throwIfLost()
       return result
     } finally {
@@ -142,7 +149,8 @@ export class EngineSync implements Sync {
     checkOptions(options)
     const count = checkCount(options.count, 'count')
     const grant = await this.grant(named('doubleBarrier', name, options), 'shared', 0, options)
-    return enterTogether(this.ports, grant, count, options.signal)
+    const done = this.acquirer.waiters.add((reason) => grant.end('lost', reason))
+    return enterTogether(this.ports, grant, count, options.signal).finally(done)
   }
 
   latch(name: BytesLike, options: LatchOptions): Latch {
@@ -227,7 +235,7 @@ export class EngineSync implements Sync {
     options: AcquireOptions,
     value?: Uint8Array,
   ): Promise<Grant> {
-    refuseReentrant(this.ports.context, this, resource)
+    refuseReentrant(this.ports.context, this.owner, resource)
     const grant = await this.acquirer.acquire({ resource, mode, capacity, value }, options)
     if (grant !== undefined) return grant
     throw waitOver(0)

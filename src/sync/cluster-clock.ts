@@ -1,0 +1,97 @@
+/**
+ * The wall time of the cluster, as the local wall clock plus a measured offset.
+ *
+ * The state machine stamps every grant with the wall time of its log entry. So the time is read by taking a grant that conflicts with
+ * nothing, which works with members of every release, and needs no permission beyond that for the job's own name.
+ */
+import { NitroError } from '../../base/index.ts'
+import type { SyncResource } from '../../execution/codec.ts'
+import type { AcquireOptions } from '../api/index.ts'
+import { pause } from '../waiting/index.ts'
+import type { Acquirer } from './acquire.ts'
+
+/** The kind of these grants. It is not among `syncKinds`, so `sync.list` leaves them out. */
+const clockProbeKind = 10
+/** A local clock this close to the cluster's is used as it is. The stamps of BFT can be 1.5 s old. */
+const toleranceMs = 2_000
+/** A larger step of the local wall clock makes the offset invalid. */
+const jumpMs = 1_000
+/** How long a measurement is used. If the clocks differ, one of them is likely to be corrected soon. */
+const validMs = { agreeing: 600_000, differing: 60_000 }
+/** Within this time every running clock advances. */
+const tickMs = 20
+
+/** A time of the cluster, and the monotonic times between which it was taken. */
+interface Sample {
+  readonly stampMs: number
+  readonly sentMs: number
+  readonly receivedMs: number
+}
+
+export class ClusterClock {
+  private readonly acquirer: Acquirer
+  private readonly probe: SyncResource
+  private readonly options: AcquireOptions
+  private offsetMs = 0
+  /** The value of {@link originMs} when the offset was measured. */
+  private measuredOriginMs = 0
+  private validUntilMs = -Infinity
+
+  constructor(acquirer: Acquirer, resource: SyncResource, options: AcquireOptions) {
+    this.acquirer = acquirer
+    this.probe = { ...resource, kind: clockProbeKind }
+    this.options = options
+  }
+
+  /** Milliseconds since 1970. Asks the cluster if the offset is old or the local clock has jumped, and throws if that fails. */
+  async nowMs(): Promise<number> {
+    const { clock } = this.acquirer.ports
+    const hasJumped = Math.abs(this.originMs - this.measuredOriginMs) > jumpMs
+    if (hasJumped || clock.monotonicMs() >= this.validUntilMs) await this.measure()
+    return clock.wallMs() + this.offsetMs
+  }
+
+  /** The local wall time at which the monotonic clock was zero. It changes when the wall clock is set. */
+  private get originMs(): number {
+    const { clock } = this.acquirer.ports
+    return clock.wallMs() - clock.monotonicMs()
+  }
+
+  private async measure(): Promise<void> {
+    const { clock, scheduler } = this.acquirer.ports
+    const first = await this.sample()
+    let offsetMs = this.offsetOf(first)
+    if (offsetMs !== 0) {
+      // The wall time of BFT never goes back, so it stands still after most members' clocks were ahead. Following it would stop the job.
+      await pause(scheduler, tickMs)
+      const second = await this.sample()
+      offsetMs = second.stampMs === first.stampMs ? 0 : this.offsetOf(second)
+    }
+    this.offsetMs = offsetMs
+    this.measuredOriginMs = this.originMs
+    this.validUntilMs = clock.monotonicMs() + (offsetMs === 0 ? validMs.agreeing : validMs.differing)
+  }
+
+  /** Zero if the clocks agree. Otherwise the smallest offset that fits the sample, so that no job runs early. */
+  private offsetOf({ stampMs, sentMs, receivedMs }: Sample): number {
+    const leastMs = stampMs - (this.originMs + receivedMs)
+    const mostMs = stampMs - (this.originMs + sentMs)
+    return leastMs <= toleranceMs && mostMs >= -toleranceMs ? 0 : leastMs
+  }
+
+  private async sample(): Promise<Sample> {
+    const { acquirer, probe, options } = this
+    const { clock } = acquirer.ports
+    const sentMs = clock.monotonicMs()
+    const grant = await acquirer.acquire({ resource: probe, mode: 'shared', capacity: 0 }, options)
+    const receivedMs = clock.monotonicMs()
+    try {
+      const { holders } = await acquirer.inspect(probe, { signal: options.signal })
+      const held = holders.find(({ token }) => token === grant?.token)
+      if (held === undefined) throw new NitroError('LockLost', "the session ended while the cluster's time was read")
+      return { stampMs: held.sinceMs, sentMs, receivedMs }
+    } finally {
+      await grant?.[Symbol.asyncDispose]()
+    }
+  }
+}
