@@ -34,11 +34,7 @@ export const errorCodes = {
   KeyTooLarge: row(false, 'no', 'The key is empty or longer than the limit.'),
   ValueTooLarge: row(false, 'no', 'The value is longer than the limit.'),
   RequestTooLarge: row(false, 'no', 'The encoded command or answer is larger than the limit.'),
-  LimitExceeded: row(
-    false,
-    'no',
-    'Too many (sessions, waiters, operations), or a value or document that is too large.',
-  ),
+  LimitExceeded: row(false, 'no', 'A count or a size is above its limit.'),
   NotCanonical: row(false, 'no', 'A value has no canonical form, or bytes are not the canonical form.'),
   UnknownProgram: row(false, 'no', 'No program of this name is in force.'),
   UnknownMethod: row(false, 'no', 'The program has no method of this name.'),

@@ -116,7 +116,7 @@ export const helloFields = {
 export const helloRoles = { peer: 0, client: 1, service: 2, device: 3 } as const
 
 /** What a side can do beyond what its protocol says, as it tells in a hello. */
-export const capabilities = { ownerLogin: 1, bft: 2, rooms: 3 } as const
+export const capabilities = { ownerLogin: 1, bft: 2, rooms: 3, errorMessages: 4 } as const
 
 /** What follows from the cluster secret, each by a purpose of its own. Whoever changes one makes void what followed from it. */
 export const trustPurposes = {

@@ -300,7 +300,7 @@ describe('the platform of services', () => {
 
 describe('the client', () => {
   const entry = 'src/client/index.ts'
-  const keys = 'reserved|sync-key|document-key|principal|bounds|cut-reads'
+  const keys = 'reserved|sync-key|document-key|principal|bounds|cut-reads|error-messages'
   const shared = String.raw`format/(?:${keys})\.ts$|.*(?:codec|command|entry|result|limits)\.ts$`
   const serverOnly = new RegExp(
     String.raw`^(?:consensus/(?!.*codec\.ts$)|execution/(?!${shared})|src/(?:storage|replica|node|server)/)`,

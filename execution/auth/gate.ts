@@ -9,6 +9,8 @@ import type { Leases } from '../leases/leases.ts'
 import type { State } from '../keys/state.ts'
 import { shownName } from './auth.ts'
 import type { Auth } from './auth.ts'
+import { describeKeys } from './describe-keys.ts'
+import { deniedMessage } from '../format/error-messages.ts'
 import { programPermissionKey, reservedPermissionKey } from '../format/permission-key.ts'
 import { documentNames } from '../format/document-key.ts'
 import { isProductKey } from '../format/reserved.ts'
@@ -45,10 +47,7 @@ export class Gate {
 
   /** Throws unless all keys from `start` to before `end` may be read, or written: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
   range(caller: KnownCaller, wish: Wish, start: string, end: string | undefined): void {
-    const access = this.accessOf(caller)
-    if (access === undefined || this.covers(access, wish, start, end)) return
-    const details = { user: shownName(caller.name), access: wish, key: fromLatin1(start) }
-    throw new NitroError('PermissionDenied', 'no role of the user allows it', { details })
+    if (!this.allows(caller, wish, start, end)) throw denied(caller, wish, start, describeKeys(start, end))
   }
 
   /** Like {@link range}, for one key. */
@@ -62,7 +61,9 @@ export class Gate {
     if (this.isRoot(caller)) return
     for (const key of this.state.leaseKeys.sorted(id)) {
       // Marks (`format/sync-key.ts`), which the sync program keeps with a lease for itself, belong to no user.
-      if (!isMark(key)) this.key(caller, wish, key)
+      if (isMark(key) || this.allows(caller, wish, key, `${key}\0`)) continue
+      // The key may be somebody else's, and messages end up in logs and on screens.
+      throw denied(caller, wish, key, `all keys of lease ${id}`)
     }
   }
 
@@ -105,13 +106,17 @@ export class Gate {
     if (user !== undefined && user.credentialRevision > known.authRevision) return oldRevision(auth.revision)
     const access = auth.accessOf(known.name)
     if (access !== undefined && this.covers(access, 'read', start, end)) return undefined
-    const details = { user: shownName(known.name), access: 'read', key: fromLatin1(start) }
-    return new NitroError('PermissionDenied', 'no role of the user allows it', { details })
+    return denied(known, 'read', start, describeKeys(start, end))
   }
 
   /** Whether the caller may do everything. */
   isRoot({ isOwner, name }: KnownCaller): boolean {
     return isOwner || !this.auth.enabled || this.auth.accessOf(name)?.root === true
+  }
+
+  private allows(caller: KnownCaller, wish: Wish, start: string, end: string | undefined): boolean {
+    const access = this.accessOf(caller)
+    return access === undefined || this.covers(access, wish, start, end)
   }
 
   /** What a caller may do; undefined if the caller may do everything. */
@@ -134,6 +139,13 @@ export class Gate {
     const key = reservedPermissionKey(start, end)
     return key !== undefined && access[wish].covers(key, `${key}\0`)
   }
+}
+
+/** The details are replicated and must stay as they are; only the message names the `target`. */
+function denied(caller: KnownCaller, access: Wish, key: string, target: string): NitroError {
+  const user = shownName(caller.name)
+  const details = { user, access, key: fromLatin1(key) }
+  return new NitroError('PermissionDenied', deniedMessage(user, access, target), { details })
 }
 
 function userEmpty(): NitroError {

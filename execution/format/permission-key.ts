@@ -27,6 +27,13 @@ export function streamPermissionKey(name: string): string {
   return `${productTag}${name.slice(0, slash)}/streams/${name.slice(slash + 1)}`
 }
 
+/** The inverse of {@link streamPermissionKey}; undefined for a key that stands for no stream. */
+export function streamOfPermissionKey(key: string): string | undefined {
+  if (!key.startsWith(productTag)) return undefined
+  const [namespace, kind, ...name] = key.slice(tagLength).split('/')
+  return kind === 'streams' && name.length > 0 ? [namespace, ...name].join('/') : undefined
+}
+
 /** The beginning of the keys that all streams count as whose names begin with `prefix`. */
 export function streamsPermissionPrefix(prefix: string): string {
   return prefix.includes('/') ? streamPermissionKey(prefix) : productTag + prefix

@@ -2,9 +2,10 @@
  * The bytes of an outcome.
  *
  *   u8 status   0 ok: the payload is all the rest, in the method's own encoding
- *               1, 2, 3 error with executed no, maybe, yes: string code, canonical details
+ *               1, 2, 3 error with executed no, maybe, yes: string code, canonical details, and optionally string message
  *
- * A result has no message: messages are for people and may differ between versions, but results are replicated.
+ * The machine's results have no message: messages may differ between versions, but sessions store and hash results. A node adds the
+ * message to the copy that it hands to the caller.
  */
 import {
   ByteReader,
@@ -12,10 +13,12 @@ import {
   NitroError,
   decodeValueFrom,
   encodeValueTo,
-  errorCodes,
+  escapeText,
   isErrorCode,
+  truncated,
 } from '../../base/index.ts'
 import type { ErrorDetails, Executed } from '../../base/index.ts'
+import { defaultMessage } from './error-messages.ts'
 
 /** A decoded outcome. The payload is a view into the result's bytes. */
 export type Result =
@@ -23,6 +26,8 @@ export type Result =
   | { readonly ok: false; readonly error: NitroError }
 
 const executedByStatus: readonly Executed[] = ['no', 'maybe', 'yes']
+
+const messageCharsMax = 2048
 
 /** The first byte of a result that is not an error. */
 export const okStatus = 0
@@ -43,6 +48,24 @@ export function errorResult(error: NitroError): Uint8Array {
   return writer.take()
 }
 
+/** As {@link errorResult}, followed by a message unless that is empty. It must never be stored. */
+export function explainedResult(error: NitroError, message: string = error.message): Uint8Array {
+  const writer = new ByteWriter(256)
+  writer.raw(errorResult(error))
+  if (message !== '') writer.string(truncated(message, messageCharsMax))
+  return writer.take()
+}
+
+/** A result as the machine gives it, for a receiver that reads no messages. Throws as {@link decodeResult} does. */
+export function withoutMessage(result: Uint8Array): Uint8Array {
+  if (result[0] === okStatus) return result
+  const reader = new ByteReader(result)
+  reader.u8()
+  reader.string()
+  decodeValueFrom(reader)
+  return result.subarray(0, reader.at)
+}
+
 /** Reads an outcome. Throws `MalformedFrame` for bytes that are no outcome, `NotCanonical` for details that are not canonical. */
 export function decodeResult(bytes: Uint8Array): Result {
   const reader = new ByteReader(bytes)
@@ -52,34 +75,27 @@ export function decodeResult(bytes: Uint8Array): Result {
   if (executed === undefined) throw new NitroError('MalformedFrame', `result status ${status}`)
   const code = reader.string()
   const details = decodeValueFrom(reader)
+  const message = reader.remaining > 0 ? reader.string() : undefined
+  if (message === '') throw new NitroError('MalformedFrame', 'error with an empty message')
   reader.finish()
   if (details === null || Object.getPrototypeOf(details) !== Object.prototype) {
     throw new NitroError('MalformedFrame', 'error without details')
   }
-  return { ok: false, error: errorOf(code, executed, details as ErrorDetails) }
+  return { ok: false, error: errorOf(code, executed, details as ErrorDetails, message) }
 }
 
 /** Makes the error of an outcome. A newer machine may answer with a code that this version does not know. */
-function errorOf(code: string, executed: Executed, details: ErrorDetails): NitroError {
-  if (!isErrorCode(code)) {
-    return new NitroError('UnsupportedFormat', `the machine answered ${code}`, {
-      executed,
-      details: { ...details, code },
-    })
+function errorOf(code: string, executed: Executed, details: ErrorDetails, message: string | undefined): NitroError {
+  if (isErrorCode(code)) {
+    return new NitroError(code, printable(message ?? defaultMessage(code, details)), { executed, details })
   }
-  return new NitroError(code, describe(code, details), { executed, details })
+  const answered = message === undefined ? code : `${code}: ${message}`
+  return new NitroError('UnsupportedFormat', printable(`the machine answered ${answered}`), {
+    executed,
+    details: { ...details, code },
+  })
 }
 
-function describe(code: keyof typeof errorCodes, details: ErrorDetails): string {
-  const method = `${String(details['program'])}.${String(details['method'])}`
-  if (code === 'ProgramError') return `${method} failed with ${String(details['code'])}`
-  if (code === 'NonDeterministic') return `${method} is not deterministic: ${String(details['what'])}`
-  return code === 'PermissionDenied' ? refusal(details) : errorCodes[code].summary
-}
-
-/** The message of a refused access. It leaves out the key, since a key of a lease may be unknown to the caller. */
-function refusal({ user, access, known }: ErrorDetails): string {
-  if (typeof user !== 'string') return errorCodes.PermissionDenied.summary
-  if (typeof access === 'string') return `${user} has no role that may ${access} this`
-  return known === undefined ? `there is no user ${user}` : 'only root may do this'
+function printable(message: string): string {
+  return truncated(escapeText(message), messageCharsMax)
 }

@@ -28,7 +28,8 @@ import type { Flush, MachineOptions, AnswerSink } from './machine-types.ts'
 import { manifestOf } from './manifest.ts'
 import { encodeMetadata, hashStanding, metadataKey } from './metadata.ts'
 import { readActivateArgs } from '../programs/system.ts'
-import { errorResult } from '../format/result.ts'
+import { messageBeyondDetails } from '../format/error-messages.ts'
+import { errorResult, explainedResult } from '../format/result.ts'
 import { guardRecords } from './guard.ts'
 import { blocksFlushed, partsOf, raiseRevision, restParts, sealBlocks, standingOf, unsealedBytes } from './parts.ts'
 import type { Parts } from './parts.ts'
@@ -57,6 +58,8 @@ export class Machine {
   readonly gate: MachineGate
   /** Why this machine can't go on; undefined while it can. */
   damage: NitroError | undefined = undefined
+  /** The newest error that became a result, for {@link explained}. It is no part of the state. */
+  private lastRefusal: { readonly result: Uint8Array; readonly error: NitroError } | undefined = undefined
   private readonly reader: WatchedReader
   private readonly state: State
   private readonly sessions: Sessions
@@ -289,6 +292,13 @@ export class Machine {
     }
   }
 
+  /** The result that {@link step} or {@link query} has just given, as its caller is to get it: an error is copied, with its message. */
+  explained(result: Uint8Array): Uint8Array {
+    if (result !== this.lastRefusal?.result) return result
+    const { error } = this.lastRefusal
+    return explainedResult(error, messageBeyondDetails(error))
+  }
+
   /** A hash over everything replicated: equal on all nodes that have applied the same log. Between entries only. */
   stateHash(): Hash128 {
     assert(this.entry === undefined, 'the hash is taken between entries')
@@ -362,7 +372,9 @@ export class Machine {
       this.damage = thrown
       if (!isQuery) throw thrown
     }
-    return errorResult(thrown)
+    const result = errorResult(thrown)
+    this.lastRefusal = { result, error: thrown }
+    return result
   }
 
   private begin(index: number, term: number): void {

@@ -1,5 +1,7 @@
 /** Shows keys and values on the screen and in JSON: as text where they are text, and never with control characters for the terminal. */
-import { hex, strictText } from '../../base/index.ts'
+import { escapeText, hex, strictText } from '../../base/index.ts'
+
+export { escapeText }
 
 /** The text of well-formed UTF-8, or undefined. */
 export function textOf(bytes: Uint8Array): string | undefined {
@@ -8,16 +10,6 @@ export function textOf(bytes: Uint8Array): string | undefined {
   } catch {
     return undefined
   }
-}
-
-/** C0, DEL, C1, line separators and bidirectional overrides. These characters move the cursor or reorder the visible text. */
-const steering = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g
-
-const named: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
-
-/** Text with these control characters written as escapes. */
-export function escapeText(text: string): string {
-  return text.replace(steering, (char) => named[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 /** Bytes for a table: escaped text, or `0x` and hexadecimal digits if the bytes are not text. */

@@ -10,31 +10,31 @@ const install =
 
 const keepOlder = '. If your own code needs 1.x, give that another name: "npm install curves1@npm:@noble/curves@1"'
 
-/** What to install, if a text says that members lack the package or have a version that does not fit. */
-export function installHint(text: string): string | undefined {
-  if (text.includes(unfitPackage)) return install + keepOlder
-  return text.includes(missingPackage) ? install : undefined
+/** What to install for a member that gives this reason as `unable`. The log stores these reasons, so their wording is fixed. */
+export function installHint(unable: string): string | undefined {
+  if (unable.startsWith(unfitPackage)) return install + keepOlder
+  return unable === missingPackage ? install : undefined
 }
 
-/** The hint for an error that has to do with draws, where that of its code would mislead. */
-export function drawHint({ code, details, message }: NitroError, [first]: readonly string[]): string | undefined {
-  const mayLack = first === 'draw' ? code === 'Unavailable' : details['reason'] === 'draws'
-  const toInstall = mayLack ? installHint(message) : undefined
-  if (toInstall !== undefined) return toInstall
+/** What to install, if an error lists members' reasons for which they cannot compute draws. */
+export function packageHint({ details: { unable } }: NitroError): string | undefined {
+  if (!Array.isArray(unable)) return undefined
+  return unable.map((reason) => installHint(String(reason))).find((hint) => hint !== undefined)
+}
+
+/** The hint for an error of the command `draw`, where that of its code would mislead. */
+export function drawHint({ code, details }: NitroError, [first]: readonly string[]): string | undefined {
   if (first !== 'draw') return undefined
   if (code === 'LimitExceeded')
     return 'names are never deleted, so new ones need another cluster; old ones still answer'
   if (code === 'ProtocolMismatch') return 'draws need a cluster that runs Raft; see "nitrostate server --help"'
-  const isWaiting =
-    code === 'Unavailable' && /^(?:a draw needs|the key of draws|no new key|the cluster did not)/.test(message)
-  return isWaiting && !message.includes('--new-key')
+  return code === 'Unavailable' && details['reason'] === 'draws'
     ? 'see who is away or holds no share with "nitrostate status --cluster"; to ask again is safe'
     : undefined
 }
 
-/** Words for refusals of which a node's answer has code and details only. */
+/** The message for a cluster that takes no more names. */
 export function drawMessage({ code, details }: NitroError): string | undefined {
-  if (code === 'ProtocolMismatch' && details['program'] === 'draws') return 'a cluster that runs BFT has no draws'
   if (code !== 'LimitExceeded' || details['name'] !== 'drawNames') return undefined
   return `this cluster has drawn for ${Number(details['limit']).toLocaleString('en')} names, and takes no more`
 }

@@ -1,10 +1,11 @@
 /** The one form of a failure: `error: CODE: what happened`, and below it `hint: what to do next`, which names a command. */
 import { isNitroError, messageOf, type NitroError } from '../../base/index.ts'
-import { asTyped, namesCommand } from '../server/index.ts'
+import { documentKinds } from '../../execution/index.ts'
+import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
 import { advice, lists, seeHelp } from './advice.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
-import { drawHint, drawMessage } from './draw-advice.ts'
+import { drawHint, drawMessage, packageHint } from './draw-advice.ts'
 import { ExitWith } from './exit-codes.ts'
 import { shortMessage } from './unreachable.ts'
 
@@ -55,8 +56,8 @@ export function errorText(
   const given = error instanceof Error ? ownHints.get(error) : undefined
   if (!isNitroError(error))
     return `error: ${escapeText(messageOf(error))}\n${hintLine(given ?? general(seeHelp), invocation)}`
-  const own = given ?? drawHint(error, words)
-  const whole = escapeText(withName(error) ?? withFlag(error, words) ?? drawMessage(error) ?? shortMessage(error))
+  const own = given ?? packageHint(error)
+  const whole = escapeText(withFlag(error, words) ?? drawMessage(error) ?? shortMessage(error))
   const isQuoting = args.some((word) => word.includes('nitrostate '))
   const [message, remedy] = isQuoting ? [whole] : withoutRemedy(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
@@ -64,27 +65,19 @@ export function errorText(
   const head = `error: ${error.code}: ${isQuoting ? message : asTyped(message, invocation)}${happened}\n${lines}`
   // Advice in the middle of a message stays there, and gets no rival.
   if (own === undefined && remedy === undefined && !isQuoting && namesCommand(message)) return head
-  const next = own ?? remedy ?? hint ?? general(adviceOf(error, words))
+  const next = own ?? remedy ?? hint ?? drawHint(error, words) ?? general(adviceOf(error, words))
   return head + hintLine(inNamespace(next, namespace), invocation)
 }
 
 /** Messages are for programs, too, so some end with their own advice. That part, from the last `;` or `:` before a command, is the hint. */
 function withoutRemedy(message: string, error: NitroError): readonly [message: string, remedy?: string] {
-  const at = message.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
+  const ours = withoutNames(message)
+  const at = ours.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
   // With many endpoints, each has a reason of its own.
   if (at < 0 || !namesCommand(message) || Array.isArray(error.details['endpoints'])) return [message]
-  const semicolon = message.lastIndexOf('; ', at)
-  const cut = semicolon < 0 ? message.lastIndexOf(': ', at) : semicolon
+  const semicolon = ours.lastIndexOf('; ', at)
+  const cut = semicolon < 0 ? ours.lastIndexOf(': ', at) : semicolon
   return cut < 0 ? [message] : [message.slice(0, cut), message.slice(cut + 2)]
-}
-
-/** The machine's answers about users and roles have the name only among their details. */
-function withName({ code, details: { name } }: NitroError): string | undefined {
-  const [, what, state] = /^(User|Role)(NotFound|Exists)$/.exec(code) ?? []
-  if (what === undefined || typeof name !== 'string') return undefined
-  return state === 'Exists'
-    ? `there is a ${what.toLowerCase()} ${name} already`
-    : `there is no ${what.toLowerCase()} ${name}`
 }
 
 /** The built-in programs that come with a flag: what people call them, and what a member needs besides its release. */
@@ -94,7 +87,7 @@ const flagged: ReadonlyMap<string, readonly [what: string, flag: number, needs?:
   ['modules', ['deployed programs', 8, ' with WebAssembly and']],
 ])
 
-/** A node's answer has code and details only, and the usual words for this code are about programs of the user. */
+/** An older node answers with code and details only, and the usual words for this code are about programs of the user. */
 function withFlag({ code, details }: NitroError, words: readonly string[]): string | undefined {
   // The first release answers with the name by which a built-in was called.
   const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
@@ -108,8 +101,9 @@ function withFlag({ code, details }: NitroError, words: readonly string[]): stri
   )
 }
 
-function adviceOf({ code, message }: NitroError, words: readonly string[]): string {
-  if (code === 'UnsupportedFormat' && message.includes('of Yjs')) return 'see "nitrostate gateway yjs --help"'
+function adviceOf({ code, details }: NitroError, words: readonly string[]): string {
+  if (code === 'UnsupportedFormat' && details['kind'] === documentKinds.yjs)
+    return 'see "nitrostate gateway yjs --help"'
   const found = words.map((_word, at) => lists[words.slice(0, at + 1).join(' ')]).findLast((one) => one !== undefined)
   return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : advice[code]
 }

@@ -15,9 +15,6 @@ import { readProof, sharedOptions } from './shared.ts'
 
 type Words = readonly string[]
 
-/** How long an unknown word is looked up among the services. */
-export const lookupMs = 1_000
-
 /** A command line that calls a service, taken apart. */
 export interface CallWords {
   /** Our own options, with their values. */
@@ -92,7 +89,7 @@ export async function withServices(
   if (found === 'absent')
     return looksLikeCall ? call : { ...call, remark: noCommand(service, root, context.invocation) }
   const longer = `"${context.invocation} call ${service} ..." says more`
-  return { args, remark: `hint: if ${service} is a service: no cluster has answered within a second; ${longer}\n` }
+  return { args, remark: `hint: if ${service} is a service: no cluster has answered in time; ${longer}\n` }
 }
 
 /** People leave out the word `service`, as in `stop shop`. */
@@ -126,11 +123,15 @@ export async function commandOf(context: CliContext, ours: Words): Promise<Comma
   return command
 }
 
-/** What `ask` gives, or undefined after {@link lookupMs}. */
-export async function inTime<T>(context: CliContext, ask: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+/** What `ask` gives, or undefined after `timeoutMs`. */
+export async function inTime<T>(
+  context: CliContext,
+  timeoutMs: number,
+  ask: (signal: AbortSignal) => Promise<T>,
+): Promise<T | undefined> {
   const over = new AbortController()
   const late = new Promise<undefined>((resolve) => over.signal.addEventListener('abort', () => resolve(undefined)))
-  const timer = context.scheduler.after(lookupMs, () => over.abort())
+  const timer = context.scheduler.after(timeoutMs, () => over.abort())
   try {
     return await Promise.race([ask(over.signal), late])
   } finally {
@@ -138,14 +139,21 @@ export async function inTime<T>(context: CliContext, ask: (signal: AbortSignal) 
   }
 }
 
-/** A service is there if it has an instance, or is wanted. */
+/** A service is there if it has an instance, or is wanted. A slow cluster gets as much time as it would for the call. */
 async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 'absent' | 'refused' | 'no answer'> {
   try {
     const command = await commandOf(context, words.ours)
     const place = { namespace: namespaceOf(context, command), name: serviceName(words.service) }
-    const { endpoints, login } = sharedOptions(context, command)
-    const found = await inTime(context, async (signal) => {
-      const client = await context.connect({ endpoints, ...login, failFast: true, signal })
+    const { endpoints, login, timeoutMs } = sharedOptions(context, command)
+    const found = await inTime(context, timeoutMs, async (signal) => {
+      const client = await context.connect({
+        endpoints,
+        ...login,
+        timeoutMs,
+        connectTimeoutMs: timeoutMs,
+        failFast: true,
+        signal,
+      })
       try {
         // Calls go on while the cluster has no leader.
         const options = { consistency: 'committed', signal } as const

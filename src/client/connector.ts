@@ -161,7 +161,11 @@ export class Connector {
       scheduler: ports.scheduler,
       addresses,
       timeoutMs: dialTimeoutMs,
-      hello: { ...clientHello(name, this.startId), clusterId: this.clusterId },
+      hello: {
+        ...clientHello(name, this.startId),
+        clusterId: this.clusterId,
+        capabilities: this.settings.capabilities,
+      },
       verify: (theirs, link) => this.verify(theirs, link),
       signal: this.stopping.signal,
       failed: (address, error) => {

@@ -1,6 +1,7 @@
 /** The options of a client, checked once. */
 import {
   NitroError,
+  capabilities,
   checkList,
   checkObject,
   silentLogger,
@@ -120,6 +121,8 @@ export interface ClientSettings {
   readonly failFast: boolean
   readonly followLeader: boolean
   readonly agree: boolean
+  /** What the hello tells a node about this client. */
+  readonly capabilities: readonly number[]
   readonly logger: Logger
   readonly signal: AbortSignal | undefined
   readonly credentials: Credentials | undefined
@@ -160,6 +163,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     failFast: options.failFast === true,
     followLeader: options.followLeader ?? options.owner === undefined,
     agree: options.agree === true,
+    capabilities: [capabilities.errorMessages],
     logger: options.logger ?? silentLogger,
     signal: options.signal,
     credentials: credentialsOf(options, platform),

@@ -103,6 +103,7 @@ export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updat
     throw new NitroError(
       'UnsupportedFormat',
       'this is a document of Yjs, which only its gateway and store.updates open',
+      { details: { kind: base.kind } },
     )
   }
   const isEmpty = base === undefined || base.document.length === 0

@@ -20,6 +20,7 @@ import {
   forEachCommand,
   forEachQuery,
   frameKinds,
+  readsErrorMessages,
 } from '../wire/index.ts'
 import type { Call, CallParams, CallValue } from '../wire/index.ts'
 import { deedOf } from './admin/acts.ts'
@@ -83,14 +84,16 @@ export class ClientPort {
     this.session = session
     this.options = options
     this.login = new ConnectionLogin(options.auth, session, options.certified, options.passed)
-    this.commands = new Results(this, frameKinds.results)
-    this.queries = new Results(this, frameKinds.queryResults)
+    const sendsMessages = readsErrorMessages(session.remote)
+    this.commands = new Results(this, frameKinds.results, sendsMessages)
+    this.queries = new Results(this, frameKinds.queryResults, sendsMessages)
     this.watches = new RemoteOutlet({
       hub: () => options.replica.group?.watches,
       scheduler: options.scheduler,
       caller: () => this.active.caller,
       client: () => ({ name: session.remote.name, address: this.login.actor.address }),
       send: (kind, payload) => this.send(kind, payload),
+      sendsMessages,
       unsentBytes: () => session.bufferedBytes,
     })
     session.start({

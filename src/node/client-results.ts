@@ -1,6 +1,6 @@
 /** Gathers a client's results of one kind during a turn. Usually there are only a few, of some ten bytes each. */
 import type { NitroError } from '../../base/index.ts'
-import { errorResult } from '../../execution/index.ts'
+import { explainedResult, withoutMessage } from '../../execution/index.ts'
 import type { Answer } from '../../execution/index.ts'
 import { CommandBatchWriter } from '../wire/index.ts'
 import type { CommandOwner } from '../wire/index.ts'
@@ -22,11 +22,13 @@ interface ResultsPort {
 export class Results implements CommandOwner {
   private readonly port: ResultsPort
   private readonly kind: number
+  private readonly sendsMessages: boolean
   private readonly batch = new CommandBatchWriter(resultsBytesMin)
 
-  constructor(port: ResultsPort, kind: number) {
+  constructor(port: ResultsPort, kind: number, sendsMessages: boolean) {
     this.port = port
     this.kind = kind
+    this.sendsMessages = sendsMessages
   }
 
   completed(tag: number, result: Uint8Array): void {
@@ -39,12 +41,12 @@ export class Results implements CommandOwner {
 
   completedWith(tag: number, answer: Answer): void {
     if (this.batch.count === 0) this.port.flushLater()
-    this.batch.addAnswer(tag, answer)
+    this.batch.addAnswer(tag, this.sendsMessages || typeof answer === 'number' ? answer : withoutMessage(answer))
     if (this.batch.sizeBytes >= frameBytesMax) this.flush()
   }
 
   failed(tag: number, error: NitroError): void {
-    this.completed(tag, errorResult(error))
+    this.completed(tag, explainedResult(error))
   }
 
   get isFull(): boolean {

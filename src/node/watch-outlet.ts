@@ -25,6 +25,8 @@ export interface RemoteOutletOptions {
   readonly client?: () => WatchOutlet['client']
   /** Sends one message without checking any bound: the outlet does that. */
   readonly send: (kind: number, payload: Uint8Array) => void
+  /** Whether errors are sent with their messages. */
+  readonly sendsMessages?: boolean
   readonly unsentBytes: () => number
 }
 
@@ -117,7 +119,7 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
 
   ended(id: number, error: NitroError): void {
     this.endEvents()
-    this.tells.ended(id, error)
+    this.tells.ended(id, error, this.options.sendsMessages)
   }
 
   flush(): void {

@@ -5,7 +5,7 @@
 export { homePath, pathFrom, readConfigFile } from './config-file.ts'
 export { decodeChunks, parseJson } from './input-text.ts'
 export { processHost, type ServerHost } from './host.ts'
-export { asTyped, namesCommand } from './invocation.ts'
+export { asTyped, namesCommand, withoutNames } from './invocation.ts'
 export { resolveServerOptions, type ServerOptions, type ServerOptionSources } from './options.ts'
 export { prettyLine } from './pretty-log.ts'
 export { readPeers } from './setting-values.ts'

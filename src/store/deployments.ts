@@ -166,7 +166,6 @@ function messageFor({ code, details }: NitroError): string | undefined {
   if (code === 'UnknownProgram') return `no program ${name} is deployed`
   if (code === 'NotFound') return `${name} has had one version only, so there is none to go back to`
   if (code === 'Conflict') return `another deploy of ${name} is not in force yet`
-  if (code === 'ProtocolMismatch') return 'a cluster that runs BFT has no deployed programs'
   if (details['name'] === 'functionTypes')
     return 'this node has checked too many types of functions; restart it, or ask another'
   if (details['name'] === 'deployedPrograms') return `${String(limit)} programs are deployed; remove one first`

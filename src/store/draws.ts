@@ -23,6 +23,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs)
     const leftMs = (): number => Math.max(1, Math.floor(untilMs - clock.monotonicMs()))
     let why: string | undefined
+    const details = { reason: 'draws', unable: [] as readonly string[] }
     try {
       if (method === 'value') await engine.command('nitro draws', 'draw', name, { signal, timeoutMs })
       do {
@@ -30,6 +31,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
         const fields = new Fields(decodeValue(Uint8Array.from(bytes)), "the node's answer")
         if (!fields.has('why')) return fields
         why = fields.text('why')
+        if (fields.has('unable')) details.unable = fields.texts('unable')
         if (fields.isTrue('isFinal')) break
       } while (leftMs() >= leastMs)
     } catch (error) {
@@ -39,9 +41,9 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
       if (isNitroError(error.cause, 'Overloaded'))
         throw new NitroError('Overloaded', error.cause.message, { executed: executed(method), cause: error })
       const message = why ?? `the cluster did not answer within ${timeoutMs} ms: is a majority of members up?`
-      throw new NitroError('Unavailable', message, { executed: executed(method), cause: error })
+      throw new NitroError('Unavailable', message, { executed: executed(method), details, cause: error })
     }
-    throw new NitroError('Unavailable', why, { executed: executed(method) })
+    throw new NitroError('Unavailable', why, { executed: executed(method), details })
   }
   return {
     async draw(name, options) {

@@ -1,19 +1,19 @@
 /** Words for what the streams program refuses. Its answers are replicated, so they have details and no message. */
-import { NitroError, isNitroError, text } from '../../base/index.ts'
+import { NitroError, isNitroError, quotedIfNeeded } from '../../base/index.ts'
 import type { ErrorDetails } from '../../base/index.ts'
 
 /** The error with a message that names its cause; others as they are. */
 export function explained(error: unknown, stream: string): unknown {
   if (!isNitroError(error)) return error
   const { code, details, executed } = error
-  const message = messageOf(code, details, stream)
+  const message = messageOf(code, details, quotedIfNeeded(stream))
   return message === undefined ? error : new NitroError(code, message, { details, executed })
 }
 
 function messageOf(code: string, details: ErrorDetails, stream: string): string | undefined {
   const shown = (field: string): string => {
     const value = details[field]
-    return value instanceof Uint8Array ? text(value) : String(value)
+    return value instanceof Uint8Array ? quotedIfNeeded(value) : String(value)
   }
   const has = (field: string): boolean => field in details
   if (code === 'NotFound' && has('group')) return `${stream} has no group ${shown('group')}`

@@ -40,3 +40,4 @@ export {
 } from './watch-frames.ts'
 export { WatchSession, type WatchSessionOptions } from './watch-session.ts'
 export { encodeMsgpack } from './msgpack.ts'
+export { readsErrorMessages } from './error-messages.ts'

@@ -12,7 +12,7 @@
  * `more`, the last revision goes on in the next events of the same watch. Errors are results as in `execution/format/result.ts`.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
-import { decodeResult, errorResult, readKeyRange, writeKeyRange } from '../../execution/codec.ts'
+import { decodeResult, errorResult, explainedResult, readKeyRange, writeKeyRange } from '../../execution/codec.ts'
 import type { Caller } from '../../execution/codec.ts'
 import type { WatchRequest } from '../api/index.ts'
 
@@ -146,10 +146,10 @@ export class WatchTellWriter {
     this.ids(except)
   }
 
-  ended(id: number, error: NitroError): void {
+  ended(id: number, error: NitroError, withMessage = false): void {
     this.out.u8(tells.ended)
     this.out.uint(id)
-    this.out.blob(errorResult(error))
+    this.out.blob(withMessage ? explainedResult(error) : errorResult(error))
   }
 
   private ids(ids: readonly number[]): void {

@@ -1,6 +1,6 @@
 /** Each error names a command that helps, and what is named exists. */
 import { expect, test } from 'vitest'
-import { NitroError, errorCodes, type ErrorCode } from '../../base/index.ts'
+import { NitroError, errorCodes, quoted, type ErrorCode } from '../../base/index.ts'
 import { advice, lists } from '../../src/cli/advice.ts'
 import { errorText } from '../../src/cli/index.ts'
 import { linesOf, typescript } from '../sources.ts'
@@ -78,4 +78,29 @@ test('advice at the end of a message becomes the hint', () => {
   expect(said('there is no key "nitrostate status"')).toContain(
     'error: NotFound: there is no key "nitrostate status"\n',
   )
+})
+
+test.each(['a; "nitrostate del x"', 'a: nitrostate del x', 'a\\"; `nitrostate del x`'])(
+  'the name %s is shown as it is, and never becomes the hint',
+  (name) => {
+    const message = `ada has no role that may read the stream ${quoted(name)}`
+    const [first, hint] = errorText(new NitroError('PermissionDenied', message), 'npx nitrostate').split('\n')
+    expect(first).toBe(`error: PermissionDenied: ${message}`)
+    expect(hint).toMatch(/^hint: log in with --user root/)
+  },
+)
+
+test.each([
+  ['UnsupportedFormat', 'a document of Yjs', { kind: 2 }, 'gateway yjs'],
+  ['Unavailable', 'a draw needs luck', { reason: 'draws' }, 'status --cluster'],
+  [
+    'Unavailable',
+    'the package @noble/curves is not installed',
+    { unable: ['the package @noble/curves is not installed'] },
+    'npm install',
+  ],
+] as const)('the hint for %s follows from the details, not from the words "%s"', (code, message, details, hint) => {
+  const said = (error: NitroError): string => errorText(error, 'nitrostate', { words: ['draw'] })
+  expect(said(new NitroError(code, 'in other words', { details }))).toContain(hint)
+  expect(said(new NitroError(code, message))).not.toContain(hint)
 })

@@ -215,7 +215,10 @@ describe('an unknown first word', () => {
       expect((await run(line, away)).err, line).toContain('if hello is a service')
   })
 
-  test('is looked up for a second at most', async () => {
+  test.each([
+    [[], 10_000],
+    [['--timeout', '30s'], 30_000],
+  ])('with the options %j is looked up for %i ms at most', async (options, timeoutMs) => {
     const store = { range: () => new Promise(() => {}) } as unknown as Node['store']
     const time = new VirtualTime()
     const waits: number[] = []
@@ -224,9 +227,9 @@ describe('an unknown first word', () => {
       queueMicrotask(run)
       return { cancel() {} }
     }
-    const { code, err } = await runBoxed(['shop', 'call'], { store, time })
-    expect({ code, waits }).toEqual({ code: 2, waits: [1000] })
-    expect(err).toContain('no cluster has answered within a second')
+    const { code, err } = await runBoxed([...options, 'shop', 'call'], { store, time })
+    expect({ code, waits }).toEqual({ code: 2, waits: [timeoutMs] })
+    expect(err).toContain('no cluster has answered in time')
   })
 })
 

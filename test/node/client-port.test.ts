@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError, silentLogger } from '../../base/index.ts'
 import type { LogFields } from '../../base/index.ts'
-import { okResult } from '../../execution/index.ts'
+import { errorResult, explainedResult, okResult } from '../../execution/index.ts'
 import type { Session, SessionHandlers } from '../../net/index.ts'
 import type { AdminService } from '../../src/node/admin/admin-service.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
@@ -115,6 +115,18 @@ test('commands of a frame are submitted in order; what is answered in a turn lea
   time.allTurns()
   expect(sent.slice(1).map(({ kind, payload }) => [kind, tagsOf(payload)])).toEqual([['results', [3, 1, 2]]])
   expect(session.left).toBe(2)
+})
+
+test('a client that has not asked for messages gets errors without them, also those that the leader has explained', () => {
+  const { time, sent, submitted, hear } = setUp()
+  const error = new NitroError('LimitExceeded', 'too many', { details: { name: 'leases', limit: 2 } })
+  hear(frameKinds.commands, commands(1, 2))
+  submitted[0].owner.failed(1, error)
+  submitted[1].owner.completed(2, explainedResult(error))
+  time.allTurns()
+  const results: Uint8Array[] = []
+  forEachCommand(sent[1].payload, (_tag, bytes, start, end) => results.push(bytes.slice(start, end)))
+  expect(results).toEqual([errorResult(error), errorResult(error)])
 })
 
 test('results of much size leave before the turn ends', () => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { ByteWriter, NitroError, concatBytes, silentMetrics } from '../../base/index.ts'
 import type { RawNode } from '../../consensus/index.ts'
-import { encodeCommand } from '../../execution/index.ts'
+import { encodeCommand, errorResult, explainedResult } from '../../execution/index.ts'
 import { ForwardedOwner, Forwarder } from '../../src/replica/raft/forwarder.ts'
 import { Intake } from '../../src/replica/commands/intake.ts'
 import type { DeployedHooks } from '../../src/replica/commands/hooks.ts'
@@ -48,6 +48,7 @@ function setUp(leaderId: number) {
     failed: (error) => expect.unreachable(String(error)),
   })
   const peers = {
+    helloOf: () => undefined,
     connected: () => link.up,
     send(to: number, _channel: string, kind: number, payload: Uint8Array) {
       if (link.open) sent.push(`${to} ${kind} ${tagsOf(payload).join()}`)
@@ -244,10 +245,14 @@ test('results that a full link does not take are kept, in order, until it does',
   const time = new HandTime()
   const sent: number[][] = []
   let room = false
-  const owner = new ForwardedOwner((payload) => {
-    if (room) sent.push(tagsOf(payload))
-    return room
-  }, time)
+  const owner = new ForwardedOwner(
+    (payload) => {
+      if (room) sent.push(tagsOf(payload))
+      return room
+    },
+    time,
+    () => true,
+  )
   owner.completed(1, new Uint8Array(1))
   time.allTurns()
   owner.failed(2, new NitroError('Overloaded', 'too much'))
@@ -260,6 +265,24 @@ test('results that a full link does not take are kept, in order, until it does',
   owner.completed(3, new Uint8Array(1))
   time.allTurns()
   expect([sent.at(-1), time.armed]).toEqual([[3], 0])
+})
+
+test('a follower gets the messages of errors only once its hello says that it reads them', () => {
+  const time = new HandTime()
+  const results: Uint8Array[] = []
+  const send = (payload: Uint8Array): boolean => {
+    forEachCommand(payload, (_tag, bytes, start, end) => results.push(bytes.slice(start, end)))
+    return true
+  }
+  let readsMessages = false
+  const owner = new ForwardedOwner(send, time, () => readsMessages)
+  const error = new NitroError('Overloaded', 'too much')
+  owner.failed(1, error)
+  owner.completed(2, explainedResult(error))
+  readsMessages = true
+  owner.failed(3, error)
+  time.allTurns()
+  expect(results).toEqual([errorResult(error), errorResult(error), explainedResult(error)])
 })
 
 test('commands for two leaders never share a frame', () => {

@@ -40,19 +40,20 @@ export async function callService(context: CliContext, command: Command, guest: 
   const service = serviceName(asked.service)
   const end: End = (exitCode, message, hint) =>
     failed(context, exitCode, message, inNamespace(hint, command.opts<{ readonly namespace?: string }>().namespace))
+  let hasUntypedFlags = false
   try {
-    if (asked.endpoint === undefined) await listEndpoints(context, guest, service)
-    else await callEndpoint(context, command, guest, { ...asked, service, endpoint: asked.endpoint })
+    if (asked.endpoint === undefined) return await listEndpoints(context, guest, service)
+    const endpoint = endpointName(service, asked.endpoint)
+    const contract = await contractOf(guest, service, endpoint)
+    hasUntypedFlags = areUntyped(asked.flags, contract)
+    await callEndpoint(context, command, guest, { ...asked, service, endpoint }, contract)
   } catch (error) {
     if (isNitroError(error, 'ServiceNotFound')) throw await absent(end, guest, { ...asked, service }, error)
     const endpoint = /^[\w.-]+$/.test(asked.endpoint ?? '') ? asked.endpoint : 'ENDPOINT'
     const seeHelp = `see "nitrostate call ${service} ${endpoint} --help"`
     if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) {
-      const wantsOther = /expected (?:number|boolean|array|object), received string/.test(error.message)
-      throw withHint(
-        error,
-        wantsOther ? `without a schema each flag is a text, so give the input with --json; ${seeHelp}` : seeHelp,
-      )
+      const useJson = `without a schema each flag is a text, so give other types with --json; ${seeHelp}`
+      throw withHint(error, hasUntypedFlags ? useJson : seeHelp)
     }
     if (isNitroError(error, 'HandlerFailed')) throw withHint(error, `see why with "nitrostate logs ${service}"`)
     if (!isNitroError(error) || !ofService.has(error.code)) throw error
@@ -61,6 +62,12 @@ export async function callService(context: CliContext, command: Command, guest: 
     const hint = error.code === 'ServiceError' ? seeHelp : `see "nitrostate services ${service}"`
     throw await end(exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
   }
+}
+
+/** Whether the input is given by flags whose types no schema tells. */
+function areUntyped(flags: readonly string[], contract: EndpointDescription | undefined): boolean {
+  const hasSchema = Object.keys(contract?.input ?? {}).length > 0
+  return !hasSchema && flags.some((flag) => /^--(?!json(?:=|$))/.test(flag))
 }
 
 /** The endpoints of a service, asked with the login of the command. */
@@ -104,10 +111,9 @@ async function callEndpoint(
   context: CliContext,
   command: Command,
   guest: Guest,
-  { service, endpoint: typed, flags }: Asked & { readonly endpoint: string },
+  { service, endpoint, flags }: Asked & { readonly endpoint: string },
+  contract: EndpointDescription | undefined,
 ): Promise<void> {
-  const endpoint = endpointName(service, typed)
-  const contract = await contractOf(guest, service, endpoint)
   if (wantsHelp(flags, contract?.input ?? {})) {
     if (contract === undefined) {
       await describe(guest, service)

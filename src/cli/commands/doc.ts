@@ -1,6 +1,7 @@
 /** `nitrostate doc list|get|watch|delete|forget` */
 import { Command, Option } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
+import { documentKinds } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
 import { observeDocuments } from '../../documents/observe.ts'
@@ -166,6 +167,7 @@ function forgetCommand(context: CliContext): Command {
             throw new NitroError(
               error.code,
               'this is a document of Yjs, whose gateway drops deleted text with each fold',
+              { details: { kind: documentKinds.yjs } },
             )
           throw isNitroError(error, 'DocumentGone') ? missing(key) : error
         })

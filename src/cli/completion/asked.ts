@@ -12,11 +12,14 @@ import { callWordsOf, commandOf, inTime, usesCall, type CallWords } from '../ser
 
 type Words = readonly string[]
 
+/** How long a shell waits for its completions. */
+const lookupMs = 1_000
+
 /** What may follow the typed words; nothing after any failure, or a second. Shells expand what they get, so only plain words are given. */
 export async function askedWords(context: CliContext, root: Command, typed: Words): Promise<Words> {
   // Nobody waits for a cluster that is not running.
   const hasty: CliContext = { ...context, connect: (options) => context.connect({ ...options, failFast: true }) }
-  const words = await inTime(context, () => wordsAfter(hasty, root, typed).catch(() => []))
+  const words = await inTime(context, lookupMs, () => wordsAfter(hasty, root, typed).catch(() => []))
   return [...new Set(words)].filter((word) => /^[\w.:@+/-]+$/.test(word))
 }
 

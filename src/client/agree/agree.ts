@@ -49,7 +49,8 @@ export class Agreement implements CommandChannel, QueryChannel {
     this.members = shuffled(endpoints, ports.random).map(
       (endpoint) =>
         new Connector(
-          { ...settings, endpoints: [endpoint], followLeader: false },
+          // Answers are compared as bytes, so they must come without messages, which may differ between honest members.
+          { ...settings, endpoints: [endpoint], followLeader: false, capabilities: [] },
           { up, roundFailed: () => undefined },
         ),
     )

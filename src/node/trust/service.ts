@@ -108,6 +108,7 @@ export class TrustService {
     try {
       await authority.found({ required: false, permissions: false }, options)
     } catch (error) {
+      if (isNitroError(error, 'ProtocolMismatch')) throw error
       if (authority.machine().activation.flagOn(flagNumbers.trust)) throw error
       const message = 'invites need this release on every member; see "flags" in "nitrostate status"'
       throw new NitroError('UnsupportedVersion', message, { executed: 'no', cause: error })

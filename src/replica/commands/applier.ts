@@ -52,7 +52,7 @@ export class Applier {
   private trusted: Trust | undefined
   /** How far the machine was at the last tick. */
   private tickedIndex = 0
-  private readonly sink = (position: number, answer: Answer): void => {
+  private readonly sink = (position: number, stored: Answer): void => {
     this.commands++
     const { open } = this
     if (open?.batch === undefined) return
@@ -60,6 +60,7 @@ export class Applier {
     open.done = position + 1
     const owner = batch.owners[position]
     if (owner === undefined) return
+    const answer = typeof stored === 'number' ? stored : (this.machine?.explained(stored) ?? stored)
     if (position > 0 && batch.owners[position - 1] !== owner) batch.owners[position - 1]?.runEnded?.()
     const tag = batch.tags[position] as number
     if (owner.completedWith === undefined) owner.completed(tag, answerBytes(answer))

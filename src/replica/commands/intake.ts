@@ -7,8 +7,10 @@ import {
   builtinCommand,
   checkCommand,
   datedOpen,
+  featureName,
   findBuiltinQuery,
   noFlag,
+  notOnBftMessage,
   streamsFlag,
 } from '../../../execution/index.ts'
 import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
@@ -155,8 +157,12 @@ export class Intake {
 
   /** Asking again is worth it unless a member is known to hold the flag back. */
   private unflagged(flag: number, program: string): NitroError {
-    if (flag < firstExplainedFlag || !this.options.isLacking(flag)) return notActive(program)
-    const message = `${program} need flag ${flag}, which a member lacks: "nitrostate status" shows which one`
+    const needs = `${featureName(program)} need flag ${flag}`
+    if (flag < firstExplainedFlag || !this.options.isLacking(flag)) {
+      const message = `${needs}, which is not in force yet; "nitrostate status" shows whether a member lacks it`
+      return new NitroError('Unavailable', message)
+    }
+    const message = `${needs}, which a member lacks: "nitrostate status" shows which one`
     return new NitroError('UnknownProgram', message, { details: { program } })
   }
 
@@ -220,7 +226,7 @@ export class Intake {
     if (halted) return owner.failed(tag, stopping())
     if (machine === undefined) return owner.failed(tag, repairing())
     this.options.ports.metrics.add('nitrostate_server_reads_total')
-    const result = machine.query(program, method, args, this.options.now(), caller)
+    const result = machine.explained(machine.query(program, method, args, this.options.now(), caller))
     if (machine.damage === undefined) {
       if (owner.completedLent === undefined) owner.completed(tag, result.slice())
       else owner.completedLent(tag, result)
@@ -238,7 +244,7 @@ export class Intake {
 }
 
 function notWithBft(program: string): NitroError {
-  return new NitroError('ProtocolMismatch', `a cluster that runs BFT has no ${program}`, { details: { program } })
+  return new NitroError('ProtocolMismatch', notOnBftMessage(program), { details: { program } })
 }
 
 function notActive(program: string): NitroError {

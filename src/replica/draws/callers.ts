@@ -7,7 +7,7 @@ import type { Timer, ValueMap } from '../../../base/index.ts'
 import { keyOf, okResult } from '../../../execution/index.ts'
 import { waitingMax } from './batcher.ts'
 import type { Batcher } from './batcher.ts'
-import { isHopeless, whyNoDraw } from './reasons.ts'
+import { blockingInabilities, isHopeless, whyNoDraw } from './reasons.ts'
 import { stopping } from './seat.ts'
 import type { Seat } from './seat.ts'
 
@@ -63,7 +63,7 @@ export class Callers {
   }
 
   private refusal(isFinal: boolean): ValueMap {
-    return { why: whyNoDraw(this.seat, this.batcher.count), isFinal }
+    return { why: whyNoDraw(this.seat, this.batcher.count), unable: blockingInabilities(this.seat), isFinal }
   }
 
   private answerFor(name: string): ValueMap | undefined {

@@ -4,7 +4,7 @@ import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn, thresholdOf, withPhaseClosed } from '../../../execution/index.ts'
 import type { Ceremony, Round } from '../../../execution/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
-import { whyNoDealing } from './reasons.ts'
+import { inabilities, whyNoDealing } from './reasons.ts'
 import type { Seat } from './seat.ts'
 
 /** How long a phase waits for silent members, by whether the round can do without them. A link may be about to come. */
@@ -96,7 +96,10 @@ export class Conductor {
         throw new NitroError('Unavailable', message, { executed: 'maybe', retryable: false, cause })
       })
       if (after.keys > before.keys) return
-      throw new NitroError('Unavailable', `no new key was made: ${whyNoDealing(seat, after)}`, { retryable: false })
+      throw new NitroError('Unavailable', `no new key was made: ${whyNoDealing(seat, after)}`, {
+        retryable: false,
+        details: { reason: 'draws', unable: inabilities(seat) },
+      })
     })
   }
 
@@ -143,5 +146,7 @@ function unsafe(seat: Seat, ceremony: Ceremony, member: number): NitroError {
     `without ${name} too few members hold the key of draws, and it could not be dealt to the others: ` +
     `${whyNoDealing(seat, ceremony)}; mend that and try again, ` +
     `or give the key up for good with "nitrostate draw --new-key"`
-  return new NitroError('UnsafeMembershipChange', message, { details: { name, reason: 'draws' } })
+  return new NitroError('UnsafeMembershipChange', message, {
+    details: { name, reason: 'draws', unable: inabilities(seat) },
+  })
 }

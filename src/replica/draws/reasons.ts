@@ -12,6 +12,12 @@ export function isHopeless(seat: Seat, { round, shared, unable }: Ceremony): boo
   return round === null && shared === null && able.length < thresholdOf({ members })
 }
 
+/** The distinct reasons for which voters cannot compute draws, such as a missing package. */
+export function inabilities(seat: Seat): readonly string[] {
+  const reported = (seat.ceremony?.unable ?? []).filter(({ by }) => seat.voters.includes(by))
+  return [...new Set(reported.map(({ unable }) => unable))]
+}
+
 export function whyNoDealing(seat: Seat, ceremony: Ceremony): string {
   const unable = ceremony.unable.filter(({ by }) => seat.voters.includes(by))
   const away = seat.meant().filter((id) => !seat.isNear(id))
@@ -21,6 +27,14 @@ export function whyNoDealing(seat: Seat, ceremony: Ceremony): string {
   })
   if (away.length > 0) reasons.push(`${namesOf(seat, away)} can't be reached`)
   return reasons.length > 0 ? reasons.join(', and ') : 'too few members have taken part in time'
+}
+
+/** The inabilities that keep a draw from being made: those of all voters until there is a key, and then that of this member as a holder. */
+export function blockingInabilities(seat: Seat): readonly string[] {
+  const shared = seat.ceremony?.shared ?? null
+  if (shared === null) return inabilities(seat)
+  const isNeeded = seat.reaches(shared) && seat.holdersOf(shared).includes(seat.self)
+  return isNeeded && seat.unable !== '' ? [seat.unable] : []
 }
 
 /** `waiting` is the number of names that wait at this member. */

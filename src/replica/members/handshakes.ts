@@ -108,7 +108,11 @@ export class Handshakes {
       flags: [own.machine],
       extra: encodeExtra(encodeFacts(this.facts()), this.directory, own.bytes),
       ...(keys === undefined ? {} : { keys }),
-      capabilities: [capabilities.ownerLogin, settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms],
+      capabilities: [
+        capabilities.ownerLogin,
+        settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms,
+        capabilities.errorMessages,
+      ],
     }
   }
 

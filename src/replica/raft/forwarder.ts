@@ -7,7 +7,7 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
-import { errorResult } from '../../../execution/codec.ts'
+import { explainedResult, okStatus, withoutMessage } from '../../../execution/codec.ts'
 import type { Answer } from '../../../execution/codec.ts'
 import { CommandBatchWriter, forEachCommand, frameKinds } from '../../wire/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
@@ -111,14 +111,17 @@ const fullPauseMs = 10
 export class ForwardedOwner implements CommandOwner {
   private readonly send: (payload: Uint8Array) => boolean
   private readonly scheduler: Scheduler
+  /** Asked for each error, because the follower's hello is known only once both of its links are up. */
+  private readonly sendsMessages: () => boolean
   private results = new CommandBatchWriter()
   /** Batches of results that the link had no room for, oldest first. */
   private readonly unsent: Uint8Array[] = []
   private over = false
 
-  constructor(send: (payload: Uint8Array) => boolean, scheduler: Scheduler) {
+  constructor(send: (payload: Uint8Array) => boolean, scheduler: Scheduler, sendsMessages: () => boolean) {
     this.send = send
     this.scheduler = scheduler
+    this.sendsMessages = sendsMessages
   }
 
   completed(tag: number, result: Uint8Array): void {
@@ -128,12 +131,13 @@ export class ForwardedOwner implements CommandOwner {
   completedWith(tag: number, answer: Answer): void {
     if (this.over) return
     if (this.results.count === 0) this.scheduler.endOfTurn(() => this.flush())
-    this.results.addAnswer(tag, answer)
+    const isError = typeof answer !== 'number' && answer[0] !== okStatus
+    this.results.addAnswer(tag, isError && !this.sendsMessages() ? withoutMessage(answer) : answer)
     if (this.results.sizeBytes >= frameBytesMax) this.flush()
   }
 
   failed(tag: number, error: NitroError): void {
-    this.completed(tag, errorResult(error))
+    this.completed(tag, explainedResult(error))
   }
 
   /** The link is gone: the follower has given up the commands under way, and no process there knows these tags any more. */

@@ -36,7 +36,7 @@ test('a reader sees edits and makes none, until rights change', async () => {
   expect(ben.denials).toEqual([])
   ben.type('b')
   await world.until(() => ben.denials.length > 0)
-  expect(ben.denials).toEqual(['PermissionDenied: the edit is not saved: ben has no role that may write this'])
+  expect(ben.denials).toEqual(['PermissionDenied: the edit is not saved: ben has no role that may write the key "a"'])
   expect([ann.text, await world.logged('a')]).toEqual(['a', 'a'])
   await auth.roleGrantPermission('ben', { access: 'readwrite', key: 'a' })
   ben.type('c')

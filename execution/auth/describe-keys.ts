@@ -1,0 +1,31 @@
+/** Says in a user's terms which keys a permission is missing for. Streams, programs, documents and locks are checked as reserved keys. */
+import { fromLatin1, prefixEnd, quoted } from '../../base/index.ts'
+import { documentNames } from '../format/document-key.ts'
+import { programPermissionKey, reservedPermissionKey, streamOfPermissionKey } from '../format/permission-key.ts'
+import { firstUserKey } from '../format/reserved.ts'
+
+/** Describes the keys from `start` to before `end`, which are latin1. */
+export function describeKeys(start: string, end: string | undefined): string {
+  const documents = documentNames(start, end)
+  if (documents !== undefined) return describeRange('document', ...documents)
+  const resource = reservedPermissionKey(start, end)
+  if (resource !== undefined) return `the key ${shown(resource)}`
+  const isSingle = end === `${start}\0`
+  const programs = programPermissionKey('')
+  if (isSingle && start.startsWith(programs)) return `the program ${shown(start.slice(programs.length))}`
+  const stream = streamOfPermissionKey(start)
+  if (stream !== undefined && isSingle) return `the stream ${shown(stream)}`
+  if (stream !== undefined && end === prefixEnd(start)) return `the streams with the prefix ${shown(stream)}`
+  return describeRange('key', start, end)
+}
+
+function describeRange(noun: string, start: string, end: string | undefined): string {
+  if (end === undefined) return start <= firstUserKey ? `all ${noun}s` : `the range from ${noun} ${shown(start)} on`
+  if (end === `${start}\0`) return `the ${noun} ${shown(start)}`
+  if (end === prefixEnd(start)) return `the ${noun}s with the prefix ${shown(start)}`
+  return `the range from ${noun} ${shown(start)} up to ${noun} ${shown(end)}`
+}
+
+function shown(key: string): string {
+  return quoted(fromLatin1(key))
+}

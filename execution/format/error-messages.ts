@@ -1,0 +1,149 @@
+/**
+ * Messages that follow from the code and the details of an error. A stored answer has nothing else, and neither has the answer of an
+ * older release. No text of this file is replicated, so all of it may change.
+ */
+import { errorCodes, quoted, quotedIfNeeded } from '../../base/index.ts'
+import type { ErrorCode, ErrorDetails, NitroError, Value } from '../../base/index.ts'
+
+/** What each limit counts, by `details.name`. A limit without a row is still reported with its name and value. */
+const countedByLimit: ReadonlyMap<unknown, string> = new Map(
+  Object.entries({
+    authPermissionsOfRole: 'permissions of one role',
+    authRoles: 'roles',
+    authRolesOfUser: 'roles of one user',
+    authUsers: 'users',
+    baseBytes: 'bytes in the document',
+    deployedPrograms: 'deployed programs',
+    devices: 'devices',
+    drawNames: 'names of draws',
+    foldedBytes: 'bytes in the compacted document',
+    groups: 'groups of one stream',
+    invites: 'invites',
+    leaseBatch: 'leases in one keep-alive',
+    leaseKeys: 'keys attached to one lease',
+    leases: 'leases',
+    leaseTtlMsMax: 'milliseconds to live',
+    rangeBytes: 'bytes in a range that is sorted by value',
+    rangeRecords: 'keys examined by one transaction',
+    rangeScanKeys: 'keys in a filtered or sorted range',
+    sessionAnswerBytes: 'bytes of unacknowledged answers in one session',
+    sessionWindow: 'unanswered commands in one session',
+    streams: 'streams',
+    syncCells: 'values stored with locks and jobs',
+    syncQueue: 'holders and waiters of one lock',
+    transactionDepth: 'levels of nested transactions',
+    transactionKeys: 'keys changed by one request',
+    transactionOps: 'conditions or operations in one transaction',
+    updateBytes: 'bytes in one update of a document',
+    uses: 'uses of one invite',
+    watches: 'watches on one node',
+    wholeBytes: 'bytes in the document and its updates',
+  }),
+)
+
+const featureNames: ReadonlyMap<string, string> = new Map([
+  ['auth', 'users or roles'],
+  ['trust', 'invites or certificates'],
+  ['modules', 'deployed programs'],
+])
+
+/** What the manual calls the feature of a built-in program, in the plural. */
+export function featureName(program: string): string {
+  return featureNames.get(program) ?? program
+}
+
+/** The message for a built-in program that BFT does not allow. */
+export function notOnBftMessage(program: string): string {
+  return `a cluster that runs BFT has no ${featureName(program)}`
+}
+
+/** The message for a missing permission. `target` says what was to be read or written. */
+export function deniedMessage(user: string, access: string, target: string): string {
+  const name = quotedIfNeeded(user)
+  return `${name === user ? name : `the user ${name}`} has no role that may ${access} ${target}`
+}
+
+/** The message of a result that carries none. */
+export function defaultMessage(code: ErrorCode, details: ErrorDetails): string {
+  const { user, access } = details
+  // The key in the details is left out: it may be only the start of a range, or somebody else's key on the same lease.
+  if (code === 'PermissionDenied' && typeof user === 'string' && typeof access === 'string')
+    return deniedMessage(user, access, 'this')
+  return describe(code, details) ?? errorCodes[code].summary
+}
+
+/**
+ * The message that a node sends with an error of its machine. It is empty if the details say everything, so that the first answer and a
+ * stored one read the same.
+ */
+export function messageBeyondDetails({ code, details, message }: NitroError): string {
+  return describe(code, details) === undefined ? message : ''
+}
+
+type Describe = (details: ErrorDetails) => string | undefined
+
+const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
+  LimitExceeded: exceededLimit,
+  InvalidArgument: exceededLimit,
+  KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
+  ValueTooLarge: (details) => tooLarge('value', details),
+  RequestTooLarge: (details) => tooLarge('request or its answer', details),
+  ProgramError: ({ program, method, code }) => `${String(program)}.${String(method)} failed with ${String(code)}`,
+  NonDeterministic: ({ program, method, what }) =>
+    `${String(program)}.${String(method)} is not deterministic: ${String(what)}`,
+  UnknownProgram: withDetail('program', (program) => `no program ${program} is in force`),
+  UnknownMethod: ({ program, method }) =>
+    program === undefined ? undefined : `the program ${shown(program)} has no method ${shown(method)}`,
+  ProtocolMismatch: withDetail('program', notOnBftMessage),
+  NotFound: missing,
+  Compacted: withDetail('compactRevision', (revision) => `the history before revision ${revision} is compacted`),
+  FutureRevision: withDetail('revision', (revision) => `the newest revision of this node is ${revision}`),
+  LeaseNotFound: withDetail('lease', (id) => `lease ${id} does not exist, or has expired`),
+  LeaseExists: withDetail('lease', (id) => `lease ${id} exists already`),
+  CapacityMismatch: withDetail('capacity', (capacity) => `others use the semaphore or lock with capacity ${capacity}`),
+  UserNotFound: withDetail('name', (name) => `there is no user ${name}`),
+  UserExists: withDetail('name', (name) => `there is a user ${name} already`),
+  RoleNotFound: withDetail('name', (name) => `there is no role ${name}`),
+  RoleExists: withDetail('name', (name) => `there is a role ${name} already`),
+  RoleNotGranted: withDetail('name', (name) => `the user does not have the role ${name}`),
+  PermissionNotGranted: withDetail('name', (name) => `the role ${name} does not have this permission`),
+  PermissionDenied: wrongUser,
+}
+
+function describe(code: ErrorCode, details: ErrorDetails): string | undefined {
+  return descriptions[code]?.(details)
+}
+
+function withDetail(field: string, message: (value: string) => string): Describe {
+  return (details) => (details[field] === undefined ? undefined : message(shown(details[field])))
+}
+
+function shown(value: Value | undefined): string {
+  return quotedIfNeeded(value instanceof Uint8Array ? value : String(value))
+}
+
+function exceededLimit({ name, limit }: ErrorDetails): string | undefined {
+  if (typeof name !== 'string' || typeof limit !== 'number') return undefined
+  const counted = countedByLimit.get(name)
+  return counted === undefined
+    ? `the limit ${shown(name)} of ${limit} is exceeded`
+    : `too many ${counted}: the limit ${name} is ${limit}`
+}
+
+function tooLarge(what: string, { name, bytes, limit }: ErrorDetails): string | undefined {
+  if (typeof bytes !== 'number' || typeof limit !== 'number') return undefined
+  return `the ${typeof name === 'string' ? name : what} has ${bytes} bytes; the limit is ${limit}`
+}
+
+function missing(details: ErrorDetails): string | undefined {
+  for (const kind of ['key', 'stream', 'group']) {
+    const name = details[kind]
+    if (name instanceof Uint8Array) return `there is no ${kind} ${quoted(name)}`
+  }
+  return undefined
+}
+
+function wrongUser({ user, access, known }: ErrorDetails): string | undefined {
+  if (user === undefined || access !== undefined) return undefined
+  return known === undefined ? `there is no user ${shown(user)}` : 'only root may do this'
+}
