@@ -61,5 +61,6 @@ export {
   type LinkHandlers,
   type LinkLimits,
   type Listener,
+  type ListenOptions,
   type Transport,
 } from './link/transport.ts'

@@ -77,6 +77,15 @@ export interface Listener {
   close(): Promise<void>
 }
 
+/** How to listen. */
+export interface ListenOptions {
+  /**
+   * Whether the address must lead to this listener alone. Otherwise workers of `node:cluster` that listen on one address share it, and
+   * get its connections in turn. Port 0 is never shared. Default: false.
+   */
+  readonly exclusive?: boolean | undefined
+}
+
 /** How to dial. */
 export interface DialOptions {
   readonly timeoutMs: number
@@ -90,7 +99,7 @@ export interface Transport {
    * Opens `host:port`; port 0 takes a free one. Throws `InvalidArgument` (bad address), `AddressInUse`,
    * `InsecureAddress` (plain text beyond loopback was not allowed) or `Unavailable` (cannot be bound).
    */
-  listen(address: string, accept: (link: Link) => void): Promise<Listener>
+  listen(address: string, accept: (link: Link) => void, options?: ListenOptions): Promise<Listener>
   /** Connects to `host:port`. Throws `InvalidArgument`, `Unavailable` (also on timeout) or `Cancelled`. */
   dial(address: string, options: DialOptions): Promise<Link>
   /** The same transport for whoever encrypts this way. Undefined if the transport encrypts by itself, or not at all. */

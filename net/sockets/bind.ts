@@ -7,6 +7,7 @@ import { dirname, resolve as absolute } from 'node:path'
 import { hex, messageOf, NitroError, systemRandom, utf8 } from '../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../link/address.ts'
 import type { Encryption } from '../link/encryption.ts'
+import type { ListenOptions } from '../link/transport.ts'
 
 const unixPrefix = 'unix:'
 /** What macOS allows; Linux allows four bytes more. Some releases of Node would cut a longer path without a word. */
@@ -43,9 +44,16 @@ export function mustBeSafe(
 }
 
 /** Binds a server, and returns its real address. Throws `AddressInUse` or `Unavailable`. */
-export async function bind(server: Server, place: Place, address: string): Promise<string> {
+export async function bind(
+  server: Server,
+  place: Place,
+  address: string,
+  options: ListenOptions = {},
+): Promise<string> {
+  // Without this, all workers of node:cluster that ask for a free port would get the same one.
+  const exclusive = options.exclusive === true || ('port' in place && place.port === 0)
   if ('host' in place) {
-    await listen(server, place, address)
+    await listen(server, place, address, exclusive)
     return formatAddress(place.host, (server.address() as AddressInfo).port)
   }
   const { path } = place
@@ -55,17 +63,19 @@ export async function bind(server: Server, place: Place, address: string): Promi
     throw cannot(address, error)
   }
   try {
-    await listen(server, place, address)
+    await listen(server, place, address, exclusive)
   } catch (error) {
     if (!(await removeDead(path))) throw error
-    await listen(server, place, address)
+    await listen(server, place, address, exclusive)
   }
+  // In a worker of node:cluster the primary creates the file, so it did not exist yet when `listen` looked for it.
+  chmodSync(path, 0o600)
   // Whoever has another working directory needs the whole path.
   const whole = absolute(path)
   return unixPrefix + (utf8(whole).length <= pathBytesMax ? whole : path)
 }
 
-function listen(server: Server, place: Place, address: string): Promise<void> {
+function listen(server: Server, place: Place, address: string, exclusive: boolean): Promise<void> {
   return new Promise((resolve, reject) => {
     const failed = (error: NodeJS.ErrnoException): void => {
       const isTaken = error.code === 'EADDRINUSE'
@@ -78,7 +88,7 @@ function listen(server: Server, place: Place, address: string): Promise<void> {
     }
     // This listener stays: after binding, a failed accept (no file descriptors left) must not become an uncaught error.
     server.on('error', failed)
-    server.listen(place, resolve)
+    server.listen({ ...place, exclusive }, resolve)
     // The file is there already, and nobody has connected yet.
     if ('path' in place && server.listening) chmodSync(place.path, 0o600)
   })

@@ -9,7 +9,7 @@ export function socketTransport(options: WsTransportOptions): Transport {
   const bare = tcpTransport(options)
   const of = (address: string): Transport => (address.startsWith(tcpPrefix) ? bare : web)
   return {
-    listen: (address, accept) => of(address).listen(address, accept),
+    listen: (address, accept, listenOptions) => of(address).listen(address, accept, listenOptions),
     dial: (address, dialOptions) => of(address).dial(address, dialOptions),
     encrypted: (encryption) => socketTransport({ ...options, encryption }),
   }

@@ -10,7 +10,7 @@ import { tellApart } from './preface.ts'
 import { saidReason } from '../link/endings.ts'
 import { controlWord, reasonBytesMax, TcpLink, wordBytes, wordKinds } from './tcp-link.ts'
 import type { TlsListener } from './tls.ts'
-import type { DialOptions, Link, Listener, Transport } from '../link/transport.ts'
+import type { DialOptions, Link, Listener, ListenOptions, Transport } from '../link/transport.ts'
 import type { LinkSettings } from './wslink-options.ts'
 import { linkSettings, loadTls, type WsTransportOptions } from './ws.ts'
 
@@ -21,7 +21,7 @@ const closeTimeoutMs = 1_000
 export function tcpTransport(options: WsTransportOptions): Transport {
   const settings = linkSettings(options)
   return {
-    listen: (address, accept) => listen(address, accept, options, settings),
+    listen: (address, accept, listenOptions) => listen(address, accept, options, settings, listenOptions),
     async dial(address, dialOptions) {
       const bare = bareOf(address)
       const { encryption, scheduler } = options
@@ -48,6 +48,7 @@ async function listen(
   accept: (link: Link) => void,
   options: WsTransportOptions,
   settings: LinkSettings,
+  listenOptions: ListenOptions | undefined,
 ): Promise<Listener> {
   const place = parseAddress(bareOf(address))
   const { scheduler, encryption } = options
@@ -93,7 +94,7 @@ async function listen(
     tellApart(socket, { scheduler, timeoutMs, http1: plain, http2: plain, tls: takesTls ? begin : undefined })
   })
   server.maxConnections = options.maxConnections ?? 16_384
-  const bound = await bind(server, place, address)
+  const bound = await bind(server, place, address, listenOptions)
   encryption?.listening?.({
     plainConnections: () => plainSockets.size,
     endPlain: () => plainSockets.forEach((socket) => socket.destroy()),

@@ -19,7 +19,7 @@ import { Arena } from './outbox.ts'
 import { needsPace, Pace, PacedSocket } from './paced-socket.ts'
 import { readPassed } from '../link/passed.ts'
 import { tellApart } from './preface.ts'
-import { defaultLinkLimits, type Link, type Listener, type Transport } from '../link/transport.ts'
+import { defaultLinkLimits, type Link, type Listener, type ListenOptions, type Transport } from '../link/transport.ts'
 import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
 import type { TlsDialer, TlsListener } from './tls.ts'
 import type { TextSocketHandler } from './text-socket.ts'
@@ -99,7 +99,7 @@ export function wsTransport(options: WsTransportOptions): Transport {
   const { encryption, scheduler } = options
   let tls: Promise<TlsDialer> | undefined
   return {
-    listen: (address, accept) => listen(address, accept, options, settings),
+    listen: (address, accept, listenOptions) => listen(address, accept, options, settings, listenOptions),
     async dial(address, dialOptions) {
       const place = isUrl(address) ? readEndpoint(address) : placeOf(address)
       if (!('host' in place)) return dial(address, dialOptions, settings, () => connect(place))
@@ -128,6 +128,7 @@ async function listen(
   accept: (link: Link) => void,
   options: WsTransportOptions,
   settings: LinkSettings,
+  listenOptions: ListenOptions | undefined,
 ): Promise<Listener> {
   const place = placeOf(address)
   const { scheduler } = options
@@ -203,7 +204,7 @@ async function listen(
     handed: hand,
   })
   try {
-    const bound = await bind(door, place, address)
+    const bound = await bind(door, place, address, listenOptions)
     options.opened?.({ connections: () => sockets.size, stopAccepting: () => void door.close() })
     encryption?.listening?.({
       plainConnections: () => plainSockets.size,

@@ -54,7 +54,8 @@ export async function openMeshAt(place: MeshPlace, settings: MeshSettings): Prom
   // Whoever comes that early dials again.
   const accept = (link: Link): void => (mesh === undefined ? link.close() : void mesh.links.accept(link))
   try {
-    if (settings.listen !== undefined) listener = await place.transport.listen(settings.listen, accept)
+    if (settings.listen !== undefined)
+      listener = await place.transport.listen(settings.listen, accept, { exclusive: true })
     mesh = new OpenMesh(place, settings, listener)
     return mesh
   } catch (error) {

@@ -15,10 +15,11 @@ export class Door {
   }
 
   async open(listen: string): Promise<void> {
-    this.listener = await this.transport.listen(listen, (link) => {
+    const accept = (link: Link): void => {
       if (this.take === undefined) this.waiting.push(link)
       else this.take(link)
-    })
+    }
+    this.listener = await this.transport.listen(listen, accept, { exclusive: true })
     this.address = this.listener.address
   }
 

@@ -153,7 +153,12 @@ export class Answering {
     const { listen = ground.source === undefined ? undefined : 0 } = settings
     if (listen === undefined) return
     const { http, http2, webSocket, allowOrigins } = this.door
-    this.listener = await firstFree(addressesOf(listen), (address) => {
+    const addresses = addressesOf(listen)
+    // Any worker of node:cluster may answer a call, but a broadcast must reach each of them. A range asks for a port that nobody has.
+    const getsBroadcasts =
+      ground.source?.register !== undefined && this.options.subscriptions.some(({ queue }) => queue === '')
+    const exclusive = getsBroadcasts || addresses.length > 1
+    this.listener = await firstFree(addresses, (address) => {
       const encryption = ground.links.listening(address)
       const transport =
         encrypted(ports, encryption) ??
@@ -166,7 +171,7 @@ export class Answering {
           allowOrigins,
           encryption,
         })
-      return transport.listen(address, (link) => this.calls.take(link))
+      return transport.listen(address, (link) => this.calls.take(link), { exclusive })
     })
     this.address = this.listener.address
   }

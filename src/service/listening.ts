@@ -5,7 +5,7 @@ const loopback = '127.0.0.1'
 const portMax = 0xffff
 
 /** Addresses to try, in order, until one is free. */
-export type Candidates = Iterable<string>
+export type Candidates = readonly string[]
 
 /** Reads the option `listen`. Throws `InvalidArgument`. */
 export function addressesOf(listen: number | string): Candidates {

@@ -42,6 +42,6 @@ function tryListen(host: string, port: number): Promise<NodeJS.ErrnoException | 
   return new Promise((resolve) => {
     const server = createServer()
     server.once('error', resolve)
-    server.listen({ host, port }, () => server.close(() => resolve(undefined)))
+    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(undefined)))
   })
 }

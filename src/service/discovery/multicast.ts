@@ -47,7 +47,8 @@ export function systemMulticast(options: SubnetOptions): OpenMulticast {
         // Others answer from this port, too; whoever asks from another one wants an answer of its own, which nobody here needs.
         if (from.port === port) take(packet, () => isLoopback(from.address) || isInterface(from.address))
       })
-      socket.bind({ port, address: listenedOn(broadcast) }, () => {
+      // Workers of node:cluster would otherwise share one socket, and each packet would reach only one of them.
+      socket.bind({ port, address: listenedOn(broadcast), exclusive: true }, () => {
         try {
           if (broadcast === undefined) join(socket, options.interface)
           else socket.setBroadcast(true)
