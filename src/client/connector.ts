@@ -102,6 +102,10 @@ export class Connector {
     // No member will ever take this certificate or device again, so requests and watches end instead of waiting.
     const revoked = [...this.reasons.values()].find((one) => one.code === 'CertificateRevoked' || isForgotten(one))
     if (revoked !== undefined) return revoked
+    // As long as some endpoint is merely down, the client's own cluster may come back there.
+    const refusal = this.permanentRefusal()
+    const isReplaced = endpoints.every((address) => this.reasons.get(address)?.code === 'WrongCluster')
+    if (refusal !== undefined && isReplaced) return refusal
     const lines = endpoints.map((address) => {
       const reason = this.reasons.get(address)
       return `${address}: ${reason === undefined ? 'no answer yet' : `${reason.code}, ${reason.message}`}`
@@ -180,8 +184,10 @@ export class Connector {
     const owner = credentials !== undefined && 'owner' in credentials ? credentials.owner : undefined
     const refusal = owner?.refusalOf({ hello: theirs, security, hasDialed: false })
     if (refusal !== undefined) return refusal
-    const known = this.clusterId.length > 0 && theirs.clusterId.length > 0
-    if (!known || equalBytes(this.clusterId, theirs.clusterId)) return undefined
+    if (this.clusterId.length === 0 || equalBytes(this.clusterId, theirs.clusterId)) return undefined
+    // Such a node may become a member of any cluster while the connection lasts.
+    if (theirs.clusterId.length === 0)
+      return new NitroError('NotBootstrapped', `${theirs.name} belongs to no cluster yet`)
     return new NitroError('WrongCluster', `${theirs.name} belongs to another cluster than this client was connected to`)
   }
 
@@ -268,6 +274,8 @@ export class Connector {
     }
     const { followLeader, endpoints } = this.settings
     this.leaderless?.cancel()
+    // The cluster has formed since this connection began, and only a new handshake tells its id.
+    if (hint.leader !== '' && from.session.remote.clusterId.length === 0) return this.reconnect(from)
     if (hint.leader !== '') this.leaderlessRounds = 0
     else if (followLeader && !hint.leaving && endpoints.length > 1) this.leaveLater(from)
     const isHere = hint.leader === from.address || hint.leader === from.session.remote.address
@@ -277,11 +285,15 @@ export class Connector {
       if (from.isSecure && this.hasArrived && !hint.leaving) this.moveLater(from, hint.leader)
       else void this.moveTo(from, hint.leader)
     } else if (hint.leaving) {
-      this.current = undefined
       this.left = from.address
-      from.retire()
-      void this.dial()
+      this.reconnect(from)
     }
+  }
+
+  private reconnect(from: Connection): void {
+    this.current = undefined
+    from.retire()
+    void this.dial()
   }
 
   /** Plans to leave a node that knows no leader. It may be cut off from the other members, while the client can still reach them. */
