@@ -6,7 +6,7 @@ export interface CertificateFacts {
   readonly holder: string | undefined
   /** The name of the authority's key, from the certificate itself; see {@link Certificates.trustOf}. */
   readonly trust: string
-  /** The common name, which is the user in foreign certificates. */
+  /** The last common name of the subject, which is the user in foreign certificates. */
   readonly commonName: string
   /** The number that the authority gave it; 0 in foreign certificates. */
   readonly serial: number

@@ -27,7 +27,7 @@ export const nodeCertificates: Certificates = {
     return {
       holder: named?.holder,
       trust: named?.trust ?? '',
-      commonName: /^CN=(.*)$/m.exec(read.subject)?.[1] ?? '',
+      commonName: commonNameOf(read),
       serial: named === undefined ? 0 : Number.parseInt(read.serialNumber, 16),
       startMs: Date.parse(read.validFrom),
       endMs: Date.parse(read.validTo),
@@ -50,6 +50,15 @@ export const nodeCertificates: Certificates = {
         .match(new RegExp(`.{1,${lineLength}}`, 'g')) ?? []
     return `-----BEGIN ${labels[kind]}-----\n${lines.join('\n')}\n-----END ${labels[kind]}-----\n`
   },
+}
+
+/**
+ * The last common name is the most specific one, as in Active Directory's `CN=Users, CN=ada`. The text in `subject` is meant for display,
+ * and has escapes; only the legacy object has the values themselves.
+ */
+function commonNameOf(certificate: X509Certificate): string {
+  const subject = certificate.toLegacyObject().subject as { readonly CN?: string | string[] } | undefined
+  return [subject?.CN].flat().at(-1) ?? ''
 }
 
 function newKey(): { readonly key: Uint8Array; readonly publicKey: Uint8Array } {

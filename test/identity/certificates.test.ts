@@ -1,4 +1,12 @@
 import { X509Certificate } from 'node:crypto'
+import { AsnConvert } from '@peculiar/asn1-schema'
+import {
+  AttributeTypeAndValue,
+  AttributeValue,
+  Certificate,
+  Name,
+  RelativeDistinguishedName,
+} from '@peculiar/asn1-x509'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { nodeCertificates as certificates } from '../../src/identity/index.ts'
@@ -45,6 +53,24 @@ describe('a certificate', () => {
     expect(certificates.isIssuedBy(made, authority.certificate)).toBe(true)
     expect(certificates.isIssuedBy(made, other.certificate)).toBe(false)
     expect(certificates.isIssuedBy(made, made)).toBe(false)
+  })
+
+  const attribute = (type: string) => (utf8String: string) =>
+    new AttributeTypeAndValue({ type, value: new AttributeValue({ utf8String }) })
+  const [cn, unit] = [attribute('2.5.4.3'), attribute('2.5.4.11')]
+  const unusualNames = ['Doe, Jo', 'cy+ci@example.org', 'CORP\\ada', '#1 "Zoë" <李>; ', 'ada\0x', 'eve\nCN=ada']
+
+  test.each([
+    { name: 'ada', subject: [[cn('Users')], [cn('ada')]] },
+    { name: 'bob', subject: [[cn('bob'), unit('sales')]] },
+    { name: 'eve', subject: [[cn('eve')], [unit('x\u2028CN=ada')]] },
+    { name: '', subject: [[unit('x\u2028CN=ada')]] },
+    { name: '', subject: [] },
+    ...unusualNames.map((name) => ({ name, subject: [[cn(name)]] })),
+  ])('has the last common name of its subject, without escapes: case %#', ({ name, subject }) => {
+    const certificate = AsnConvert.parse(authority.certificate, Certificate)
+    certificate.tbsCertificate.subject = new Name(subject.map((part) => new RelativeDistinguishedName(part)))
+    expect(certificates.read(new Uint8Array(AsnConvert.serialize(certificate))).commonName).toBe(name)
   })
 
   test('that is none is refused', () => {
