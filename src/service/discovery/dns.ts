@@ -1,29 +1,26 @@
 /** Instances as DNS lists them: the addresses of a name, or its SRV records. They are looked up again while a service is called. */
-import { promises } from 'node:dns'
-import { isIP } from 'node:net'
-import { NitroError, checkObject, messageOf } from '../../../base/index.ts'
+import type { promises } from 'node:dns'
+import { checkObject, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { formatAddress, parseAddress } from '../../../net/index.ts'
+import { parseAddress } from '../../../net/index.ts'
 import { serviceName } from '../definition/names.ts'
 import type { Discovery, Following, Instance, Instances, ServiceSummary, Source, SourcePorts } from './discovery.ts'
+import { Lookup, isAbsent, isServiceRecord, systemLookup } from './dns-lookup.ts'
+import type { Found } from './dns-lookup.ts'
 import { instanceAt, listed } from './fixed.ts'
 
 /** Options of {@link dns}. */
 export interface DnsOptions {
-  /** Asks other DNS servers than those of the system: `new dns.promises.Resolver()` of Node, with its `setServers`. */
+  /**
+   * Asks other DNS servers than those of the system: `new dns.promises.Resolver()` of Node, with its `setServers`. Names are then asked for
+   * as they are, without the system's hosts file and search list.
+   */
   readonly resolver?: promises.Resolver | undefined
 }
 
 /** A name is asked for again after its time to live, but within these bounds. */
 const askMsMin = 1_000
 const askMsMax = 5_000
-const lookupMs = 2_000
-
-/** Addresses as `host:port`, and for how long DNS may be believed. */
-interface Found {
-  readonly addresses: readonly string[]
-  readonly ttlMs: number
-}
 
 /**
  * Finds services by DNS: `{ greeter: 'greeter.example:8080' }` at all addresses of the name, `{ greeter: '_greeter._tcp.example' }` as its
@@ -36,64 +33,8 @@ export function dns(services: Readonly<Record<string, string>>, options: DnsOpti
     if (!isServiceRecord(name)) parseAddress(name)
     names.set(serviceName(typed), name)
   }
-  const lookup = new Lookup(options.resolver)
+  const lookup = options.resolver === undefined ? systemLookup() : new Lookup(options.resolver)
   return { open: (ports) => new DnsSource(names, lookup, ports) }
-}
-
-function isServiceRecord(name: string): boolean {
-  return /^_[a-z0-9-]+\._(?:tcp|udp)\.[^:\s]+$/i.test(name)
-}
-
-class Lookup {
-  private readonly resolver: promises.Resolver
-  /** The system's own names are asked for, too: those of its hosts file, for example. */
-  private readonly isSystems: boolean
-
-  constructor(resolver: promises.Resolver | undefined) {
-    this.isSystems = resolver === undefined
-    this.resolver = resolver ?? new promises.Resolver({ timeout: lookupMs, tries: 2 })
-  }
-
-  /** Rejects if DNS has no answer, or no address. */
-  async find(name: string): Promise<Found> {
-    if (!isServiceRecord(name)) {
-      const { host, port } = parseAddress(name)
-      return this.addresses(host, port)
-    }
-    const records = await this.resolver.resolveSrv(name)
-    const first = Math.min(...records.map(({ priority }) => priority))
-    const targets = records.filter(({ priority }) => priority === first)
-    return joined(await Promise.allSettled(targets.map((target) => this.addresses(target.name, target.port))))
-  }
-
-  private async addresses(host: string, port: number): Promise<Found> {
-    if (isIP(host) !== 0) return { addresses: [formatAddress(host, port)], ttlMs: askMsMax }
-    const { resolver } = this
-    const answers = [resolver.resolve4(host, { ttl: true }), resolver.resolve6(host, { ttl: true })]
-    const found = await Promise.allSettled(
-      answers.map(async (answer): Promise<Found> => {
-        const records = await answer
-        const ttls = records.map(({ ttl }) => ttl * 1_000)
-        return { addresses: records.map(({ address }) => formatAddress(address, port)), ttlMs: Math.min(...ttls) }
-      }),
-    )
-    try {
-      return joined(found)
-    } catch (error) {
-      if (!this.isSystems) throw error
-      const known = await promises.lookup(host, { all: true })
-      return { addresses: known.map(({ address }) => formatAddress(address, port)), ttlMs: askMsMax }
-    }
-  }
-}
-
-/** What was found, if anything was. Throws the first error otherwise. */
-function joined(answers: readonly PromiseSettledResult<Found>[]): Found {
-  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
-  const addresses = [...new Set(found.flatMap((one) => one.addresses))].sort()
-  if (addresses.length > 0) return { addresses, ttlMs: Math.min(...found.map(({ ttlMs }) => ttlMs)) }
-  const failed = answers.find((answer) => answer.status === 'rejected')
-  throw failed?.reason ?? new NitroError('NotFound', 'DNS has no address')
 }
 
 class DnsSource implements Source {
@@ -130,9 +71,6 @@ class DnsSource implements Source {
     return Promise.resolve()
   }
 }
-
-/** Answers that say that there is nothing, and not that nobody knows. */
-const nothing: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA', 'NotFound'])
 
 interface FollowingEvents {
   readonly changed: () => void
@@ -189,7 +127,7 @@ class NameFollowing implements Following {
     if (!this.isStale)
       ports.logger.warn({ service, reason: messageOf(error) }, 'DNS does not tell who offers a service')
     this.isStale = true
-    if (this.instances === undefined && nothing.has((error as { readonly code?: unknown }).code)) this.take([])
+    if (this.instances === undefined && isAbsent(error)) this.take([])
   }
 
   private take(addresses: readonly string[]): void {

@@ -3,6 +3,7 @@ import type { Socket } from 'node:dgram'
 import { promises } from 'node:dns'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
+import { Lookup } from '../../../src/service/discovery/dns-lookup.ts'
 import { decodeDns, encodeDns, isSameName, recordTypes } from '../../../src/service/discovery/dns-message.ts'
 import type { DnsData, DnsRecord } from '../../../src/service/discovery/dns-message.ts'
 import { dns } from '../../../src/service/discovery/dns.ts'
@@ -119,6 +120,33 @@ describe('services that DNS lists', () => {
     const following = follow(open({ greeter: '_greeter._tcp.example' }))
     await following.first
     expect(following.now!.instances.map(({ address }) => address)).toEqual(['10.0.0.0:7000', '10.0.0.1:7001'])
+  })
+
+  const inPod = () =>
+    new Lookup(resolver, {
+      lookup: async () => [{ address: '127.0.0.3' }, { address: '127.0.0.2' }],
+      searchList: async () => ({ domains: ['default.svc.test', 'svc.test'], ndots: 5 }),
+    })
+
+  test('are where the system finds their host, also if the bare name exists in DNS', async () => {
+    server.set('billing.shop', 60, { type: 'A', address: '127.0.0.66' })
+    expect((await inPod().find('billing.shop:80')).addresses).toEqual(['127.0.0.2:80', '127.0.0.3:80'])
+  })
+
+  test('have their SRV names completed by the search list, but not the targets of the records', async () => {
+    const at = (port: number): DnsData => ({ type: 'SRV', priority: 0, weight: 0, port, target: ['pod', 'test'] })
+    server.set('pod.test', 60, { type: 'A', address: '127.0.0.9' })
+    server.set('_rpc._tcp.billing.shop', 60, at(1))
+    server.set('_rpc._tcp.billing.shop.svc.test', 60, at(2))
+    server.set('_rpc._tcp.default.svc.test', 60, at(3))
+    server.set('_rpc._tcp.example', 60, at(4))
+    const ports = { '_rpc._tcp.billing.shop.': 1, '_rpc._tcp.billing.shop': 2, '_rpc._tcp': 3, '_rpc._tcp.example': 4 }
+    for (const [name, port] of Object.entries(ports)) {
+      expect((await inPod().find(name)).addresses, name).toEqual([`127.0.0.9:${port}`])
+    }
+    await expect(inPod().find('_none._tcp')).rejects.toMatchObject({ code: 'ENODATA' })
+    server.refusal = serverFailed
+    await expect(inPod().find('_rpc._tcp')).rejects.toMatchObject({ code: 'ESERVFAIL' })
   })
 
   test('stay as they were while DNS fails, and are stale then', async () => {
