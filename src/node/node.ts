@@ -96,7 +96,10 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   status(): NodeStatus
   /** A few facts of {@link status}. They are cheap enough to be read for every answer. */
   position(): NodePosition
-  /** Resolves when the node has state and knows a leader. If the node stops instead, rejects with the reason. */
+  /**
+   * Resolves when the node has state, knows a leader, and has what it needs for encrypted connections and logins. If the node stops
+   * instead, rejects with the reason.
+   */
   ready(options?: RequestOptions): Promise<void>
   /** Settles when the node has ended: undefined after `close`, otherwise the reason. */
   readonly stopped: Promise<NitroError | undefined>
@@ -286,16 +289,22 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     this.service.certificateEndMs = () => encryption.endMs
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
+    // A command keeps its bytes while it waits for its flag, so it must name the owner from the first attempt on.
+    const trustEngine: Engine = {
+      ...engine,
+      command: (program, method, args, options) => this.commands.command(program, method, args, options, 'owner'),
+    }
     this.trusted = new NodeTrust({
       replica,
       ports,
       encryption,
       keys: ports.keys ?? nodeKeys,
-      engine: asOwner,
+      engine: trustEngine,
       certificates: ports.certificates ?? nodeCertificates,
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
     })
-    this.trust = localTrust(this.trusted.service, asOwner, this.acts.ofProcess)
+    this.service.trustWaitingFor = () => this.trusted.waitingFor
+    this.trust = localTrust(this.trusted.service, trustEngine, this.acts.ofProcess)
     this.service.admitted = async (invite, taker, check) => {
       const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
       const known = replica.group?.machine?.trust.invites.get(shown.number)
@@ -383,15 +392,15 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     const { clock, scheduler } = this.ports
     const { signal } = options
     const untilMs = options.timeoutMs === undefined ? Infinity : clock.monotonicMs() + checkTimeout(options.timeoutMs)
-    while (!this.replica.ready) {
+    while (this.service.waitingFor !== '') {
       signal?.throwIfAborted()
       if (this.replica.ended) {
         throw (await this.stopped) ?? new NitroError('Closed', 'the node was closed')
       }
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0)
-        throw new NitroError('Timeout', `the node is not ready: ${this.replica.waitingFor}`, { executed: 'no' })
-      await atMost(scheduler, Math.min(leftMs, 1_000), this.replica.nextChange(), signal)
+        throw new NitroError('Timeout', `the node is not ready: ${this.service.waitingFor}`, { executed: 'no' })
+      await atMost(scheduler, Math.min(leftMs, 1_000), this.trusted.nextChange(), signal)
     }
   }
 

@@ -58,6 +58,9 @@ export class AdminService {
   /** When the first of the node's certificates ends; set by the node, too. */
   certificateEndMs: () => number | undefined = () => undefined
 
+  /** What encrypted connections and logins still wait for; set by the node, too. */
+  trustWaitingFor: () => string = () => ''
+
   /** `memberToken` gives the token that proves to another member that this member has checked the caller. */
   constructor(replica: Replica, memberToken: () => string | undefined) {
     this.replica = replica
@@ -68,6 +71,11 @@ export class AdminService {
     const { group } = this.replica
     if (group === undefined) throw this.replica.notThereYet()
     return group
+  }
+
+  /** What this node waits for before it is ready; empty when it is ready. */
+  get waitingFor(): string {
+    return this.replica.waitingFor || this.trustWaitingFor()
   }
 
   /** Address of the leader that this node follows; empty when the node knows no leader. */
@@ -271,8 +279,8 @@ export class AdminService {
       lateMs: Math.round(group?.lateness.lastMs ?? 0),
       worstLateMs: Math.round(group?.lateness.worstMs ?? 0),
       uptimeMs: Math.round(replica.ports.clock.monotonicMs() - replica.startedMs),
-      ready: replica.ready,
-      waiting: replica.waitingFor,
+      ready: this.waitingFor === '',
+      waiting: this.waitingFor,
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
       ...(draws === undefined ? {} : { draws }),

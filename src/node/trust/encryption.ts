@@ -115,6 +115,11 @@ export class NodeEncryption implements Encryption {
   /** Resolves when others can see that this node is a member. */
   readonly certified: Promise<void> = new Promise((resolve) => (this.hasCertificate = resolve))
 
+  /** Whether {@link certified} has resolved. */
+  get isCertified(): boolean {
+    return this.ownEndMs !== undefined
+  }
+
   private port: PlainPort | undefined
 
   readonly listening = (port: PlainPort): void => {

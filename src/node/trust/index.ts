@@ -1,8 +1,10 @@
 /** Trust on one node: its encryption, its part of the authority, and whoever shows certificates. */
 import type { Certificates, Keys, NitroError } from '../../../base/index.ts'
+import { trustFlag } from '../../../execution/index.ts'
 import { securityOf } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine } from '../../api/index.ts'
+import { isLacking } from '../../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../../replica/index.ts'
 import { Authority, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
@@ -70,6 +72,28 @@ export class NodeTrust {
     })
     void keeper.run()
     if (encryption.hasPort) measureTrust({ encryption, metrics, scheduler, wallMs }, replica.stopped)
+  }
+
+  /** What this member lacks to accept encrypted connections and logins; empty if it lacks nothing, or needs neither. */
+  get waitingFor(): string {
+    const { encryption, replica } = this.options
+    const { group } = replica
+    const machine = group?.machine
+    if (group === undefined || machine === undefined) return 'waiting for the state'
+    if (machine.trust.authority === undefined) {
+      const isExpected = encryption.beginsEncrypted && !isLacking(trustFlag, group.configuration, group, group.peers)
+      return isExpected ? "waiting for the cluster's certificate authority" : ''
+    }
+    const mustEncrypt = encryption.accepts() === 'never'
+    if (!mustEncrypt && !machine.auth.enabled) return ''
+    if (this.authority.secret() === undefined) return 'waiting for the cluster secret'
+    return mustEncrypt && !encryption.isCertified ? "waiting for this member's certificate" : ''
+  }
+
+  /** Resolves at the next change of the replica, or of {@link waitingFor}. */
+  nextChange(): Promise<void> {
+    const { encryption, replica } = this.options
+    return encryption.isCertified ? replica.nextChange() : Promise.race([replica.nextChange(), encryption.certified])
   }
 
   /** As {@link Authority.userOf}, for somebody who connects: refusals are counted. */

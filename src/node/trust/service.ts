@@ -104,9 +104,11 @@ export class TrustService {
 
   /** Makes the authority of a cluster that has done without. Throws `UnsupportedVersion` while some member runs an older release. */
   private async found(options: RequestOptions): Promise<void> {
-    const { authority } = this.options
+    const { authority, encryption } = this.options
+    // This may come before the leader's own attempt, and must not leave a cluster open that is to begin closed.
+    const { beginsEncrypted } = encryption
     try {
-      await authority.found({ required: false, permissions: false }, options)
+      await authority.found({ required: beginsEncrypted, permissions: beginsEncrypted }, options)
     } catch (error) {
       if (isNitroError(error, 'ProtocolMismatch')) throw error
       if (authority.machine().activation.flagOn(flagNumbers.trust)) throw error
