@@ -47,3 +47,11 @@ const serviceName = new RegExp(`^${label}/${label}$`)
 export function isServiceName(text: string): boolean {
   return serviceName.test(text)
 }
+
+/**
+ * Whether a user's name belongs to a service: it has a slash, with no colon before that. No namespace has a colon, so URLs and subjects
+ * such as `repo:acme/shop:ref:refs/heads/main` are names of ordinary users.
+ */
+export function isReservedForServices(user: string): boolean {
+  return /^[^:]*\//.test(user)
+}

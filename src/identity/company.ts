@@ -2,7 +2,8 @@
  * The login service of a company (OpenID Connect): checks the tokens that it issues. The package `jose` does that. It is an optional peer
  * dependency, and is loaded with the first such token.
  */
-import { NitroError, messageOf } from '../../base/index.ts'
+import { NitroError, isNitroError, messageOf } from '../../base/index.ts'
+import { groupsOf, refusedLogin, userOf } from './claims.ts'
 
 /** Whose tokens are accepted, and what they say about a user. */
 export interface CompanyService {
@@ -10,7 +11,7 @@ export interface CompanyService {
   readonly issuer: string
   /** Which tokens are meant for this cluster: their `aud`. */
   readonly audience: string
-  /** The claim that is the user's name. Default: `sub`. */
+  /** The claim that is the user's name. A nested claim is given as a path with dots, also for `roles`. Default: `sub`. */
   readonly user?: string | undefined
   /** The claim with the user's groups. With it, users are made at their first login, and have those of their groups that are roles. */
   readonly roles?: string | undefined
@@ -19,26 +20,31 @@ export interface CompanyService {
 /** What a good token says. */
 export interface CompanyLogin {
   readonly user: string
-  /** Undefined if the service is not asked for groups. */
+  /** Undefined if the service is not asked for groups, or the token lacks that claim. */
   readonly groups: readonly string[] | undefined
+  /** When the token was issued, in milliseconds; undefined if it does not say. */
+  readonly issuedMs: number | undefined
   /** The end of the token by the system's clock, in milliseconds. */
   readonly endMs: number
 }
 
 type Jose = typeof import('jose')
+type KeySet = ReturnType<Jose['createRemoteJWKSet']>
 
 /** Signatures that need no secret of ours. */
 const algorithms = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519']
 const fetchMs = 5_000
 /** After this time the keys are fetched again, so that a key that was taken out does not count for ever. */
 const keysMs = 600_000
+/** Anybody can send a token that names an unknown key, so such tokens cause at most one fetch in this time. */
+const refetchMs = 2_000
 /** How far the clocks of the service and of a member may differ, in seconds. */
 const clockTolerance = 5
 
 /** The keys of a service, once they are known. They stay while the service is down. */
 interface KnownKeys {
   readonly issuer: string
-  readonly of: ReturnType<Jose['createRemoteJWKSet']>
+  readonly of: KeySet
   fetchedMs: number
 }
 
@@ -76,17 +82,35 @@ export class CompanyTokens {
     const currentDate = new Date(this.wallMs())
     const wanted = { issuer: keys.issuer, audience, algorithms, currentDate, clockTolerance }
     const { payload } = await jose
-      .jwtVerify(token, keys.of, { ...wanted, requiredClaims: ['exp', name] })
+      .jwtVerify(token, (header) => this.keyFor(header, keys), { ...wanted, requiredClaims: ['exp'] })
       .catch((error: unknown) => {
-        throw isAboutToken(error) ? refused(messageOf(error)) : this.unreachable(error)
+        if (isNitroError(error)) throw error
+        throw isAboutToken(error) ? refusedLogin(messageOf(error)) : this.unreachable(error)
       })
-    const user = payload[name]
-    if (typeof user !== 'string' || user === '') throw refused(`its ${name} is no name`)
-    if (name === 'email' && payload['email_verified'] === false) throw refused('its email was not verified')
-    // Names with a slash are services.
-    if (user === 'root' || user.includes('/')) throw refused(`nobody becomes ${user} by a company login`)
-    const groups = roles === undefined ? undefined : [payload[roles]].flat().filter((one) => typeof one === 'string')
-    return { user, groups, endMs: (payload.exp ?? 0) * 1_000 }
+    // A token from a provider whose clock was ahead must not count as the newest until that time has come.
+    const latestMs = this.wallMs() + clockTolerance * 1_000
+    return {
+      user: userOf(payload, name),
+      groups: roles === undefined ? undefined : groupsOf(payload, roles),
+      issuedMs: payload.iat === undefined ? undefined : Math.min(payload.iat * 1_000, latestMs),
+      endMs: (payload.exp ?? 0) * 1_000,
+    }
+  }
+
+  /** An unknown key may be a new one, so its token is refused for good only if a fresh list of keys lacks it, too. */
+  private async keyFor(header: Parameters<KeySet>[0], keys: KnownKeys): ReturnType<KeySet> {
+    try {
+      return await keys.of(header)
+    } catch (error) {
+      if ((error as { readonly code?: unknown }).code !== 'ERR_JWKS_NO_MATCHING_KEY') throw error
+    }
+    if (!keys.of.reloading && Math.abs(this.wallMs() - keys.fetchedMs) < refetchMs) {
+      const message = `this member does not know the token's signing key yet: try again in ${refetchMs / 1_000} seconds`
+      throw new NitroError('Unavailable', message, { executed: 'no' })
+    }
+    keys.fetchedMs = this.wallMs()
+    await keys.of.reload()
+    return keys.of(header)
   }
 
   private async loaded(): Promise<Jose> {
@@ -125,7 +149,11 @@ export class CompanyTokens {
     if (typeof issuer !== 'string' || typeof at !== 'string') throw new Error(`${url} names no issuer or no keys`)
     if (bare(issuer) !== bare(this.service.issuer)) throw new Error(`${url} describes another issuer, ${issuer}`)
     const address = safeUrl(at, 'the address of its keys')
-    const of = jose.createRemoteJWKSet(address, { cacheMaxAge: Infinity, timeoutDuration: fetchMs })
+    const of = jose.createRemoteJWKSet(address, {
+      cacheMaxAge: Infinity,
+      cooldownDuration: Infinity,
+      timeoutDuration: fetchMs,
+    })
     await of.reload()
     return { issuer, of, fetchedMs: this.wallMs() }
   }
@@ -154,8 +182,4 @@ function isAboutToken(error: unknown): boolean {
   const { code } = Object(error) as { readonly code?: unknown }
   const isOfJose = typeof code === 'string' && code.startsWith('ERR_J')
   return isOfJose && !['ERR_JWKS_TIMEOUT', 'ERR_JWKS_INVALID', 'ERR_JOSE_GENERIC'].includes(code)
-}
-
-function refused(why: string): NitroError {
-  return new NitroError('InvalidAuthToken', `the company login is refused: ${why}`)
 }

@@ -265,6 +265,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       tokenTtlMs,
       secrets,
       engine: asOwner,
+      store: this.store,
       logins: new Logins({
         clock,
         secrets,

@@ -16,18 +16,25 @@ export interface TokenWish {
 export interface Issuer extends AsyncDisposable {
   readonly url: string
   token(user: string, wish?: TokenWish): Promise<string>
+  /** Replaces the signing key. */
+  rotate(): Promise<void>
   /** Ends the service. Tokens can still be made, as if they had been before. */
   stop(): Promise<void>
 }
 
+async function signingKey(number: number) {
+  const { privateKey, publicKey } = await generateKeyPair('ES256')
+  return { number, privateKey, jwk: { ...(await exportJWK(publicKey)), kid: `key-${number}`, alg: 'ES256' } }
+}
+
 /** Its tokens are for the audience `nitro`. */
 export async function startIssuer(): Promise<Issuer> {
-  const [own, other] = [await generateKeyPair('ES256'), await generateKeyPair('ES256')]
-  const keys = { keys: [{ ...(await exportJWK(own.publicKey)), kid: 'one', alg: 'ES256' }] }
+  const other = await generateKeyPair('ES256')
+  let own = await signingKey(1)
   const server = createServer((request, response) => {
     const pages: Readonly<Record<string, unknown>> = {
       '/.well-known/openid-configuration': { issuer: url, jwks_uri: `${url}/keys` },
-      '/keys': keys,
+      '/keys': { keys: [own.jwk] },
     }
     const page = pages[request.url ?? '']
     response.writeHead(page === undefined ? 404 : 200, { 'content-type': 'application/json' })
@@ -45,13 +52,16 @@ export async function startIssuer(): Promise<Issuer> {
     url,
     stop,
     [Symbol.asyncDispose]: stop,
+    async rotate() {
+      own = await signingKey(own.number + 1)
+    },
     token(user, { claims = {}, audience = 'nitro', endsIn = 600, by = 'the service' } = {}) {
       const isShared = by === 'a shared secret'
       return new SignJWT({ sub: user, ...claims })
-        .setProtectedHeader({ alg: isShared ? 'HS256' : 'ES256', kid: 'one' })
+        .setProtectedHeader({ alg: isShared ? 'HS256' : 'ES256', kid: own.jwk.kid })
         .setIssuer(url)
         .setAudience(audience)
-        .setIssuedAt()
+        .setIssuedAt(claims.iat)
         .setExpirationTime(`${endsIn}s`)
         .sign(isShared ? new Uint8Array(32) : (by === 'the service' ? own : other).privateKey)
     },

@@ -1,29 +1,28 @@
 /** Users who log in with a token of their company's login service. */
 import { NitroError } from '../../../base/index.ts'
-import { encodeTrustArgs } from '../../../execution/index.ts'
-import type { Machine } from '../../../execution/index.ts'
-import type { Engine } from '../../api/index.ts'
 import type { CompanyLogin, CompanyTokens } from '../../identity/index.ts'
+import { CompanyRoles } from './company-roles.ts'
+import type { CompanyRolesOptions } from './company-roles.ts'
 import { nameOf } from './user-name.ts'
 
 /** How many tokens are remembered that need not be checked again. */
 const knownMax = 10_000
 
-export interface CompanyUsersOptions {
+export interface CompanyUsersOptions extends CompanyRolesOptions {
   readonly tokens: CompanyTokens
-  /** The engine of the owner. */
-  readonly engine: Engine
   readonly wallMs: () => number
-  readonly machine: () => Machine
   readonly catchUp: () => Promise<void>
 }
 
 export class CompanyUsers {
   private readonly options: CompanyUsersOptions
   private readonly known = new Map<string, CompanyLogin>()
+  private readonly roles: CompanyRoles | undefined
 
   constructor(options: CompanyUsersOptions) {
     this.options = options
+    const claim = options.tokens.service.roles
+    this.roles = claim === undefined ? undefined : new CompanyRoles(options, claim)
   }
 
   isFor(token: string): boolean {
@@ -42,9 +41,9 @@ export class CompanyUsers {
     const known = this.userNow(token, mayBeOver)
     if (known !== undefined) return known
     const login = await this.options.tokens.check(token)
-    const { user, groups } = login
+    const { user } = login
     if (!this.exists(user)) await this.options.catchUp()
-    if (groups !== undefined) await this.account(user, groups)
+    await this.roles?.update(login)
     if (!this.exists(user)) {
       const message = `there is no user ${user}: make it with "nitrostate user add ${user} --no-password"`
       throw new NitroError('InvalidAuthToken', message)
@@ -56,16 +55,5 @@ export class CompanyUsers {
 
   private exists(user: string): boolean {
     return this.options.machine().auth.users.has(nameOf(user))
-  }
-
-  /** Makes the user, or gives it other roles, if its groups say so. */
-  private async account(user: string, groups: readonly string[]): Promise<void> {
-    const { catchUp, engine, machine } = this.options
-    const { auth } = machine()
-    const roles = [...new Set(groups)].filter((name) => name !== 'root' && auth.roles.has(nameOf(name)))
-    const present = auth.users.get(nameOf(user))?.roles
-    if (present?.length === roles.length && roles.every((name) => present.includes(nameOf(name)))) return
-    await engine.command('nitro trust', 'account', encodeTrustArgs({ user, roles }))
-    await catchUp()
   }
 }

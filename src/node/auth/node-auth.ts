@@ -13,6 +13,7 @@ import type {
   NodeAuth,
   RequestOptions,
   Shown,
+  Store,
 } from '../../api/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import { EngineAuth } from '../../store/index.ts'
@@ -38,6 +39,7 @@ export interface NodeAuthOptions {
   readonly replica: Replica
   /** The engine that acts for the owner of the process. */
   readonly engine: Engine
+  readonly store: Store
   readonly secrets: Secrets
   readonly random: Random
   readonly clock: Clock
@@ -95,7 +97,12 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     const ofToken = (token: string): Promise<Principal> => this.principalOf(token)
     this.rights = new Rights({ machine: () => this.machine(), ofToken, ofCertificate, secret })
     const { secrets, random, engine, devices, company: tokens, clock } = options
-    const around = { engine, machine: () => this.machine(), catchUp: () => this.catchUp(undefined) }
+    const around = {
+      engine,
+      store: options.store,
+      machine: () => this.machine(),
+      catchUp: () => this.catchUp(undefined),
+    }
     this.company = tokens && new CompanyUsers({ ...around, tokens, wallMs: () => clock.wallMs() })
     this.devices = new LocalDevices({
       secrets,

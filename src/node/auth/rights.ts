@@ -1,5 +1,14 @@
 /** Who somebody is and what somebody may do, for programs that decide about others' requests. */
-import { NitroError, isNitroError, keyTags, latin1, prefixEnd, trustPurposes, utf8 } from '../../../base/index.ts'
+import {
+  NitroError,
+  isNitroError,
+  isReservedForServices,
+  keyTags,
+  latin1,
+  prefixEnd,
+  trustPurposes,
+  utf8,
+} from '../../../base/index.ts'
 import type { Machine, Principal } from '../../../execution/index.ts'
 import type { Access, Identified, Shown } from '../../api/index.ts'
 import type { ClusterSecret } from '../trust/secret.ts'
@@ -71,7 +80,7 @@ export class Rights {
   /** Throws `PermissionDenied`. */
   private mayAsk(caller: Principal | 'owner', about: string): void {
     const { auth } = this.options.machine()
-    if (caller === 'owner' || !auth.enabled || caller.user === about || caller.user.includes('/')) return
+    if (caller === 'owner' || !auth.enabled || caller.user === about || isReservedForServices(caller.user)) return
     if (auth.accessOf(nameOf(caller.user))?.root === true) return
     throw new NitroError('PermissionDenied', 'only root and services may ask about others')
   }

@@ -80,6 +80,98 @@ test('groups that are roles are those of the user, who is made at the first logi
   expect(await codeOf(login(['app'], { email: undefined }))).toBe('InvalidAuthToken')
 })
 
+const logIn = async (node: Node, claims: Record<string, unknown>) =>
+  node.auth.principalOf(await issuer.token('eve', { claims }))
+const rolesOfEve = async (node: Node) => (await node.auth.userGet('eve')).roles
+
+test.each([
+  ['realm_access.roles', { realm_access: { roles: ['offline_access', 'app'] } }],
+  ['resource_access.db.example.roles', { resource_access: { db: {}, 'db.example': { roles: ['app'] } } }],
+  ['https://a.example/roles', { 'https://a.example/roles': ['app'] }],
+  ['a.b', { a: { b: [] }, 'a.b': ['app'] }],
+])('roles are found in the claim %s', async (roles, claims) => {
+  const node = await open({ roles })
+  await logIn(node, claims)
+  expect(await rolesOfEve(node)).toEqual(['app'])
+})
+
+test('email_verified counts as a boolean and as a string, and may be absent', async () => {
+  const node = await open({ user: 'email' })
+  const outcome = (verified: unknown) => codeOf(logIn(node, { email: 'ada', email_verified: verified }))
+  for (const verified of [true, 'true', 'True', undefined]) expect(await outcome(verified)).toBe('ok')
+  for (const verified of [false, 'false', 'False', 0, '']) expect(await outcome(verified)).toBe('InvalidAuthToken')
+})
+
+test('a token without the roles claim neither removes the roles of its user nor gets them', async () => {
+  const node = await open({ roles: 'groups' })
+  expect(await codeOf(logIn(node, {}))).toBe('ok')
+  await logIn(node, { groups: ['app'] })
+  await expect(logIn(node, { jti: 'later' })).rejects.toThrow('has no claim groups')
+  for (const overage of [{ _claim_names: { groups: 'src1' } }, { hasgroups: true }]) {
+    await expect(logIn(node, overage)).rejects.toThrow('too many groups')
+  }
+  expect(await rolesOfEve(node)).toEqual(['app'])
+})
+
+test('an older token does not restore a withdrawn role, on any member', async () => {
+  const node = await open({ roles: 'groups' })
+  const { invite } = await node.trust.invite({})
+  const companyLogins = { issuer: issuer.url, audience: 'nitro', roles: 'groups' }
+  const other = await openNode({ name: 'other', listen: '127.0.0.1:0', invite, companyLogins })
+  nodes.push(other)
+  await other.ready()
+  await logIn(node, { iat: 100, groups: ['app'] })
+  await logIn(node, { iat: 200, groups: [] })
+  await logIn(node, { iat: 400, groups: [] })
+  for (const member of [node, other]) {
+    for (const iat of [100, 300]) {
+      expect(await rolesOfEve(member)).toEqual([])
+      await logIn(member, { iat, groups: ['app'] })
+    }
+  }
+  expect(await rolesOfEve(node)).toEqual([])
+  await logIn(other, { iat: 500, groups: ['app'] })
+  expect(await rolesOfEve(node)).toEqual(['app'])
+})
+
+test('of concurrent logins, the newest token decides the roles', async () => {
+  const node = await open({ roles: 'groups' })
+  await Promise.all([1, 5, 2, 3, 4].map((iat) => logIn(node, { iat, groups: iat === 5 ? [] : ['app'] })))
+  expect(await rolesOfEve(node)).toEqual([])
+})
+
+test('a token that is dated in the future does not outrank the tokens that follow it', async () => {
+  const tokens = new CompanyTokens({ issuer: issuer.url, audience: 'nitro' }, () => 100_000)
+  expect(await tokens.check(await issuer.token('ada', { claims: { iat: 9_000 } }))).toMatchObject({ issuedMs: 105_000 })
+})
+
+test('the subject of GitHub Actions is a user, without the privileges of a service', async () => {
+  const node = await open()
+  const subject = 'repo:acme/shop:ref:refs/heads/main'
+  await node.auth.userAdd(subject, { noPassword: true })
+  const principal = await node.auth.principalOf(await issuer.token(subject))
+  expect(principal.user).toBe(subject)
+  expect(await codeOf(node.as(principal).auth.allows('ada', 'read', 'app/x'))).toBe('PermissionDenied')
+  await expect(logIn(node, { sub: 'nitro/a:b' })).rejects.toThrow('nobody becomes')
+})
+
+test('a new signing key gives a retryable error until the keys are fetched again, and a retired key is refused', async () => {
+  let nowMs = 0
+  const tokens = new CompanyTokens({ issuer: issuer.url, audience: 'nitro' }, () => nowMs)
+  const before = await issuer.token('ada')
+  await tokens.check(before)
+  await issuer.rotate()
+  const after = await issuer.token('ada')
+  await expect(tokens.check(after)).rejects.toMatchObject({ code: 'Unavailable', retryable: true })
+  nowMs += 2_000
+  expect(await Promise.all([tokens.check(after), tokens.check(after)])).toMatchObject([
+    { user: 'ada' },
+    { user: 'ada' },
+  ])
+  nowMs += 2_000
+  await expect(tokens.check(before)).rejects.toMatchObject({ code: 'InvalidAuthToken' })
+})
+
 test('a service that was never reached, and a package that is missing or too old, are told as that', async () => {
   const service = { issuer: issuer.url, audience: 'nitro' }
   let laterMs = 0

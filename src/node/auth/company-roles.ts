@@ -1,0 +1,110 @@
+/**
+ * Gives users the roles that their newest OpenID Connect token lists.
+ *
+ * A user may hold several valid tokens and show them to any member in any order. So the store has a key for each user, with the issue time
+ * and the roles of the newest token that a member has seen.
+ */
+import { NitroError, isNitroError, keyTags } from '../../../base/index.ts'
+import { encodeTrustArgs } from '../../../execution/index.ts'
+import type { Machine } from '../../../execution/index.ts'
+import type { Engine, Store } from '../../api/index.ts'
+import type { CompanyLogin } from '../../identity/index.ts'
+import { nameOf } from './user-name.ts'
+
+export interface CompanyRolesOptions {
+  /** The engine and the store of the owner. */
+  readonly engine: Engine
+  readonly store: Pick<Store, 'get' | 'update'>
+  readonly machine: () => Machine
+}
+
+/** The value of a user's key, as JSON. */
+interface NewestToken {
+  readonly issuedMs: number
+  readonly roles: readonly string[]
+}
+
+export class CompanyRoles {
+  private readonly options: CompanyRolesOptions
+  private readonly claim: string
+
+  /** `claim` is the name of the claim with the groups. */
+  constructor(options: CompanyRolesOptions, claim: string) {
+    this.options = options
+    this.claim = claim
+  }
+
+  /** Creates the user if necessary, and sets its roles unless a newer token is known. Throws `InvalidAuthToken`, and what a write throws. */
+  async update({ user, groups, issuedMs }: CompanyLogin): Promise<void> {
+    if (groups === undefined) return this.admitWithoutClaim(user)
+    const roles = this.rolesAmong(groups)
+    try {
+      const isNewest = await this.record(user, issuedMs, roles)
+      if (isNewest || this.rolesOf(user) === undefined) await this.applyNewest(user)
+    } catch (error) {
+      // A login that changes no role must also work while nothing can be written: its user may have come to clean up a full store.
+      if (!isNitroError(error) || !this.hasExactly(user, roles)) throw error
+    }
+  }
+
+  /**
+   * Providers omit the claim when the user has no groups, but also when the client did not ask for them. So such a token may neither
+   * remove the user's roles nor use them.
+   */
+  private async admitWithoutClaim(user: string): Promise<void> {
+    if (this.rolesOf(user) === undefined) {
+      await this.record(user, undefined, [])
+      await this.applyNewest(user)
+    }
+    if (this.hasExactly(user, [])) return
+    const message =
+      `the company login is refused: the token has no claim ${this.claim}, so it does not confirm the roles of ${user}; ` +
+      'request a token with that claim, or remove the roles with "nitrostate user revoke-role"'
+    throw new NitroError('InvalidAuthToken', message)
+  }
+
+  /** Stores a token's roles unless a newer token is known, and returns whether it did. A token without an issue time counts as the newest. */
+  private async record(user: string, issuedMs: number | undefined, roles: readonly string[]): Promise<boolean> {
+    let isNewest = false
+    await this.options.store.update(keyOf(user), (entry) => {
+      const knownMs = entry?.json<NewestToken>().issuedMs ?? 0
+      const token: NewestToken = { issuedMs: issuedMs ?? knownMs, roles }
+      const value = JSON.stringify(token)
+      isNewest = token.issuedMs >= knownMs
+      return isNewest && value !== entry?.text() ? value : undefined
+    })
+    return isNewest
+  }
+
+  /** Reads the key again after each change, because a concurrent login may have been newer. Each read also brings this member up to date. */
+  private async applyNewest(user: string): Promise<void> {
+    const { engine, store } = this.options
+    for (let appliedRevision = 0; ;) {
+      const entry = await store.get(keyOf(user))
+      if (entry === undefined || entry.modRevision === appliedRevision) return
+      const { roles } = entry.json<NewestToken>()
+      if (this.hasExactly(user, roles)) return
+      await engine.command('nitro trust', 'account', encodeTrustArgs({ user, roles }))
+      appliedRevision = entry.modRevision
+    }
+  }
+
+  private rolesAmong(groups: readonly string[]): readonly string[] {
+    const { auth } = this.options.machine()
+    return [...new Set(groups)].filter((name) => name !== 'root' && auth.roles.has(nameOf(name)))
+  }
+
+  private rolesOf(user: string): readonly string[] | undefined {
+    return this.options.machine().auth.users.get(nameOf(user))?.roles
+  }
+
+  private hasExactly(user: string, roles: readonly string[]): boolean {
+    const present = this.rolesOf(user)
+    return present?.length === roles.length && roles.every((name) => present.includes(nameOf(name)))
+  }
+}
+
+/** No namespace begins with an underscore, so no namespace's role covers this key. */
+function keyOf(user: string): string {
+  return `\0${keyTags.product}_oidc/${user}`
+}
