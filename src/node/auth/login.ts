@@ -163,7 +163,7 @@ export class ConnectionLogin {
       const refusal = this.wrongCaller(command, header)
       if (refusal !== undefined) return refusal
     }
-    if (header.program === 0) return undefined
+    if (header.program === 0 || !this.auth.enabled) return undefined
     const args = new ByteReader(command, header.argsAt, header.argsEnd)
     return this.auth.proposalRefusal(this.current, builtinCommand(header), args)
   }
