@@ -19,10 +19,3 @@ export function checkTimeout(timeoutMs: number): number {
   if (typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= timerMsMax) return timeoutMs
   throw new NitroError('InvalidArgument', `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${timerMsMax}`)
 }
-
-/** Throws `InvalidArgument` for a name that is not known: a mistyped option would count for nothing, and nobody would notice. */
-export function checkOptionNames(names: readonly string[], by: string, known: readonly string[]): void {
-  const wrong = names.find((name) => !known.includes(name))
-  if (wrong === undefined) return
-  throw new NitroError('InvalidArgument', `${wrong}: ${by} has no such option; known are ${known.join(', ')}`)
-}

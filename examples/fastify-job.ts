@@ -17,7 +17,7 @@ interface Answer {
 async function startService(endpoints: readonly string[], instance: string): Promise<FastifyInstance> {
   const client = await connect({ endpoints })
   const { store, sync } = client
-  const job = sync.once({ name: 'report', every: 300, ttl: 5_000, label: instance }, async (run) => {
+  const job = sync.once({ name: 'report', everyMs: 300, ttlMs: 5_000, label: instance }, async (run) => {
     const report = `${new Date(run.scheduledMs).toISOString()} by ${instance}`
     // If this instance was stopped for so long that another runs the job now, nothing is written.
     const { succeeded } = await store

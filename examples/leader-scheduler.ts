@@ -21,7 +21,7 @@ const observing = (async () => {
 })()
 
 async function candidate({ sync }: Client, address: string): Promise<void> {
-  await using leader = await sync.leader('scheduler', { value: address, ttl: 5_000 })
+  await using leader = await sync.leader('scheduler', { value: address, ttlMs: 5_000 })
   for (let task = 1; task <= 3; task++) {
     leader.throwIfLost()
     await leader.proclaim(`${address} (task ${task})`)

@@ -11,7 +11,7 @@ const items = ['p0', 'p1', 'p2', 'p3', 'p4', 'p5']
 const clients = await Promise.all(['a', 'b', 'c'].map(() => connect({ endpoints: [node.address] })))
 
 const consume = (at: number): Assignment =>
-  (clients[at] as Client).sync.assign({ group: 'orders', items, grace: 5_000 }, async ({ item, token, signal }) => {
+  (clients[at] as Client).sync.assign({ group: 'orders', items, graceMs: 5_000 }, async ({ item, token, signal }) => {
     console.log(`consumer ${at} takes ${item}, token ${token}`)
     while (!signal.aborted) await new Promise((resolve) => setTimeout(resolve, 100))
     console.log(`consumer ${at} gives ${item}`)

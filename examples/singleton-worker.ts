@@ -13,7 +13,7 @@ await node.store.put('counter', '0')
 async function work({ store, sync }: Client, label: string, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
-      await using lock = await sync.lock('worker', { ttl: 5_000, label, signal })
+      await using lock = await sync.lock('worker', { ttlMs: 5_000, label, signal })
       console.log(`${label} works`)
       while (!signal.aborted) {
         lock.throwIfLost()

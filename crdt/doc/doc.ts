@@ -10,7 +10,7 @@
  * the same missing events. Two processes must never use the same replica id in one document.
  */
 import type { Value } from '../../base/index.ts'
-import { NitroError, checkObject } from '../../base/index.ts'
+import { NitroError, OptionRules, checkObject } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import type { Update } from '../codec/update.ts'
 import type { VersionVector } from '../graph/graph.ts'
@@ -40,6 +40,14 @@ import { baseVersion, beginWith, floorWithin, settledUpdate } from './settle.ts'
 import { TypingReader } from './typing.ts'
 import { UndoStack } from './undo.ts'
 import { checkIsVersion, compacted, includes, knownVersion, stableFloor } from './versions.ts'
+
+const docOptionRules = new OptionRules<DocOptions>({
+  replica: 'any',
+  wallMs: 'any',
+  pendingBytesMax: 'numeric',
+  pendingUpdatesMax: 'numeric',
+  capacity: 'any',
+})
 
 /** How a document is opened. */
 export interface DocOptions {
@@ -76,6 +84,7 @@ export class Doc implements Places {
 
   /** Opens an empty document. Throws `InvalidArgument`. */
   constructor(options: DocOptions) {
+    docOptionRules.check(options, 'Doc')
     checkObject(options, 'what a Doc is given', '{ replica: 1 }')
     checkReplicaId(options.replica)
     const bytes = options.pendingBytesMax ?? 16 * 1024 * 1024

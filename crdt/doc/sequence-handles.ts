@@ -1,6 +1,6 @@
 /** The handles of texts and lists. */
 import type { Value } from '../../base/index.ts'
-import { NitroError } from '../../base/index.ts'
+import { NitroError, OptionRules } from '../../base/index.ts'
 import { ownValues } from '../codec/values.ts'
 import type { Anchor, Side } from '../text/anchors.ts'
 import type { Dot } from '../kernel/dot.ts'
@@ -9,6 +9,8 @@ import type { MarkOptions, RichSpan } from '../text/rich-text.ts'
 import { Handle } from './handle.ts'
 import type { ListContent, TextContent } from './sequence-types.ts'
 import { putIn, takeOut } from './sequence.ts'
+
+const markRules = new OptionRules<MarkOptions>({ expand: 'string', many: 'truthy' })
 
 /** A text. Positions count UTF-16 code units, as JavaScript strings do. */
 export class DocText extends Handle {
@@ -43,6 +45,7 @@ export class DocText extends Handle {
    * marks of the key. Returns the name of the mark. Throws `InvalidArgument` beyond the end, `NotCanonical`.
    */
   mark(start: number, end: number, key: string, given: Value, options: MarkOptions = {}): Dot {
+    markRules.check(options, 'mark')
     const { content, core, place } = this
     const value = core.own(given)
     core.checkKey(key)

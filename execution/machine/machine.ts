@@ -7,7 +7,7 @@
  * Everything is synchronous and depends on the log alone. A query sees a command whole or not at all; the applied index, the hash and a
  * flush cover an entry whole or not at all. Damage found while reading ends the machine: every later call throws the same error.
  */
-import { assert, checksum32, emptyBytes, flagNumbers, isNitroError, plainBytes } from '../../base/index.ts'
+import { OptionRules, assert, checksum32, emptyBytes, flagNumbers, isNitroError, plainBytes } from '../../base/index.ts'
 import type { Hash128, NitroError } from '../../base/index.ts'
 import { Activation } from '../programs/activation.ts'
 import type { Answer } from '../format/answer-codec.ts'
@@ -38,6 +38,25 @@ import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
 import { NamedPrograms } from './named-programs.ts'
 import { WatchedReader } from '../keys/watched-reader.ts'
+
+const machineRules = new OptionRules<MachineOptions>({
+  programs: 'object',
+  limits: 'object',
+  flags: 'any',
+  modules: 'any',
+  print: 'any',
+  guard: 'any',
+  checkPrograms: 'truthy',
+  leaseGraceMs: 'number',
+  opensOnce: 'truthy',
+  streamSizes: 'object',
+  drawNamesMax: 'number',
+  cacheBytes: 'number',
+  garbageBytes: 'number',
+  capacity: 'any',
+  lendsAnswers: 'truthy',
+  readBlock: 'any',
+})
 
 /** One node's machine. See the module header for the order of calls. */
 export class Machine {
@@ -87,6 +106,7 @@ export class Machine {
   readonly rest = (): void => restParts(this.parts)
   /** Throws `InvalidArgument` for bad limits or programs. */
   constructor(options: MachineOptions) {
+    machineRules.check(options, 'Machine')
     const limits = limitsWith(options.limits)
     this.garbageBytes = options.garbageBytes ?? 1024 * 1024
     this.reader = new WatchedReader(options.readBlock)

@@ -1,8 +1,15 @@
 /** Protocols that programs write: they talk to those neighbours that run the same one, and take time and chance from the mesh. */
-import { NitroError, checkObject, checkOptionNames, fraction, timerMsMax } from '../../base/index.ts'
+import { NitroError, OptionRules, checkObject, fraction, timerMsMax } from '../../base/index.ts'
 import type { Clock, Random, Scheduler, Timer, Value } from '../../base/index.ts'
 import type { Neighbours } from './neighbours.ts'
 import { checkHandler, checkName, encodeWithin } from './values.ts'
+
+const tellRules = new OptionRules<{ except: string }>({ except: 'string' })
+
+const protocolRules = new OptionRules<GossipProtocol>(
+  { name: 'any', version: 'any', start: 'any', message: 'any', opened: 'any', joined: 'any', left: 'any' },
+  { strict: true },
+)
 
 /** A protocol that runs in one process. Messages are values of at most 1 MiB; beyond, sending throws `LimitExceeded`. */
 export interface GossipContext<State = unknown, Message = Value> {
@@ -49,7 +56,7 @@ export function defineGossip<State, Message = Value>(
     ['start', 'message'],
     ['opened', 'joined', 'left'],
   ] as const
-  checkOptionNames(Object.keys(protocol), 'a protocol', ['name', 'version', ...needed, ...optional])
+  protocolRules.check(protocol, 'a protocol')
   checkName(protocol.name, 'the name of a protocol')
   const { version } = protocol
   if (!Number.isInteger(version) || version < 1 || version >= 2 ** 32)
@@ -98,8 +105,9 @@ export class RunningProtocol implements GossipContext<unknown, unknown> {
     this.sendTo((id) => id === member, message)
   }
 
-  tell(message: unknown, { except }: { readonly except?: string | undefined } = {}): void {
-    this.sendTo((id) => id !== except, message)
+  tell(message: unknown, options: { readonly except?: string | undefined } = {}): void {
+    tellRules.check(options, 'tell')
+    this.sendTo((id) => id !== options.except, message)
   }
 
   private sendTo(isFor: (id: string) => boolean, message: unknown): void {

@@ -7,6 +7,7 @@
  * Implementations: `memory.ts` (deterministic, with faults), `ws.ts` (WebSocket) and `web.ts` (WebSocket of web pages).
  * `test/compliance/transport.ts` is the suite that each must pass.
  */
+import { OptionRules } from '../../base/index.ts'
 import type { NitroError } from '../../base/index.ts'
 import type { Encryption, LinkSecurity } from './encryption.ts'
 import type { Passed } from './passed.ts'
@@ -119,3 +120,6 @@ export const defaultLinkLimits: LinkLimits = {
   maxFrameBytes: 8 * 1024 * 1024,
   maxBufferedBytes: 32 * 1024 * 1024,
 }
+
+/** What every transport checks before it dials. */
+export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', signal: 'signal' })

@@ -7,7 +7,17 @@
  * If a pair is blackholed, it goes silent, as in a real partition: frames wait, dials time out, and a link that stays
  * silent for the keepalive time ends at both ends. All faults are directed.
  */
-import { assert, below, type Clock, fraction, NitroError, type Random, type Scheduler } from '../../base/index.ts'
+import {
+  NitroError,
+  OptionRules,
+  assert,
+  below,
+  checkOverrides,
+  fraction,
+  type Clock,
+  type Random,
+  type Scheduler,
+} from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../link/address.ts'
 import type { Encryption } from '../link/encryption.ts'
 import { MemoryLink, retransmitMs, type Route } from './memlink.ts'
@@ -20,6 +30,15 @@ import {
   type Listener,
   type Transport,
 } from '../link/transport.ts'
+
+const networkRules = new OptionRules<MemoryNetworkOptions>({
+  scheduler: 'any',
+  random: 'any',
+  clock: 'any',
+  limits: 'object',
+  delayMs: 'any',
+  keepaliveMs: 'numeric',
+})
 
 /** Options of {@link MemoryNetwork}. */
 export interface MemoryNetworkOptions {
@@ -60,7 +79,9 @@ export class MemoryNetwork {
   private nextPort = 40_000
 
   constructor(options: MemoryNetworkOptions) {
+    networkRules.check(options, 'MemoryNetwork')
     this.options = options
+    checkOverrides(options.limits, defaultLinkLimits, 'limits')
     this.limits = { ...defaultLinkLimits, ...options.limits }
     this.keepaliveMs = options.keepaliveMs ?? 15_000
   }

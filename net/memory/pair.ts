@@ -1,7 +1,9 @@
 /** Two ends of a link within one process, for whoever talks to itself in the same way as to others. Nothing is delayed or lost. */
-import { ByteWriter, NitroError, type Scheduler } from '../../base/index.ts'
+import { ByteWriter, NitroError, OptionRules, checkOverrides, type Scheduler } from '../../base/index.ts'
 import { Inbox } from '../link/inbox.ts'
 import { defaultLinkLimits, type Link, type LinkHandlers, type LinkLimits } from '../link/transport.ts'
+
+const pairRules = new OptionRules<PairOptions>({ scheduler: 'any', limits: 'object' })
 
 /**
  * So many deliveries may follow each other before timers and sockets get a turn. Without a bound, a loop of calls to oneself would stop
@@ -17,8 +19,11 @@ export interface PairOptions {
 }
 
 /** Makes a link, and returns its two ends. */
-export function linkPair({ scheduler, limits }: PairOptions): readonly [Link, Link] {
+export function linkPair(options: PairOptions): readonly [Link, Link] {
+  pairRules.check(options, 'linkPair')
+  const { scheduler, limits } = options
   const turns = new Turns(scheduler)
+  checkOverrides(limits, defaultLinkLimits, 'limits')
   const all = { ...defaultLinkLimits, ...limits }
   const near = new PairedLink(scheduler, turns, all)
   const far = new PairedLink(scheduler, turns, all)

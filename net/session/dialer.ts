@@ -1,5 +1,6 @@
 /** Keeps one session to one address alive: dials again after every loss, with growing, random pauses. */
 import {
+  OptionRules,
   assert,
   fraction,
   isNitroError,
@@ -13,6 +14,23 @@ import { connectSession } from './handshake.ts'
 import type { Hello } from './hello.ts'
 import type { Session } from './session.ts'
 import type { Link, Transport } from '../link/transport.ts'
+
+const dialerRules = new OptionRules<DialerOptions>({
+  transport: 'any',
+  scheduler: 'any',
+  random: 'any',
+  address: 'any',
+  hello: 'any',
+  verify: 'function',
+  believes: 'function',
+  up: 'function',
+  down: 'function',
+  refused: 'function',
+  timeoutMs: 'numeric',
+  backoffMinMs: 'numeric',
+  backoffMaxMs: 'numeric',
+  slowRetryMs: 'numeric',
+})
 
 /** Options of a {@link Dialer}. */
 export interface DialerOptions {
@@ -78,6 +96,7 @@ export class Dialer {
   private stopped = true
 
   constructor(options: DialerOptions) {
+    dialerRules.check(options, 'Dialer')
     this.options = options
     this.currentAddress = options.address
   }

@@ -10,7 +10,7 @@
  * Both sides compute the same version: the highest in both ranges. A future key exchange has its place in further frames between the
  * second hello and the session; callers will not see them.
  */
-import { equalBytes, NitroError, present, type Scheduler } from '../../base/index.ts'
+import { NitroError, OptionRules, equalBytes, present, type Scheduler } from '../../base/index.ts'
 import {
   commonVersion,
   decodeHandshake,
@@ -22,6 +22,15 @@ import {
 } from './hello.ts'
 import { Session } from './session.ts'
 import type { Link } from '../link/transport.ts'
+
+const connectRules = new OptionRules<ConnectOptions>({
+  scheduler: 'any',
+  timeoutMs: 'numeric',
+  verify: 'function',
+  believes: 'function',
+})
+
+const acceptRules = new OptionRules<AcceptOptions>({ scheduler: 'any', timeoutMs: 'numeric', answer: 'function' })
 
 /** Options of {@link connectSession}. */
 export interface ConnectOptions {
@@ -47,6 +56,7 @@ export interface AcceptOptions {
  * or `ConnectionClosed`. In all these cases the link is closed.
  */
 export function connectSession(link: Link, mine: Hello, options: ConnectOptions): Promise<Session> {
+  connectRules.check(options, 'connectSession')
   return handshake(
     link,
     options,
@@ -67,6 +77,7 @@ export function connectSession(link: Link, mine: Hello, options: ConnectOptions)
  * {@link connectSession} does. By then the dialer has been told, and the link is closed.
  */
 export function acceptSession(link: Link, options: AcceptOptions): Promise<Session> {
+  acceptRules.check(options, 'acceptSession')
   return handshake(link, options, (frame, fail) => {
     if (frame.kind === 'refusal') return fail(frame.error, false)
     if (frame.kind === 'foreign') return fail(unsupported(ours, frame), true)

@@ -3,6 +3,7 @@ import { connect, createServer } from 'node:net'
 import type { Socket } from 'node:net'
 import { messageOf, NitroError, type Scheduler, systemClock, text } from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../link/address.ts'
+import { dialRules } from '../link/transport.ts'
 import { bind, mustBeSafe } from './bind.ts'
 import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
 import { securityOf } from '../link/encryption.ts'
@@ -23,6 +24,7 @@ export function tcpTransport(options: WsTransportOptions): Transport {
   return {
     listen: (address, accept, listenOptions) => listen(address, accept, options, settings, listenOptions),
     async dial(address, dialOptions) {
+      dialRules.check(dialOptions, 'dial')
       const bare = bareOf(address)
       const { encryption, scheduler } = options
       const plain = encryption?.dials(bare) ?? 'only'

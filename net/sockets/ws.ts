@@ -9,7 +9,7 @@ import type { IncomingMessage, Server } from 'node:http'
 import { connect, createServer as createSocketServer } from 'node:net'
 import type { Server as SocketServer, Socket } from 'node:net'
 import { type ServerOptions, WebSocketServer } from 'ws'
-import { type Clock, NitroError, type Scheduler, systemClock } from '../../base/index.ts'
+import { NitroError, OptionRules, systemClock, type Clock, type Scheduler } from '../../base/index.ts'
 import { formatAddress } from '../link/address.ts'
 import { bind, mustBeSafe, placeOf } from './bind.ts'
 import { noteSecurity, securityOf } from '../link/encryption.ts'
@@ -19,7 +19,14 @@ import { Arena } from './outbox.ts'
 import { needsPace, Pace, PacedSocket } from './paced-socket.ts'
 import { readPassed } from '../link/passed.ts'
 import { tellApart } from './preface.ts'
-import { defaultLinkLimits, type Link, type Listener, type ListenOptions, type Transport } from '../link/transport.ts'
+import {
+  defaultLinkLimits,
+  dialRules,
+  type Link,
+  type ListenOptions,
+  type Listener,
+  type Transport,
+} from '../link/transport.ts'
 import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
 import type { TlsDialer, TlsListener } from './tls.ts'
 import type { TextSocketHandler } from './text-socket.ts'
@@ -28,6 +35,25 @@ import { dial } from './ws-dial.ts'
 import { textSocket } from './ws-texts.ts'
 import { WsLink } from './wslink.ts'
 import { closeTimeoutMs, type LinkSettings, plainRefused } from './wslink-options.ts'
+
+const transportRules = new OptionRules<WsTransportOptions>({
+  scheduler: 'any',
+  insecure: 'truthy',
+  encryption: 'any',
+  clock: 'any',
+  http: 'any',
+  webSocket: 'any',
+  upgrade: 'any',
+  opened: 'any',
+  allowOrigins: 'any',
+  linksPages: 'truthy',
+  http2: 'any',
+  maxFrameBytes: 'numeric',
+  maxBufferedBytes: 'numeric',
+  maxConnections: 'numeric',
+  keepaliveMs: 'numeric',
+  headersTimeoutMs: 'numeric',
+})
 
 /** Takes over a connection that speaks HTTP/2, from its first byte. When the listener closes, the connection ends in any case. */
 export type Http2Handler = (socket: Socket) => void
@@ -95,12 +121,14 @@ export function linkSettings(options: WsTransportOptions): LinkSettings {
 
 /** Makes the transport. It holds no resources until it listens or dials. */
 export function wsTransport(options: WsTransportOptions): Transport {
+  transportRules.check(options, 'a transport')
   const settings = linkSettings(options)
   const { encryption, scheduler } = options
   let tls: Promise<TlsDialer> | undefined
   return {
     listen: (address, accept, listenOptions) => listen(address, accept, options, settings, listenOptions),
     async dial(address, dialOptions) {
+      dialRules.check(dialOptions, 'dial')
       const place = isUrl(address) ? readEndpoint(address) : placeOf(address)
       if (!('host' in place)) return dial(address, dialOptions, settings, () => connect(place))
       const node = formatAddress(place.host, place.port)

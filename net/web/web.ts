@@ -1,12 +1,20 @@
 /** The transport of web pages: links over the platform's own WebSocket. Pages can dial, and nobody can dial a page. */
-import { messageOf, NitroError } from '../../base/index.ts'
+import { NitroError, OptionRules, messageOf } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import { formatAddress, isLoopback } from '../link/address.ts'
 import { readEndpoint } from '../link/endpoint.ts'
-import { defaultLinkLimits } from '../link/transport.ts'
+import { defaultLinkLimits, dialRules } from '../link/transport.ts'
 import type { DialOptions, Link, LinkLimits, Transport } from '../link/transport.ts'
 import { WebLink } from './web-link.ts'
 import type { WebSocketPort } from './web-link.ts'
+
+const transportRules = new OptionRules<WebTransportOptions>({
+  scheduler: 'any',
+  WebSocket: 'any',
+  isSecurePage: 'truthy',
+  maxFrameBytes: 'numeric',
+  maxBufferedBytes: 'numeric',
+})
 
 /** Options of {@link webTransport}. */
 export interface WebTransportOptions extends Partial<LinkLimits> {
@@ -28,6 +36,7 @@ const hints =
 
 /** Makes the transport. It holds no resources until it dials. */
 export function webTransport(options: WebTransportOptions): Transport {
+  transportRules.check(options, 'webTransport')
   const { maxFrameBytes, maxBufferedBytes } = { ...defaultLinkLimits, ...options }
   const page = globalThis as WebPage
   const isSecurePage = options.isSecurePage ?? page.location?.protocol === 'https:'
@@ -37,6 +46,7 @@ export function webTransport(options: WebTransportOptions): Transport {
       throw new NitroError('Unavailable', `cannot listen on ${address}: web pages can only connect to others`)
     },
     dial: async (address, dialOptions) => {
+      dialRules.check(dialOptions, 'dial')
       const url = urlOf(address, isSecurePage)
       if (Socket === undefined) throw new NitroError('Unavailable', 'this platform has no WebSocket')
       const { scheduler } = options

@@ -1,6 +1,6 @@
 /** Documents: values that many change at once, offline too. The log takes the changes in afterwards. */
 import type { Doc, Patch } from '../../crdt/index.ts'
-import type { ReadOptions, RequestOptions } from './engine.ts'
+import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { OpenPresence, Presence } from './presence.ts'
 import type { BytesLike } from './store.ts'
 
@@ -41,7 +41,7 @@ export type ReceiptState = 'local' | 'anchored' | 'refused'
 export interface Receipt {
   readonly state: ReceiptState
   /** Resolves when the log has the change, also after days without a network. Throws what the log refused it with, and `signal.reason`. */
-  anchored(options?: { readonly signal?: AbortSignal | undefined }): Promise<{ readonly revision: number }>
+  anchored(options?: WaitOptions): Promise<{ readonly revision: number }>
 }
 
 /** A document changed. `origin` is `local` for changes made through this object. */

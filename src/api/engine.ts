@@ -19,6 +19,18 @@ export interface RequestOptions {
   readonly timeoutMs?: number | undefined
 }
 
+/** Options of a call that waits for others. Without them it waits for as long as it takes. */
+export interface WaitOptions {
+  /** Aborting this signal ends the waiting: the promise rejects with `signal.reason`. */
+  readonly signal?: AbortSignal | undefined
+  /** Milliseconds after which the promise rejects with `Timeout`. */
+  readonly timeoutMs?: number | undefined
+  /** The same limit as locks spell it. It takes precedence over `timeoutMs`. */
+  readonly waitMs?: number | undefined
+  /** The same as `waitMs`. */
+  readonly wait?: number | undefined
+}
+
 /** Options of every read. */
 export interface ReadOptions extends RequestOptions {
   readonly consistency?: Consistency | undefined

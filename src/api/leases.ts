@@ -2,6 +2,12 @@
 import type { ReadOptions, RequestOptions } from './engine.ts'
 
 /** Options of {@link Leases.grant}. */
+export interface LeaseOptions extends Omit<LeaseGrantOptions, 'ttl'> {
+  /** Time to live without renewal, in milliseconds. Less than 1,000 is raised to 1,000. */
+  readonly ttlMs: number
+}
+
+/** As {@link LeaseOptions}, with the spelling `ttl`. */
 export interface LeaseGrantOptions extends RequestOptions {
   /** Time to live without renewal, in milliseconds. Less than 1,000 is raised to 1,000, so `30` means one second, not thirty. */
   readonly ttl: number
@@ -48,7 +54,7 @@ export interface TimeToLive {
 /** Leases: lifetimes that keys are attached to with the option `lease` of a write. */
 export interface Leases {
   /** Makes a lease. Throws `LeaseExists`, `LimitExceeded`, `InvalidArgument`, and what {@link Engine.command} throws. */
-  grant(options: LeaseGrantOptions): Promise<GrantedLease>
+  grant(options: LeaseOptions | LeaseGrantOptions): Promise<GrantedLease>
   /** Renews a lease; resolves with its time to live. Calls in one turn of the event loop share a command. Throws `LeaseNotFound`. */
   keepAlive(id: number, options?: RequestOptions): Promise<number>
   /** Ends a lease and deletes its keys in one revision. Throws `LeaseNotFound`. */
@@ -62,6 +68,8 @@ export interface Leases {
 /** Options of a session. */
 export interface SessionOptions extends RequestOptions {
   /** How long the cluster waits for a silent owner, in milliseconds; less than 1,000 is raised to 1,000. Default 10,000. */
+  readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
   /** The id that the session's lease is to have. Default: the state machine chooses. */
   readonly id?: number | undefined

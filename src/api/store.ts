@@ -36,6 +36,8 @@ export interface WriteOptions extends RequestOptions {
    * Milliseconds after which the key is deleted. Less than 1,000 is raised to 1,000, so `30` means one second, not thirty.
    * The key gets a lease of its own, which nobody renews.
    */
+  readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
   /** Also returns the previous record. */
   readonly prev?: boolean | undefined
@@ -75,6 +77,8 @@ export interface ConditionalOptions extends RequestOptions {
   /** Attaches the key to this lease. Default: no lease. */
   readonly lease?: number | undefined
   /** Milliseconds after which the key is deleted, as in {@link WriteOptions}. */
+  readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
 }
 
@@ -90,6 +94,10 @@ export type Change = BytesLike | null | undefined
 export interface UpdateOptions extends RequestOptions {
   /** Attaches the key to this lease. Default: the key keeps its lease; a new key has none. */
   readonly lease?: number | undefined
+  /** Milliseconds after which the written key is deleted, as in {@link WriteOptions}. An update that writes nothing sets no time. */
+  readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
+  readonly ttl?: number | undefined
   /** How often the update may be tried. Default 100. */
   readonly attempts?: number | undefined
 }
@@ -104,8 +112,9 @@ export interface UpdateResult {
   readonly attempts: number
 }
 
-/** A range of keys: `prefix`, or `start` with `end` (exclusive; absent = to the last key). An empty object means all keys. */
+/** A range of keys: one `key`, a `prefix`, or `start` with `end` (exclusive; absent = to the last key). An empty object means all keys. */
 export interface KeyRange {
+  readonly key?: BytesLike | undefined
   readonly prefix?: BytesLike | undefined
   readonly start?: BytesLike | undefined
   readonly end?: BytesLike | undefined
@@ -195,7 +204,10 @@ export interface Store extends DocumentStore {
   get(key: BytesLike, options?: GetOptions): Promise<Entry | undefined>
   /** Deletes one key. */
   delete(key: BytesLike, options?: DeleteOptions): Promise<DeleteResult>
-  /** Deletes all keys of a range in one revision. */
+  /**
+   * Deletes all keys of a range in one revision. Throws `InvalidArgument` if the range covers all keys and has an undefined selector or
+   * an unknown field; `{}` deletes all keys.
+   */
   deleteRange(range: KeyRange, options?: DeleteOptions): Promise<DeleteResult>
   /** Reads one page of a range. With a `revision` it throws `Compacted`, `FutureRevision`. */
   range(options?: RangeOptions): Promise<RangeResult>

@@ -1,5 +1,5 @@
 /** Locks, elections and other means to coordinate processes through a cluster. Times are in milliseconds. */
-import type { ReadOptions, RequestOptions } from './engine.ts'
+import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { Session } from './leases.ts'
 import type { BytesLike } from './store.ts'
 import type { Condition } from './txn.ts'
@@ -13,19 +13,25 @@ export interface NameOptions extends RequestOptions {
 /** Options of an acquisition. `signal` ends the waiting, but not a grant; `timeoutMs` is the deadline of each single request. */
 export interface AcquireOptions extends NameOptions {
   /** How long the cluster waits for a silent holder, in milliseconds; less than 1,000 is refused. Default 10,000. */
+  readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
   /** How long to wait in the queue; 0 tries once. Default: wait until `signal` aborts. */
+  readonly waitMs?: number | undefined
+  /** The same as `waitMs`. */
   readonly wait?: number | undefined
   /** A text for people that says who holds or waits. */
   readonly label?: string | undefined
   /** The grant ends by itself after this time, whatever its holder does. Default: never. */
+  readonly maxHoldMs?: number | undefined
+  /** The same as `maxHoldMs`. */
   readonly maxHold?: number | undefined
-  /** The caller's own session, whose lease then holds the grant. Default: a session that all acquisitions with the same `ttl` share. */
+  /** The caller's own session, whose lease then holds the grant. Default: a session that all acquisitions with the same `ttlMs` share. */
   readonly session?: Session | undefined
 }
 
 /** Options of {@link Sync.tryLock}. */
-export type TryOptions = Omit<AcquireOptions, 'wait'>
+export type TryOptions = Omit<AcquireOptions, 'waitMs' | 'wait'>
 
 /**
  * What a holder may rely on at this moment.
@@ -107,11 +113,11 @@ export interface Barrier {
   lift(options?: RequestOptions): Promise<boolean>
   isRaised(options?: ReadOptions): Promise<boolean>
   /** Resolves when the barrier is lifted, at once if it is already. Rejects with `signal.reason`. */
-  pass(options?: { readonly signal?: AbortSignal | undefined }): Promise<void>
+  pass(options?: WaitOptions): Promise<void>
 }
 
 /** Options of {@link Sync.enter}. */
-export interface DoubleBarrierOptions extends Omit<AcquireOptions, 'wait' | 'maxHold'> {
+export interface DoubleBarrierOptions extends Omit<AcquireOptions, 'maxHoldMs' | 'maxHold'> {
   /** How many participants must have entered before any of them goes on. */
   readonly count: number
 }
@@ -119,7 +125,7 @@ export interface DoubleBarrierOptions extends Omit<AcquireOptions, 'wait' | 'max
 /** The place of one participant within a double barrier. */
 export interface Together extends Hold {
   /** Leaves. Resolves when all participants that were in at the opening have left or died. Rejects with `signal.reason`. */
-  leave(options?: { readonly signal?: AbortSignal | undefined }): Promise<void>
+  leave(options?: WaitOptions): Promise<void>
 }
 
 /** A latch that counts down to zero once. It outlives the processes that use it. */
@@ -129,7 +135,7 @@ export interface Latch {
   /** The remaining count. */
   left(options?: ReadOptions): Promise<number>
   /** Resolves when the count is zero. Rejects with `signal.reason`. */
-  wait(options?: { readonly signal?: AbortSignal | undefined }): Promise<void>
+  wait(options?: WaitOptions): Promise<void>
   /** Sets the latch back to its initial count. */
   reset(options?: RequestOptions): Promise<void>
 }
@@ -140,9 +146,14 @@ export interface LatchOptions extends NameOptions {
 }
 
 /** Options of {@link Sync.once}. */
-export interface OnceOptions extends Omit<AcquireOptions, 'wait' | 'maxHold' | 'session' | 'signal'> {
+export interface OnceOptions extends Omit<
+  AcquireOptions,
+  'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
+> {
   readonly name: BytesLike
   /** An interval. Runs are at its multiples since 1970, so they do not depend on when a member starts. */
+  readonly everyMs?: number | undefined
+  /** The same as `everyMs`. */
   readonly every?: number | undefined
   /** A cron expression of five or six fields, or a name such as `@daily`. */
   readonly cron?: string | undefined
@@ -173,11 +184,16 @@ export interface OnceJob extends AsyncDisposable {
 }
 
 /** Options of {@link Sync.assign}. */
-export interface AssignOptions extends Omit<AcquireOptions, 'wait' | 'maxHold' | 'session' | 'signal'> {
+export interface AssignOptions extends Omit<
+  AcquireOptions,
+  'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
+> {
   readonly group: BytesLike
   /** The items to share out. All members must give the same list. */
   readonly items: readonly string[]
   /** How long work on an item may take to end before another member gets the item, at most 2^31 - 1. Default 10,000. */
+  readonly graceMs?: number | undefined
+  /** The same as `graceMs`. */
   readonly grace?: number | undefined
   /** Gets errors that the work throws, and failures to reach the cluster. Errors of `onError` are dropped. */
   readonly onError?: ((error: unknown) => void) | undefined
@@ -263,7 +279,7 @@ export interface SyncListed {
 
 /**
  * Locks and everything else that processes hold or wait for. Queues are first come, first served. Acquisitions reject with
- * `signal.reason`, `Timeout` (`executed: 'no'`, `details.waitMs`) when `wait` is over, `LockLost` when the session was lost meanwhile,
+ * `signal.reason`, `Timeout` (`executed: 'no'`, `details.waitMs`) when `waitMs` is over, `LockLost` when the session was lost meanwhile,
  * `Reentrant` within `withLock` of the same name, `LimitExceeded`, `CapacityMismatch`, `InvalidArgument`, `KeyTooLarge`, and what
  * {@link Engine.command} throws. After any of these errors the caller neither holds the resource nor waits for it.
  */
@@ -303,10 +319,16 @@ export interface PlainLockOptions {
    * How long the cluster waits for a silent process, in milliseconds; less than 1,000 is refused. It has no effect on locks in memory,
    * which no other process can hold.
    */
+  readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
   /** How long to wait; 0 tries once. Default: wait until `signal` aborts. */
+  readonly waitMs?: number | undefined
+  /** The same as `waitMs`. */
   readonly wait?: number | undefined
   /** The lock ends by itself after this time. Default: never. */
+  readonly maxHoldMs?: number | undefined
+  /** The same as `maxHoldMs`. */
   readonly maxHold?: number | undefined
   readonly signal?: AbortSignal | undefined
 }
@@ -329,7 +351,7 @@ export interface PlainLeader {
 
 /** Locks and elections that need only a name. The same interface works in one process and in a cluster. */
 export interface PlainSync {
-  /** Locks `id` and resolves with the token. Throws `Timeout` when `wait` is over, or `signal.reason`. Not re-entrant. */
+  /** Locks `id` and resolves with the token. Throws `Timeout` when `waitMs` is over, or `signal.reason`. Not re-entrant. */
   lock(id: string, options?: PlainLockOptions): Promise<number>
   /** Unlocks an `id` that this object has locked. Throws `NotHeld` for everything that this object does not hold. */
   unlock(id: string, options?: PlainUnlockOptions): Promise<void>

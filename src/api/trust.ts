@@ -15,6 +15,8 @@ export interface InviteOptions extends RequestOptions {
   readonly uses?: number | undefined
   /** How long it counts, in milliseconds. Default: one hour; for services for ever. */
   readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
+  readonly ttl?: number | undefined
 }
 
 /** An invite, as it is listed. Nobody can read its secret again. */

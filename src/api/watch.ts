@@ -1,11 +1,10 @@
 /** Watches: the changes of some keys, revision by revision, as they are written. */
 import type { DecodedRevision, KeyRange as CodedRange } from '../../execution/index.ts'
 import type { Consistency } from './engine.ts'
-import type { BytesLike, Entry, KeyRange } from './store.ts'
+import type { Entry, KeyRange } from './store.ts'
 
 /** What to watch: one `key`, a `prefix`, `start` with `end`, or, with none of them, everything. */
 export interface WatchOptions extends KeyRange {
-  readonly key?: BytesLike | undefined
   /**
    * The first revision to deliver. It may lie in the past, as far as history goes back, or in the future.
    * Default: the watch delivers everything that is written after `opened`.

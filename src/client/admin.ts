@@ -1,5 +1,6 @@
 /** The Admin interface over calls. The answers of nodes are checked, since a client may be older or newer than the node. */
 import { NitroError } from '../../base/index.ts'
+import { addMemberRules } from '../api/codec.ts'
 import type {
   Admin,
   Engine,
@@ -47,6 +48,7 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       await calls.change('changeMembers', { signed }, options)
     },
     async addMember(name, address, options) {
+      addMemberRules.check(options, 'addMember')
       await calls.change(
         'addMember',
         { name, address, ...(options?.learner === true && { target: 'learner' }) },

@@ -1,5 +1,6 @@
 /** The Auth interface over calls. Passwords are sent to the node, which turns them into credentials. */
 import { Fields, NitroError, utf8 } from '../../base/index.ts'
+import { checkPermission, userAddRules } from '../api/codec.ts'
 import type { Access, Auth, AuthRole, AuthStatus, AuthUser, Permission, RequestOptions, Shown } from '../api/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 
@@ -25,7 +26,11 @@ export function createAuth(calls: UserCalls): Auth {
       if (typeof enabled !== 'boolean' || typeof authRevision !== 'number') throw malformed('status')
       return { enabled, authRevision }
     },
-    userAdd: (name, { password, noPassword, ...options }) => change('userAdd', { name, password, noPassword }, options),
+    async userAdd(name, options) {
+      userAddRules.check(options, 'userAdd')
+      const { password, noPassword } = options
+      await change('userAdd', { name, password, noPassword }, options)
+    },
     userDelete: (name, options) => change('userDelete', { name }, options),
     userChangePassword: (name, password, options) => change('userChangePassword', { name, password }, options),
     userGrantRole: (name, role, options) => change('userGrantRole', { name, role }, options),
@@ -45,8 +50,7 @@ export function createAuth(calls: UserCalls): Auth {
     },
     roleList: (options) => names('roleList', options),
     async roleGrantPermission(name, permission, options) {
-      // Callers without type checks may leave the permission out.
-      if ((permission as unknown) === undefined) throw new NitroError('PermissionNotGiven', 'no permission was given')
+      checkPermission(permission)
       const { access, key, rangeEnd } = permission
       await change('roleGrantPermission', { name, access, key: bytesOf(key), rangeEnd: bytesOf(rangeEnd) }, options)
     },

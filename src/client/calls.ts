@@ -4,6 +4,7 @@
  */
 import { emptyBytes } from '../../base/index.ts'
 import type { Executed, NitroError } from '../../base/index.ts'
+import { readRules } from '../api/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
 import { decodeReply, Request, Requests } from '../wire/index.ts'
 import type { CallParams, CallValue, CommandOwner, RequestsOptions } from '../wire/index.ts'
@@ -26,6 +27,7 @@ class CallTry extends Request<CallValue> {
 }
 
 export class Calls extends Requests<CallTry, CallValue> {
+  protected override readonly optionRules = readRules
   private readonly channel: CallChannel
 
   constructor(channel: CallChannel, options: RequestsOptions) {

@@ -2,6 +2,7 @@
 import { NitroError, messageOf, systemAsyncContext } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
+import { requestRules } from '../api/codec.ts'
 import type {
   Admin,
   Auth,
@@ -335,6 +336,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     params: CallParams,
     options: RequestOptions = {},
   ): AsyncGenerator<Uint8Array, void, undefined> {
+    requestRules.check(options, method)
     const { timeoutMs } = options
     const signal =
       options.signal === undefined ? this.streaming.signal : AbortSignal.any([options.signal, this.streaming.signal])

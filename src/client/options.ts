@@ -1,6 +1,7 @@
 /** The options of a client, checked once. */
 import {
   NitroError,
+  OptionRules,
   capabilities,
   checkList,
   checkObject,
@@ -133,6 +134,31 @@ export interface ClientSettings {
   readonly ports: ClientPorts
 }
 
+const connectRules = new OptionRules<ConnectOptions>({
+  endpoints: 'any',
+  programs: 'object',
+  user: 'string',
+  password: 'string',
+  token: 'string',
+  owner: 'object',
+  device: 'any',
+  invite: 'string',
+  identity: 'any',
+  as: 'any',
+  encryption: 'object',
+  storage: 'any',
+  mesh: 'object',
+  name: 'string',
+  timeoutMs: 'numeric',
+  connectTimeoutMs: 'numeric',
+  failFast: 'boolean',
+  followLeader: 'truthy',
+  agree: 'boolean',
+  logger: 'object',
+  signal: 'signal',
+  ports: 'object',
+})
+
 export const endpointsMax = 64
 /** A node that hangs on an open connection is given up after three of these intervals, well before a request's deadline. */
 const clientKeepaliveMs = 1_000
@@ -141,6 +167,7 @@ const nameMax = 128
 /** Checks options and fills in the defaults. Throws `InvalidArgument`. */
 export function checkOptions(options: ConnectOptions, platform: Platform): ClientSettings {
   checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
+  connectRules.check(options, 'connect')
   checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
   if (options.programs !== undefined) checkList(options.programs, 'programs', '[defineProgram(...)]')
   const endpoints = [...new Set(options.endpoints.map(normalEndpoint))]
@@ -249,7 +276,8 @@ function deviceKeysOf(device: string | DeviceKeys, { deviceKeys }: Platform): De
   throw invalid("the entry nitrostate/client keeps no keys in Node: import connect from 'nitrostate'")
 }
 
-function checkMs(value: number, what: string): number {
+function checkMs(given: number | string, what: string): number {
+  const value = Number(given)
   if (value > 0 && value <= timerMsMax) return value
   throw invalid(`${what} is ${value}; it must be above 0 and at most ${timerMsMax}`)
 }

@@ -1,5 +1,6 @@
 /** The Trust interface over calls. */
-import { Fields } from '../../base/index.ts'
+import { Fields, durationOf } from '../../base/index.ts'
+import { inviteRules } from '../api/codec.ts'
 import type { InviteInfo, RequestOptions, Trust, TrustedMember, TrustStatus } from '../api/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { UserCalls } from './auth.ts'
@@ -14,7 +15,10 @@ export function createTrust(calls: UserCalls): Trust {
     async status(options) {
       return statusOf(fieldsOf(await calls.read('trust.status', {}, options)))
     },
-    async invite({ signal, timeoutMs, ...wish }) {
+    async invite(options) {
+      inviteRules.check(options, 'invite')
+      const { user, service, role, learner, uses, signal, timeoutMs } = options
+      const wish = { user, service, role, learner, uses, ttlMs: durationOf(options, 'ttl') }
       const given = Object.fromEntries(Object.entries(wish).filter(([, value]) => value !== undefined))
       const fields = fieldsOf(await change('invite', given, { signal, timeoutMs }))
       return { invite: fields.text('invite'), number: fields.count('number') }

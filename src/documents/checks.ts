@@ -1,7 +1,8 @@
 /** What programs give: options, and functions that change a document. Web pages load this, so it says little. */
 import { NitroError } from '../../base/index.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
-import type { DocumentOptions, RequestOptions } from '../api/index.ts'
+import { requestRules } from '../api/codec.ts'
+import type { DocumentOptions } from '../api/index.ts'
 
 function check(isSound: boolean, message: string): void {
   if (!isSound) throw new NitroError('InvalidArgument', message)
@@ -11,18 +12,13 @@ function check(isSound: boolean, message: string): void {
 export function checkDocumentOptions({ initial, lease = 0, ...request }: DocumentOptions): void {
   if (initial !== undefined) checkFunction(initial, 'initial')
   checkCount(lease, 'lease')
-  checkRequest(request)
+  requestRules.check(request, 'doc')
 }
 
 /** Throws `InvalidArgument` unless these are options of `docs`. */
 export function checkListOptions(options: unknown): void {
   const isSound = typeof options === 'object' && options !== null && !ArrayBuffer.isView(options)
   check(isSound, "docs takes options, as in { prefix: 'notes/' }")
-}
-
-/** Throws `InvalidArgument` for a signal that is none. */
-export function checkRequest({ signal }: RequestOptions): void {
-  check(signal === undefined || typeof signal.addEventListener === 'function', 'signal must be an AbortSignal')
 }
 
 /** Throws `InvalidArgument` unless `value` is a whole number from 0 on. */

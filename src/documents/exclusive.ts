@@ -3,7 +3,7 @@ import { NitroError, fraction, fromLatin1, isNitroError } from '../../base/index
 import type { DocumentChanges, ReadOptions, RequestOptions } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
 import type { Anchoring } from './anchoring.ts'
-import { checkFunction, checkRequest, runChange } from './checks.ts'
+import { checkFunction, runChange } from './checks.ts'
 import type { OpeningParts } from './live.ts'
 import { correctsClock, readAnew } from './renewal.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -37,7 +37,6 @@ export class Exclusive {
 
   async change(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<{ readonly revision: number }> {
     checkFunction(run, 'a change')
-    checkRequest(options)
     // Two of this opening would only be in each other's way.
     const wait = (before: Promise<void>): Promise<void> => this.owner.inTime(before, options)
     return { revision: await this.turns.take(wait, () => this.changeAlone(run, options)) }

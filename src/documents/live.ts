@@ -5,6 +5,7 @@
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
+import { requestRules } from '../api/codec.ts'
 import type {
   DocumentChange,
   DocumentChanges,
@@ -19,7 +20,7 @@ import type {
 } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
 import { Anchoring } from './anchoring.ts'
-import { checkCount, checkRequest } from './checks.ts'
+import { checkCount } from './checks.ts'
 import { Events } from './events.ts'
 import { Exclusive } from './exclusive.ts'
 import { Follower } from './follower.ts'
@@ -167,7 +168,7 @@ export class Opening extends FollowedValues implements LiveDocument {
         'there are 64 MiB of changes that the log does not have yet; wait until it can be reached',
       )
     }
-    const receipt = new ChangeReceipt(() => this.anchoring.sender.hasten())
+    const receipt = new ChangeReceipt(this.parts.ports.scheduler, () => this.anchoring.sender.hasten())
     const made = copy.change(run)
     if (made === undefined) receipt.settle(this.reached)
     else this.anchoring.add(made, receipt)
@@ -191,6 +192,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     run: (doc: DocumentChanges) => void,
     options: RequestOptions = {},
   ): Promise<{ readonly revision: number }> {
+    requestRules.check(options, 'exclusive')
     this.alone ??= new Exclusive(this.parts, this.anchoring, {
       revision: () => this.reached,
       reached: (at) => this.hasReached(at),
@@ -319,7 +321,7 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   async reach(revision: number, options: RequestOptions = {}): Promise<void> {
     checkCount(revision, 'a revision')
-    checkRequest(options)
+    requestRules.check(options, 'reach')
     const read = async (): Promise<void> => {
       while (this.reached < revision) {
         this.checkOpen()

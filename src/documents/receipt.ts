@@ -1,15 +1,20 @@
 /** What a program holds for a change. */
-import type { Receipt, ReceiptState } from '../api/index.ts'
+import type { Scheduler } from '../../base/index.ts'
+import { waitRules } from '../api/codec.ts'
+import type { Receipt, ReceiptState, WaitOptions } from '../api/index.ts'
+import { withinLimits } from '../waiting/index.ts'
 
 export class ChangeReceipt implements Receipt {
   state: ReceiptState = 'local'
   private revision = 0
   private error: Error | undefined
   private waiting: (() => void)[] = []
+  private readonly scheduler: Scheduler
   private readonly awaited: (() => void) | undefined
 
   /** `awaited` is told when somebody waits for the log. */
-  constructor(awaited?: () => void) {
+  constructor(scheduler: Scheduler, awaited?: () => void) {
+    this.scheduler = scheduler
     this.awaited = awaited
   }
 
@@ -31,9 +36,12 @@ export class ChangeReceipt implements Receipt {
     for (const tell of waiting) tell()
   }
 
-  async anchored({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<{
-    readonly revision: number
-  }> {
+  async anchored(options: WaitOptions = {}): Promise<{ readonly revision: number }> {
+    waitRules.check(options, 'anchored')
+    return withinLimits(this.scheduler, options, (signal) => this.settled(signal))
+  }
+
+  private async settled(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
     signal?.throwIfAborted()
     if (this.state === 'local' && this.error === undefined) {
       this.awaited?.()

@@ -55,7 +55,7 @@ export function reopen(anchoring: Anchoring, old: Doc, change: OpenChange): Chan
   const { copy, changes, parts, sender, ended } = anchoring
   const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
   if (kept === undefined) return undefined
-  const receipt = new ChangeReceipt(() => sender.hasten())
+  const receipt = new ChangeReceipt(parts.ports.scheduler, () => sender.hasten())
   const writer = changes.writers().find(({ replica }) => replica === kept.writer.replica) ?? kept.writer
   copy.take([kept.update], 'local', () => {
     markShared(writer, kept.upTo)

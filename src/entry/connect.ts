@@ -1,5 +1,5 @@
 /** `connect` as programs of Node use it: with an identity file or an invite, which may also come from the environment. */
-import { NitroError, systemClock } from '../../base/index.ts'
+import { NitroError, OptionRules, systemClock } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../client/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
@@ -12,6 +12,14 @@ import {
   writeIdentityFile,
 } from '../identity/index.ts'
 import type { IdentityFile } from '../identity/index.ts'
+
+/** The options that decide which cluster is reached, and as whom. The client checks the others. */
+const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' | 'invite' | 'trust'>>({
+  endpoints: 'any',
+  identity: 'any',
+  invite: 'string',
+  trust: 'string',
+})
 
 /** Options of `connect` for whoever has an identity, which knows the endpoints. */
 export interface EntryOptions<List extends readonly Program[] = readonly Program[]> extends Omit<
@@ -44,6 +52,7 @@ export interface EntryOptions<List extends readonly Program[] = readonly Program
 export async function connect<const List extends readonly Program[] = readonly []>(
   options?: ConnectOptions<List> | EntryOptions<List>,
 ): Promise<Client<List>> {
+  entryRules.check(options, 'connect')
   const { identity: given, invite, trust, ...rest } = Object(options) as EntryOptions<List>
   if (rest.device !== undefined && given === undefined) {
     const device = typeof rest.device === 'string' && rest.device !== '' ? deviceKeysIn(rest.device) : rest.device

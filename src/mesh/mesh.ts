@@ -5,6 +5,7 @@ import { Gossip, checkHandler, checkName } from '../../net/gossip/index.ts'
 import type { GossipContext, GossipProtocol, Line, MeshMember } from '../../net/gossip/index.ts'
 import { isPermanentRefusal, parseAddress } from '../../net/index.ts'
 import type { Link, Listener } from '../../net/index.ts'
+import { requestRules } from '../api/codec.ts'
 import type { Presence, PresenceChange, RequestOptions } from '../api/index.ts'
 import { atMost, pause } from '../waiting/index.ts'
 import { MeshLinks, idBytes } from './links.ts'
@@ -134,6 +135,7 @@ class OpenMesh implements Mesh {
 
   async joined(options: RequestOptions = {}): Promise<void> {
     checkObject(options, 'what joined is given', '{ timeoutMs: 5000 }')
+    requestRules.check(options, 'joined')
     const { timeoutMs = 10_000, signal } = options
     const { clock, scheduler, join } = this.settings
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs)

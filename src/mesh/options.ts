@@ -1,9 +1,9 @@
 /** The options of a mesh, checked once. */
 import {
   NitroError,
+  OptionRules,
   checkList,
   checkObject,
-  checkOptionNames,
   readOrigin,
   silentLogger,
   silentMetrics,
@@ -65,14 +65,30 @@ export interface MeshSettings extends Omit<MeshPorts, 'transport'>, Pick<MeshOpt
   readonly metrics: Metrics
 }
 
-const names =
-  'name listen advertise join label protocols identity users insecure allowOrigin logger metrics ports'.split(' ')
+const meshRules = new OptionRules<MeshOptions>(
+  {
+    name: 'any',
+    listen: 'any',
+    advertise: 'any',
+    join: 'any',
+    label: 'any',
+    protocols: 'any',
+    identity: 'any',
+    users: 'any',
+    insecure: 'truthy',
+    allowOrigin: 'any',
+    logger: 'any',
+    metrics: 'any',
+    ports: 'any',
+  },
+  { strict: true },
+)
 const joinMax = 64
 
 /** Throws `InvalidArgument`. */
 export function checkMeshOptions(options: MeshOptions): MeshSettings {
   checkObject(options, 'what openMesh is given', "{ name: 'shed', listen: '127.0.0.1:7500' }")
-  checkOptionNames(Object.keys(options), 'openMesh', names)
+  meshRules.check(options, 'openMesh')
   const { name, listen, advertise, identity, label = '', ports } = options
   checkName(name, 'the name of a mesh')
   if (label !== '') checkName(label, 'label')

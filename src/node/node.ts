@@ -1,8 +1,9 @@
 /**
  * The Node, which users open. It combines a replica, the listening port, the local engine and the interfaces over that engine.
  */
-import { NitroError, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
+import { NitroError, OptionRules, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
+import { requestRules } from '../api/codec.ts'
 import type {
   Actor,
   Admin,
@@ -109,6 +110,7 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
 
 /** Sizes for a node in memory, where zeroing large segments in advance gains nothing. */
 const memorySizes: Partial<ReplicaSizes> = { logSegmentBytes: 256 << 10 }
+const closeRules = new OptionRules<{ transfer: boolean }>({ transfer: 'boolean' })
 const defaultTickMs = 50
 const defaultTimeoutMs = 10_000
 const defaultTokenTtlMs = 3_600_000
@@ -390,6 +392,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   }
 
   async ready(options: RequestOptions = {}): Promise<void> {
+    requestRules.check(options, 'ready')
     const { clock, scheduler } = this.ports
     const { signal } = options
     const untilMs = options.timeoutMs === undefined ? Infinity : clock.monotonicMs() + checkTimeout(options.timeoutMs)
@@ -423,6 +426,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   }
 
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
+    // As a listener for a signal or an event, close gets an argument that is not meant as options.
+    if (typeof options === 'object') closeRules.check(options, 'close')
     this.clients.tellLeader(true)
     const withdrawals = [this.sync, ...this.syncs].map((sync) => sync.withdraw())
     await Promise.all([...withdrawals, this.audit.close()])

@@ -1,12 +1,12 @@
 /** The options that a node can be opened with. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { NitroError, checkList, checkObject, checkOptionNames } from '../../base/index.ts'
+import { NitroError, OptionRules, checkList, checkObject, checkOverrides } from '../../base/index.ts'
 import type { Logger, Metrics } from '../../base/index.ts'
 import type { MachineLimits, Program } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
 import type { CompanyService } from '../identity/index.ts'
-import { protocols } from '../replica/index.ts'
+import { defaultSizes, protocols } from '../replica/index.ts'
 import type { CodeLoaders, Consensus, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import type { TlsMode } from './trust/encryption.ts'
 
@@ -109,51 +109,56 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly ports?: Partial<ReplicaPorts & CodeLoaders> | undefined
 }
 
-const optionNames: Readonly<Record<keyof NodeOptions, true>> = {
-  name: true,
-  dataDir: true,
-  listen: true,
-  advertise: true,
-  peers: true,
-  join: true,
-  learner: true,
-  insecure: true,
-  programs: true,
-  checkPrograms: true,
-  consensus: true,
-  operator: true,
-  logger: true,
-  metrics: true,
-  http: true,
-  http2: true,
-  webSocket: true,
-  tls: true,
-  foundingSecret: true,
-  invite: true,
-  certificateTtlMs: true,
-  certFile: true,
-  keyFile: true,
-  trustedCaFile: true,
-  allowOrigin: true,
-  companyLogins: true,
-  print: true,
-  tickMs: true,
-  electionTimeoutMs: true,
-  timeoutMs: true,
-  sizes: true,
-  ports: true,
-  limits: true,
-  authTokenTtlMs: true,
-  flagsUpTo: true,
-}
+const nodeRules = new OptionRules<NodeOptions>(
+  {
+    name: 'any',
+    dataDir: 'any',
+    listen: 'any',
+    advertise: 'any',
+    peers: 'any',
+    join: 'any',
+    learner: 'boolean',
+    insecure: 'truthy',
+    programs: 'any',
+    checkPrograms: 'boolean',
+    consensus: 'any',
+    operator: 'any',
+    logger: 'any',
+    metrics: 'any',
+    http: 'any',
+    http2: 'any',
+    webSocket: 'any',
+    tls: 'any',
+    foundingSecret: 'any',
+    invite: 'any',
+    certificateTtlMs: 'numeric',
+    certFile: 'any',
+    keyFile: 'any',
+    trustedCaFile: 'any',
+    allowOrigin: 'any',
+    companyLogins: 'any',
+    print: 'any',
+    tickMs: 'numeric',
+    electionTimeoutMs: 'numeric',
+    timeoutMs: 'number',
+    sizes: 'any',
+    ports: 'any',
+    limits: 'any',
+    authTokenTtlMs: 'any',
+    flagsUpTo: 'any',
+  },
+  { strict: true },
+)
 
 /** Throws `InvalidArgument`. A misspelt `dataDir` would open a node in memory, and nobody would notice before the first restart. */
 export function checkOptions(options: NodeOptions): void {
   checkObject(options, 'what openNode is given', "{ dataDir: 'data/n1' }")
-  checkOptionNames(Object.keys(options), 'openNode', Object.keys(optionNames))
+  nodeRules.check(options, 'openNode')
+  checkOverrides(options.sizes, defaultSizes, 'sizes')
   const { peers, join, programs } = options
   for (const name of texts) checkText(options[name], name)
   checkFiles(options)
+  if (options.companyLogins) checkCompanyLogins(options.companyLogins)
   checkFoundingSecret(options.foundingSecret)
   if (options.tls !== undefined && !tlsModes.includes(options.tls)) {
     throw new NitroError('InvalidArgument', `tls is ${JSON.stringify(options.tls)}; it must be on, both or off`)
@@ -181,6 +186,22 @@ function checkFiles({ certFile, keyFile, trustedCaFile, tls }: NodeOptions): voi
   if (tls !== 'off' || (certFile === undefined && trustedCaFile === undefined)) return
   const name = certFile === undefined ? 'trustedCaFile' : 'certFile'
   throw new NitroError('InvalidArgument', `${name} has no use with tls off: leave one of them out`)
+}
+
+const companyRules = new OptionRules<CompanyService>({
+  issuer: 'string',
+  audience: 'any',
+  user: 'string',
+  roles: 'string',
+})
+
+function checkCompanyLogins(service: CompanyService): void {
+  companyRules.check(service, 'companyLogins')
+  if (typeof service.audience === 'string' || Array.isArray(service.audience)) return
+  throw new NitroError(
+    'InvalidArgument',
+    'companyLogins needs audience, or tokens for any other application would be accepted',
+  )
 }
 
 function checkText(value: unknown, name: string): void {

@@ -1,5 +1,5 @@
 /** Restores a backup: makes data directories from which a new cluster forms. */
-import { NitroError, checkObject, hex, systemRandom } from '../../base/index.ts'
+import { NitroError, OptionRules, checkObject, hex, systemRandom } from '../../base/index.ts'
 import type { Crypto, Files, Random } from '../../base/index.ts'
 import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
@@ -13,6 +13,18 @@ import {
   writeIdentity,
 } from '../storage/index.ts'
 import { keepSecret, secretOf, trustIn } from './trust/restoring.ts'
+
+const restoreRules = new OptionRules<RestoreOptions>({
+  file: 'any',
+  dataDir: 'string',
+  name: 'string',
+  listen: 'string',
+  peers: 'object',
+  keys: 'string',
+  files: 'object',
+  crypto: 'object',
+  random: 'object',
+})
 
 /** The snapshot to restore, and the member to restore it for. */
 export interface RestoreOptions {
@@ -58,6 +70,7 @@ const incarnationBytes = 16
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreResult> {
   checkObject(options, 'what restoreSnapshot is given', "{ file: 'backup.snap', dataDir: 'data/n1', ... }")
+  restoreRules.check(options, 'restoreSnapshot')
   const files = options.files ?? nodeFiles
   const crypto = options.crypto ?? nodeCrypto
   const { file, dataDir, name, listen, peers } = options

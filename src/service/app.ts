@@ -1,5 +1,5 @@
 /** The app: what it answers, what it calls, and its life. */
-import { NitroError, systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
+import { NitroError, OptionRules, systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
 import type { Node } from '../node/index.ts'
 import type { Client } from '../client/index.ts'
 import { Answering } from './answering.ts'
@@ -49,6 +49,9 @@ import type { Stream, StreamOptions } from './streams/api.ts'
 import { Streams } from './streams/streams.ts'
 import { dialLine, linkLimitsOf } from './wire/port.ts'
 import type { Line } from './wire/line.ts'
+
+const subscribeRules = new OptionRules<{ queue: string }>({ queue: 'string' })
+const runRules = new OptionRules<{ once: boolean; signal: AbortSignal }>({ once: 'truthy', signal: 'signal' })
 
 /**
  * Makes an app, which calls services, answers calls, or both. Nothing is opened before its first call or its start. Throws
@@ -166,6 +169,7 @@ class ServiceApp implements App {
     options: { readonly queue?: string | undefined } = {},
   ): this {
     this.checkNotStarted('subscribe')
+    subscribeRules.check(options, 'subscribe()')
     this.subscriptions.push(subscriptionOf(topic, handler, options))
     return this
   }
@@ -320,7 +324,9 @@ class ServiceApp implements App {
     }
   }
 
-  async run({ once = false, signal }: { readonly once?: boolean; readonly signal?: AbortSignal } = {}): Promise<void> {
+  async run(options: { readonly once?: boolean; readonly signal?: AbortSignal } = {}): Promise<void> {
+    runRules.check(options, 'run()')
+    const { once = false, signal } = options
     const isOver = new Promise<void>((resolve) => {
       if (this.ending === undefined) this.runs.push(resolve)
       else resolve()

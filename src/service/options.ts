@@ -1,9 +1,9 @@
 /** The options of an app, checked, and completed from the environment. */
-import { NitroError, checkObject, checkOptionNames, readOrigin } from '../../base/index.ts'
+import { NitroError, OptionRules, checkObject, nearestName, readOrigin } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
 import type { Codec } from './codecs/codec.ts'
-import { nearestName, serviceName } from './definition/names.ts'
+import { serviceName } from './definition/names.ts'
 import type { Environment, Host } from './host.ts'
 import { addressesOf } from './listening.ts'
 import { wrongOption } from './wrong-option.ts'
@@ -23,22 +23,30 @@ const texts = {
   advertise: 'NITROSTATE_APP_ADVERTISE',
 } as const
 
-const others: Readonly<Record<Exclude<keyof AppOptions, keyof typeof texts>, true>> = {
-  cluster: true,
-  listen: true,
-  discovery: true,
-  metadata: true,
-  timeoutMs: true,
-  drainMs: true,
-  codecs: true,
-  plugins: true,
-  allowOrigin: true,
-  limits: true,
-  logger: true,
-  metrics: true,
-  ports: true,
-  records: true,
-}
+const appRules = new OptionRules<AppOptions>(
+  {
+    name: 'any',
+    version: 'any',
+    namespace: 'any',
+    identity: 'any',
+    advertise: 'any',
+    cluster: 'any',
+    listen: 'any',
+    discovery: 'any',
+    metadata: 'any',
+    timeoutMs: 'any',
+    drainMs: 'any',
+    codecs: 'any',
+    plugins: 'any',
+    allowOrigin: 'any',
+    limits: 'any',
+    logger: 'any',
+    metrics: 'any',
+    ports: 'any',
+    records: 'any',
+  },
+  { strict: true },
+)
 
 const prefix = 'NITROSTATE_APP_'
 /** All variables, without their prefix. */
@@ -79,7 +87,7 @@ export function readOptions(
   { environment, logger }: Pick<Host, 'environment' | 'logger'>,
 ): AppSettings {
   checkObject(options, 'what createApp is given', "{ name: 'greeter' }")
-  checkOptionNames(Object.keys(options), 'createApp', [...Object.keys(texts), ...Object.keys(others)])
+  appRules.check(options, 'createApp')
   const text = (name: keyof typeof texts): string | undefined => {
     const variable = texts[name]
     const given = options[name]

@@ -1,7 +1,7 @@
 /** What tools for people need that show and make the messages of services without knowing their types. */
 export { json } from './codecs/json.ts'
 export { decodeMsgpack } from './codecs/msgpack-decoder.ts'
-export { endpointName, nearestName, serviceName } from './definition/names.ts'
+export { endpointName, serviceName } from './definition/names.ts'
 export { servicePrefix } from './discovery/entry.ts'
 export { valueOfFields } from './door/fields.ts'
 export { withoutSecrets } from './settings/showing.ts'

@@ -9,6 +9,7 @@ import {
   encodeAuthArgs,
   encodeGrantPermissionArgs,
 } from '../../execution/codec.ts'
+import { checkPermission, requestRules, userAddRules } from '../api/codec.ts'
 import type {
   AuthRole,
   AuthStatus,
@@ -58,6 +59,7 @@ export class EngineAuth implements UserManagement {
   }
 
   async userAdd(name: string, options: UserAddOptions): Promise<void> {
+    userAddRules.check(options, 'userAdd')
     const { password, noPassword = false } = options
     if (password === undefined && !noPassword) {
       throw new NitroError('InvalidArgument', 'password is missing; a user without one is added with noPassword')
@@ -72,6 +74,7 @@ export class EngineAuth implements UserManagement {
   }
 
   async userChangePassword(name: string, password: string, options?: RequestOptions): Promise<void> {
+    requestRules.check(options, 'userChangePassword')
     checkName(name)
     return this.change(
       'userChangePassword',
@@ -114,10 +117,7 @@ export class EngineAuth implements UserManagement {
 
   async roleGrantPermission(role: string, permission: PermissionInput, options?: RequestOptions): Promise<void> {
     checkName(role)
-    // The permission can be missing in code without type checks, and in requests that are passed on.
-    if ((permission as PermissionInput | undefined) === undefined) {
-      throw new NitroError('PermissionNotGiven', 'no permission was given')
-    }
+    checkPermission(permission)
     const { access, key, rangeEnd = '' } = permission
     const args = encodeGrantPermissionArgs(role, { access, key: bytesOf(key), rangeEnd: bytesOf(rangeEnd) })
     await this.send('roleGrantPermission', `${role} ${access}`, args, options)

@@ -6,6 +6,7 @@ import type {
   Change,
   ConditionalOptions,
   ConditionalResult,
+  Engine,
   Entry,
   GetOpResult,
   Op,
@@ -18,6 +19,8 @@ import { inTime } from '../waiting/index.ts'
 import { key } from './conditions.ts'
 import { checkNumber, requireNumber } from './input.ts'
 import { del, get, put } from './operations.ts'
+import { updateRules } from './options.ts'
+import { forSomeTime, ttlOf } from './ttl.ts'
 
 const defaultAttempts = 100
 const defaultTimeoutMs = 10_000
@@ -51,11 +54,15 @@ export async function putIfRevision(
 /** See `Store.update`. */
 export async function update(
   store: Store,
+  engine: Engine,
   ports: UpdatePorts,
   name: BytesLike,
   change: (entry: Entry | undefined) => Change | Promise<Change>,
-  { lease, attempts = defaultAttempts, signal, ...given }: UpdateOptions = {},
+  given: UpdateOptions = {},
 ): Promise<UpdateResult> {
+  updateRules.check(given, 'update')
+  const { lease, attempts = defaultAttempts, signal } = given
+  const ttlMs = ttlOf(given)
   if (!(checkNumber(attempts, 'attempts') >= 1))
     throw new NitroError('InvalidArgument', 'attempts is 0; it must be 1 or more')
   if (typeof change !== 'function') throw new NitroError('InvalidArgument', 'update takes a function')
@@ -74,7 +81,13 @@ export async function update(
     const options = { signal, timeoutMs: leftMs() }
     if (value === undefined || (value === null && before === undefined))
       return { revision: before?.modRevision ?? 0, entry: before, attempts: attempt }
-    const result = await step(store, own, before, value, lease, options)
+    // The lease is granted only now, so that the time that `change` takes does not count against the key's life.
+    const result =
+      ttlMs === undefined || value === null
+        ? await step(store, own, before, value, lease, options)
+        : await forSomeTime(engine, ports, ttlMs, options, (leased) =>
+            step(store, own, before, value, leased.lease, leased),
+          )
     if (result.succeeded) return { revision: result.revision, entry: result.entry, attempts: attempt }
     before = result.entry
   }

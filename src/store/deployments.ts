@@ -12,6 +12,7 @@ import {
 import type { ValueMap } from '../../base/index.ts'
 import { maxCommandBytes } from '../../execution/codec.ts'
 import { deployedName, moduleLimits } from '../../execution/format/module-codec.ts'
+import { requestRules } from '../api/codec.ts'
 import type { DeployedProgram, Deployments, Engine, ModuleFacts, RequestOptions } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
 import type { UpdatePorts } from './conditional.ts'
@@ -45,7 +46,9 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
     }
   }
 
-  function deadline({ signal, timeoutMs }: RequestOptions = {}): Left {
+  function deadline(options: RequestOptions = {}): Left {
+    requestRules.check(options, 'a deployment')
+    const { signal, timeoutMs } = options
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs ?? Math.max(deployMs, defaultTimeoutMs))
     return () => ({ signal, timeoutMs: Math.max(1, Math.floor(untilMs - clock.monotonicMs())) })
   }

@@ -15,6 +15,7 @@ import type {
 } from '../api/index.ts'
 import type { DocumentStorage, Documents, DocumentsParts, Network } from '../documents/index.ts'
 import type { UpdatePorts } from './conditional.ts'
+import { deleteDocRules, docRules, docsRules, keepDocsRules } from './options.ts'
 
 export interface DocumentsPorts extends UpdatePorts {
   readonly random?: Random | undefined
@@ -65,6 +66,7 @@ export class LazyDocuments implements DocumentStore {
   }
 
   async doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument> {
+    docRules.check(options, 'doc')
     return (await this.load()).doc(key, options)
   }
 
@@ -73,6 +75,7 @@ export class LazyDocuments implements DocumentStore {
   }
 
   async *docs(options?: DocumentsOptions): AsyncGenerator<DocumentEntry, void, undefined> {
+    docsRules.check(options, 'docs')
     yield* (await this.load()).docs(options)
   }
 
@@ -80,14 +83,17 @@ export class LazyDocuments implements DocumentStore {
     key: BytesLike,
     options?: RequestOptions,
   ): Promise<{ readonly revision: number; readonly deleted: boolean }> {
+    deleteDocRules.check(options, 'deleteDoc')
     return (await this.load()).deleteDoc(key, options)
   }
 
   async forgetDoc(key: BytesLike, options?: RequestOptions): Promise<{ readonly revision: number }> {
+    deleteDocRules.check(options, 'forgetDoc')
     return (await this.load()).forgetDoc(key, options)
   }
 
   keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments {
+    keepDocsRules.check(options, 'keepDocs')
     if (this.ports.storage === undefined) {
       throw new NitroError('InvalidArgument', "keepDocs needs a device: give connect a storage, as in storage: 'notes'")
     }

@@ -9,6 +9,7 @@ import {
   isNitroError,
 } from '../../base/index.ts'
 import { drawnKey } from '../../execution/format/draw-codec.ts'
+import { requestRules } from '../api/codec.ts'
 import type { Draws, Engine, RequestOptions } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
 import { toBytes } from './input.ts'
@@ -19,6 +20,7 @@ const leastMs = 20
 export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }: UpdatePorts): Draws {
   /** Asks until a node has the answer. Asking twice does no harm, so a deadline that passes is `Unavailable` whatever was under way. */
   async function answer(method: 'value' | 'key', name: Uint8Array, options: RequestOptions = {}): Promise<Fields> {
+    requestRules.check(options, method === 'key' ? 'key' : 'draw')
     const { signal, timeoutMs = defaultTimeoutMs } = options
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs)
     const leftMs = (): number => Math.max(1, Math.floor(untilMs - clock.monotonicMs()))

@@ -1,6 +1,7 @@
 /** Gives a state and then every change to it: joins a range read and a watch at a revision. */
 import { isClosedInOrder, isNitroError } from '../../base/index.ts'
-import type { Entry, FollowItem, FollowOptions, KeyRange, Watch, WatchOptions } from '../api/index.ts'
+import type { Entry, FollowItem, FollowOptions, KeyRange, ReadOptions, Watch, WatchOptions } from '../api/index.ts'
+import { followRules, keyRangeRules } from './options.ts'
 
 /** The records of a range at one revision. */
 export interface StateOfRange {
@@ -11,7 +12,7 @@ export interface StateOfRange {
 /** The reads and watches that {@link follow} is built on. */
 export interface FollowSource {
   /** Reads all records of a range at one revision. Throws `Compacted` if that revision was compacted away meanwhile. */
-  read(range: KeyRange, signal: AbortSignal | undefined): Promise<StateOfRange>
+  read(range: KeyRange, options: ReadOptions): Promise<StateOfRange>
   watch(options: WatchOptions): Watch
 }
 
@@ -21,8 +22,14 @@ export async function* follow(
   range: KeyRange,
   options: FollowOptions,
 ): AsyncGenerator<FollowItem, void, undefined> {
+  keyRangeRules.check(range, 'follow')
+  followRules.check(range, 'follow')
+  followRules.check(options, 'follow')
+  // Callers who know watch() put the options into the range.
+  const inRange = Object(range) as FollowOptions
+  const { prev = inRange.prev, signal = inRange.signal, consistency = inRange.consistency } = options
   try {
-    yield* statesAndEvents(source, range, options)
+    yield* statesAndEvents(source, range, { prev, signal, consistency })
   } catch (error) {
     if (!isClosedInOrder(error)) throw error
   }
@@ -31,13 +38,16 @@ export async function* follow(
 async function* statesAndEvents(
   source: FollowSource,
   range: KeyRange,
-  { prev, signal }: FollowOptions,
+  { prev, signal, consistency }: FollowOptions,
 ): AsyncGenerator<FollowItem, void, undefined> {
+  // Named one by one, because a spread would lose getters, such as the key of an entry, and the watch would see all keys.
+  const { key, prefix, start, end, filter, progressMs } = Object(range) as WatchOptions
+  const watched = { key, prefix, start, end, filter, progressMs, prev, signal }
   for (;;) {
-    const { revision, entries } = await readState(source, range, signal)
+    const { revision, entries } = await readState(source, range, { signal, consistency })
     yield { type: 'state', revision, entries }
     try {
-      for await (const batch of source.watch({ ...range, fromRevision: revision + 1, prev, signal })) {
+      for await (const batch of source.watch({ ...watched, fromRevision: revision + 1 })) {
         yield { type: 'events', ...batch }
       }
       return
@@ -49,14 +59,10 @@ async function* statesAndEvents(
 }
 
 /** Repeats the read until it succeeds: an outage does not end a watch, so it must not end `follow` either. */
-async function readState(
-  source: FollowSource,
-  range: KeyRange,
-  signal: AbortSignal | undefined,
-): Promise<StateOfRange> {
+async function readState(source: FollowSource, range: KeyRange, options: ReadOptions): Promise<StateOfRange> {
   for (;;) {
     try {
-      return await source.read(range, signal)
+      return await source.read(range, options)
     } catch (error) {
       const passing = isNitroError(error) && (error.retryable || error.code === 'Compacted')
       if (!passing) throw error

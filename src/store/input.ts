@@ -1,8 +1,9 @@
 /** Checks the arguments of callers and turns them into bytes. The state machine checks again; errors from here are early and clear. */
-import { fromLatin1, latin1, NitroError, prefixEnd, utf8 } from '../../base/index.ts'
+import { NitroError, equalBytes, fromLatin1, latin1, prefixEnd, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, PutOperation, RangeRequest } from '../../execution/codec.ts'
 import type { BytesLike, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
+import { deleteRangeRules, keyRangeRules } from './options.ts'
 
 /** The smallest possible key, since keys have at least one byte. */
 const firstKey = Uint8Array.of(0)
@@ -29,9 +30,13 @@ export function valueBytes(value: BytesLike): Uint8Array {
 export function codedRange(range: KeyRange): CodedRange {
   // A key given by mistake has no bounds, so it would count as the range of all keys, and a delete would remove them all.
   if (typeof range !== 'object' || (range as unknown) === null || range instanceof Uint8Array) {
-    throw new NitroError('InvalidArgument', 'a range is an object with prefix, or with start and end')
+    throw new NitroError('InvalidArgument', 'a range is an object with key, with prefix, or with start and end')
   }
-  const { prefix, start, end } = range
+  const { key, prefix, start, end } = range
+  if (key !== undefined) {
+    if ((prefix ?? start ?? end) === undefined) return { start: keyBytes(key) }
+    if (key !== null) throw new NitroError('InvalidArgument', 'give one key or a range, not both')
+  }
   if (prefix !== undefined && (start !== undefined || end !== undefined)) {
     throw new NitroError('InvalidArgument', 'a range is given by prefix, or by start and end, not by both')
   }
@@ -42,6 +47,26 @@ export function codedRange(range: KeyRange): CodedRange {
   const last = checkKeyLength(toBytes(end, 'end'), 'end')
   if (last.length === 0) throw new NitroError('InvalidArgument', 'end is empty; leave it out to read to the last key')
   return { start: from, end: last }
+}
+
+/** The range of a delete. Throws as {@link codedRange}, and `InvalidArgument` if it may cover all keys by mistake. */
+export function rangeToDelete(range: KeyRange, options: object | undefined, by: string): CodedRange {
+  const coded = codedRange(range)
+  keyRangeRules.check(range, by)
+  deleteRangeRules.check(range, by)
+  deleteRangeRules.check(options, by)
+  if (coded.fromKey !== true || !equalBytes(coded.start, firstKey)) return coded
+  const refusal = (reason: string): NitroError =>
+    new NitroError('InvalidArgument', `${reason}, so ${by} would delete all keys; if you mean that, pass {}`)
+  for (const name of Object.keys(keyRangeRules.types) as (keyof KeyRange)[]) {
+    if (range[name] !== undefined) continue
+    if (name in range) throw refusal(`${name} is undefined`)
+    if (options && name in options) throw refusal(`${name} is among the options and not in the range`)
+  }
+  for (const name in range) {
+    if (!Object.hasOwn(keyRangeRules.types, name)) throw refusal(`${name} selects no keys`)
+  }
+  return coded
 }
 
 function prefixRange(prefix: Uint8Array): CodedRange {
@@ -84,7 +109,7 @@ export function rangeRequest(query: RangeQuery): RangeRequest {
   }
   return {
     ...codedRange(query),
-    reverse,
+    reverse: Boolean(reverse),
     keysOnly,
     countOnly,
     sort,

@@ -1,5 +1,5 @@
 /** Leases over any engine. The keep-alives of one turn are sent as one command. */
-import { NitroError, checkObject, isNitroError } from '../../base/index.ts'
+import { NitroError, checkObject, durationOf, isNitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import {
   decodeKeepAliveResult,
@@ -13,10 +13,12 @@ import {
   encodeLeaseRevokeArgs,
   encodeTimeToLiveArgs,
 } from '../../execution/codec.ts'
+import { requestRules } from '../api/codec.ts'
 import type {
   Engine,
   GrantedLease,
   LeaseGrantOptions,
+  LeaseOptions,
   Leases,
   ReadOptions,
   RequestOptions,
@@ -27,6 +29,7 @@ import type {
 import { unlessAborted } from '../waiting/index.ts'
 import { owned } from './entry.ts'
 import { checkNumber } from './input.ts'
+import { leaseRules, timeToLiveRules } from './options.ts'
 
 export function createLeases(engine: Engine, scheduler: Scheduler): Leases {
   return new EngineLeases(engine, scheduler)
@@ -50,17 +53,20 @@ class EngineLeases implements Leases {
     this.scheduler = scheduler
   }
 
-  async grant(options: LeaseGrantOptions): Promise<GrantedLease> {
-    checkObject(options, 'what grant is given', '{ ttl: 30_000 }')
-    const { ttl } = options
+  async grant(options: LeaseOptions | LeaseGrantOptions): Promise<GrantedLease> {
+    checkObject(options, 'what grant is given', '{ ttlMs: 30_000 }')
+    leaseRules.check(options, 'grant')
+    const ttl = durationOf(options, 'ttl')
     const id = checkNumber(options.id, 'id')
-    if (!(Number.isSafeInteger(ttl) && ttl >= 1)) {
-      throw new NitroError('InvalidArgument', `ttl is ${ttl}; it must be whole milliseconds from 1 on`)
+    if (ttl === undefined || !(Number.isSafeInteger(ttl) && ttl >= 1)) {
+      throw new NitroError('InvalidArgument', `ttlMs is ${ttl}; it must be whole milliseconds from 1 on`)
     }
     return decodeLeaseGrantResult(await this.engine.command('lease', 'grant', encodeLeaseGrantArgs(id, ttl), options))
   }
 
-  async keepAlive(id: number, { signal, timeoutMs }: RequestOptions = {}): Promise<number> {
+  async keepAlive(id: number, options: RequestOptions = {}): Promise<number> {
+    requestRules.check(options, 'keepAlive')
+    const { signal, timeoutMs } = options
     checkId(id)
     signal?.throwIfAborted()
     const renewed = new Promise<number>((resolve, reject) => this.renew(timeoutMs, { id, resolve, reject }))
@@ -111,6 +117,7 @@ class EngineLeases implements Leases {
   }
 
   async timeToLive(id: number, options: TimeToLiveOptions = {}): Promise<TimeToLive> {
+    timeToLiveRules.check(options, 'timeToLive')
     const args = encodeTimeToLiveArgs(checkId(id), options.keys === true)
     return decodeTimeToLiveResult(owned(await this.engine.query('lease', 'timeToLive', args, options)))
   }

@@ -10,15 +10,15 @@ import type {
   PutOpResult,
   RangeOpResult,
   RangeQuery,
-  WriteOptions,
 } from '../api/index.ts'
 import { entriesOf, entryOf, pageOf } from './entry.ts'
-import { checkNumber, codedRange, keyBytes, putOperation, rangeRequest } from './input.ts'
-
-type PutOpOptions = Pick<WriteOptions, 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
+import { checkNumber, keyBytes, putOperation, rangeRequest, rangeToDelete } from './input.ts'
+import { deleteRules, getRules, putOpRules, rangeOpRules } from './options.ts'
+import type { PutOpOptions } from './options.ts'
 
 /** Writes a key. Throws `KeyTooLarge`, `ValueTooLarge`, `InvalidArgument`. */
 export function put(key: BytesLike, value: BytesLike, options: PutOpOptions = {}): Op<PutOpResult> {
+  putOpRules.check(options, 'put in a transaction')
   const operation = putOperation(key, value, options)
   const own = { key: new Uint8Array(operation.key), value: new Uint8Array(operation.value) }
   return {
@@ -33,9 +33,11 @@ export function del(
   options: { readonly prev?: boolean | undefined } = {},
 ): Op<DeleteOpResult> {
   const isKey = typeof target === 'string' || target instanceof Uint8Array
-  const range = ownRange(isKey ? { start: keyBytes(target) } : codedRange(target))
+  const given = isArrayCallback(arguments) ? undefined : options
+  if (isKey) deleteRules.check(given, 'del')
+  const range = ownRange(isKey ? { start: keyBytes(target) } : rangeToDelete(target, given, 'del'))
   return {
-    operation: { kind: 'delete', range, prevKv: options.prev === true },
+    operation: { kind: 'delete', range, prevKv: (options.prev ?? (target as typeof options).prev) === true },
     result: (answer) => {
       const { deleted, previous } = expected(answer, 'delete')
       return { deleted, previous: entriesOf(previous) }
@@ -45,6 +47,7 @@ export function del(
 
 /** Reads one key. Throws `KeyTooLarge`, `InvalidArgument`. */
 export function get(key: BytesLike, options: { readonly revision?: number | undefined } = {}): Op<GetOpResult> {
+  if (!isArrayCallback(arguments)) getRules.check(options, 'get')
   const request = { ...ownRange({ start: keyBytes(key) }), revision: checkNumber(options.revision, 'revision') }
   return {
     operation: { kind: 'range', request },
@@ -54,6 +57,7 @@ export function get(key: BytesLike, options: { readonly revision?: number | unde
 
 /** Reads a range. With a revision, it reads that past state, without the transaction's own changes. Throws as `Store.range`. */
 export function range(query: RangeQuery = {}): Op<RangeOpResult> {
+  rangeOpRules.check(query, 'range')
   const request = rangeRequest(query)
   return {
     operation: { kind: 'range', request: { ...request, ...ownRange(request) } },
@@ -68,6 +72,11 @@ export function expected<Kind extends OperationAnswer['kind']>(
 ): Extract<OperationAnswer, { readonly kind: Kind }> {
   if (answer.kind === kind) return answer as Extract<OperationAnswer, { readonly kind: Kind }>
   throw new NitroError('MalformedFrame', `the answer of a ${kind} is one of a ${answer.kind}`)
+}
+
+/** Whether the call comes from `keys.map(get)` or the like, which passes an index in place of the options. */
+function isArrayCallback(args: IArguments): boolean {
+  return typeof args[1] === 'number' && Array.isArray(args[2])
 }
 
 function ownRange({ start, end, fromKey }: CodedRange): CodedRange {

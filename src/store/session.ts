@@ -11,9 +11,11 @@
  * fails proves nothing; a renewal that is answered "no such lease" ends the session. A session that has passed the bound stays lost,
  * even if a late acknowledgement would have extended it, because somebody may have read the state `lost` in between.
  */
-import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
+import { NitroError, durationOf, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
+import { requestRules } from '../api/codec.ts'
 import type { Leases, OpenSession, RequestOptions, Session, SessionOptions, SessionState } from '../api/index.ts'
+import { leaseRules } from './options.ts'
 
 /** The fraction by which a clock may run fast or slow (ρ). */
 const maxClockSkew = 0.01
@@ -51,9 +53,11 @@ export class Sessions {
 
   readonly open: OpenSession = async (options: SessionOptions = {}) => {
     const { leases, clock } = this.ports
-    const { id, timeoutMs, signal, ttl = defaultTtlMs } = options
+    leaseRules.check(options, 'session')
+    const { id, timeoutMs, signal } = options
+    const ttlMs = durationOf(options, 'ttl') ?? defaultTtlMs
     const sentMs = clock.monotonicMs()
-    const granted = await leases.grant({ ttl, id, timeoutMs, signal })
+    const granted = await leases.grant({ ttlMs, id, timeoutMs, signal })
     const session = new HeldSession(this.ports, granted.id, granted.ttlMs, sentMs, () => this.sessions.delete(session))
     // The grant may have taken longer than the time for which the lease is sure.
     if (session.leftMs === 0) await session.first({ timeoutMs, signal })
@@ -128,7 +132,8 @@ class HeldSession implements Session {
     return leftMs <= this.holderMs(this.ttlMs) / 3 ? 'uncertain' : 'held'
   }
 
-  throwIfLost(): void {
+  /** An own field, so that a write recognises `{ ...session }` as a session. */
+  readonly throwIfLost = (): void => {
     const { state } = this
     if (state === 'held' || state === 'uncertain') return
     throw this.signal.aborted ? this.signal.reason : this.lostError()
@@ -209,6 +214,11 @@ class HeldSession implements Session {
   }
 
   close(options: RequestOptions = {}): Promise<void> {
+    try {
+      requestRules.check(options, 'close')
+    } catch (error) {
+      return Promise.reject(error)
+    }
     this.end('closed', new NitroError('Closed', 'the session was closed'))
     this.closing ??= this.revoke(options)
     return this.closing

@@ -64,8 +64,18 @@ import type { UpdatePorts } from './conditional.ts'
 import { StoredVersion, entriesOf, entryOf, entryOfGet, owned, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
 import type { StateOfRange } from './follow.ts'
-import { checkLimit, checkNumber, codedRange, keyBytes, putOperation, rangeRequest, valueBytes } from './input.ts'
-import { forSomeTime } from './ttl.ts'
+import {
+  checkLimit,
+  checkNumber,
+  codedRange,
+  keyBytes,
+  putOperation,
+  rangeRequest,
+  rangeToDelete,
+  valueBytes,
+} from './input.ts'
+import { conditionalRules, deleteRules, getRules, historyRules, putRules, rangeRules } from './options.ts'
+import { forSomeTime, ttlOf } from './ttl.ts'
 import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
 
@@ -104,9 +114,11 @@ export class EngineStore implements Store {
   put(key: BytesLike, value: BytesLike, options?: WriteOptions): Promise<PutResult> {
     let args: Uint8Array
     try {
-      if (options !== undefined && hasWriteOptions(options)) {
-        if (options.ttl !== undefined) return this.putFor(key, value, options)
-        return this.write(key, value, options)
+      if (options !== undefined) {
+        putRules.check(options, 'put')
+        const ttlMs = ttlOf(options)
+        if (ttlMs !== undefined) return this.putFor(key, value, ttlMs, options)
+        if (hasWriteOptions(options)) return this.write(key, value, options)
       }
       args = this.putArgs(keyBytes(key), valueBytes(value))
     } catch (error) {
@@ -125,13 +137,13 @@ export class EngineStore implements Store {
     return options.prev === true ? { revision, previous: entryOf(previous) } : { revision }
   }
 
-  /** A put with `ttl`, which gives the key a lease of its own. */
-  private async putFor(key: BytesLike, value: BytesLike, options: WriteOptions): Promise<PutResult> {
-    if (options.ignoreLease === true) throw new NitroError('InvalidArgument', 'give either ttl or ignoreLease')
+  /** A put with a time to live, which gives the key a lease of its own. */
+  private async putFor(key: BytesLike, value: BytesLike, ttlMs: number, options: WriteOptions): Promise<PutResult> {
+    if (options.ignoreLease === true) throw new NitroError('InvalidArgument', 'give either ttlMs or ignoreLease')
     // Checked first, so that a key or value that can't be written costs no lease.
     const ownKey = new Uint8Array(keyBytes(key))
     const ownValue = new Uint8Array(valueBytes(value))
-    return forSomeTime(this.engine, this.ports, options, (leased) => this.write(ownKey, ownValue, leased))
+    return forSomeTime(this.engine, this.ports, ttlMs, options, (leased) => this.write(ownKey, ownValue, leased))
   }
 
   private putArgs(key: Uint8Array, value: Uint8Array): Uint8Array {
@@ -146,6 +158,7 @@ export class EngineStore implements Store {
   get(key: BytesLike, options?: GetOptions): Promise<Entry | undefined> {
     let args: Uint8Array
     try {
+      if (options !== undefined) getRules.check(options, 'get')
       const revision = checkNumber(options?.revision, 'revision')
       // Copied, because the caller may reuse its buffer, and the request keeps its arguments until it is answered.
       args = typeof key === 'string' ? keyBytes(key) : new Uint8Array(keyBytes(key))
@@ -157,11 +170,16 @@ export class EngineStore implements Store {
   }
 
   async delete(key: BytesLike, options?: DeleteOptions): Promise<DeleteResult> {
+    deleteRules.check(options, 'delete')
     return this.remove({ start: keyBytes(key) }, options)
   }
 
   async deleteRange(range: KeyRange, options?: DeleteOptions): Promise<DeleteResult> {
-    return this.remove(codedRange(range), options)
+    const coded = rangeToDelete(range, options, 'deleteRange')
+    // Callers who know range() put the options into the range.
+    const inRange = range as DeleteOptions
+    const { prev = inRange.prev, signal = inRange.signal, timeoutMs = inRange.timeoutMs } = options ?? {}
+    return this.remove(coded, { prev, signal, timeoutMs })
   }
 
   private async remove(range: CodedRange, options?: DeleteOptions): Promise<DeleteResult> {
@@ -175,6 +193,7 @@ export class EngineStore implements Store {
   }
 
   async range(options: RangeOptions = {}): Promise<RangeResult> {
+    rangeRules.check(options, 'range')
     return this.page(rangeRequest(options), options)
   }
 
@@ -183,8 +202,9 @@ export class EngineStore implements Store {
   }
 
   async *entries(options: EntriesOptions = {}): AsyncIterable<Entry> {
+    rangeRules.check(options, 'entries')
     const { sort = 'key', countOnly } = options as RangeOptions
-    if (countOnly === true) throw new NitroError('InvalidArgument', 'entries with countOnly would give nothing')
+    if (countOnly) throw new NitroError('InvalidArgument', 'entries with countOnly would give nothing')
     if (sort !== 'key') throw new NitroError('InvalidArgument', 'entries come in the order of keys; range has others')
     let left = checkLimit(options.limit) || Infinity
     for await (const { entries } of this.pages(rangeRequest(options), () => Math.min(left, pageRecords), options)) {
@@ -213,6 +233,7 @@ export class EngineStore implements Store {
   }
 
   async history(key: BytesLike, options: HistoryOptions = {}): Promise<KeyHistory> {
+    historyRules.check(options, 'history')
     const revision = checkNumber(options.revision, 'revision')
     const args = encodeHistoryArgs({ key: keyBytes(key), revision, limit: checkLimit(options.limit) })
     const { versions, ...facts } = decodeHistoryResult(owned(await this.engine.query('kv', 'history', args, options)))
@@ -236,12 +257,14 @@ export class EngineStore implements Store {
     key: BytesLike,
     value: BytesLike,
     modRevision: number,
-    options?: ConditionalOptions,
+    options: ConditionalOptions = {},
   ): Promise<ConditionalResult> {
-    if (options?.ttl === undefined) return putIfRevision(this, key, value, modRevision, options)
+    conditionalRules.check(options, modRevision === 0 ? 'putIfAbsent' : 'putIfRevision')
+    const ttlMs = ttlOf(options)
+    if (ttlMs === undefined) return putIfRevision(this, key, value, modRevision, options)
     const ownKey = new Uint8Array(keyBytes(key))
     const ownValue = new Uint8Array(valueBytes(value))
-    return forSomeTime(this.engine, this.ports, options, (leased) =>
+    return forSomeTime(this.engine, this.ports, ttlMs, options, (leased) =>
       putIfRevision(this, ownKey, ownValue, modRevision, leased),
     )
   }
@@ -251,7 +274,7 @@ export class EngineStore implements Store {
     change: (entry: Entry | undefined) => Change | Promise<Change>,
     options?: UpdateOptions,
   ): Promise<UpdateResult> {
-    return update(this, this.ports, key, change, options)
+    return update(this, this.engine, this.ports, key, change, options)
   }
 
   watch(options: WatchOptions = {}): Watch {
@@ -259,9 +282,11 @@ export class EngineStore implements Store {
   }
 
   follow(range: KeyRange = {}, options: FollowOptions = {}): AsyncIterable<FollowItem> {
-    const read = (of: KeyRange, signal: AbortSignal | undefined): Promise<StateOfRange> =>
-      this.wholeRange(of, { signal, consistency: options.consistency })
-    return follow({ read, watch: (watched) => this.watch(watched) }, range, options)
+    return follow(
+      { read: (of, reading) => this.wholeRange(of, reading), watch: (watched) => this.watch(watched) },
+      range,
+      options,
+    )
   }
 
   async updates(key: BytesLike): Promise<UpdateLog> {
@@ -316,8 +341,8 @@ function readPutResult(frame: Uint8Array, start: number, end: number): PutResult
   return { revision }
 }
 
-function hasWriteOptions({ lease, ttl, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {
-  return (lease ?? ttl ?? prev ?? ignoreValue ?? ignoreLease) !== undefined
+function hasWriteOptions({ lease, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {
+  return (lease ?? prev ?? ignoreValue ?? ignoreLease) !== undefined
 }
 
 /** The smallest key greater than `key`. */

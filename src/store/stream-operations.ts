@@ -18,6 +18,7 @@ import type {
 } from '../api/index.ts'
 import { checkKeyLength, checkNumber, requireNumber, toBytes } from './input.ts'
 import { expected } from './operations.ts'
+import { eventRules, streamGroupRules } from './options.ts'
 
 export const appended: EventStreams['appended'] = (stream, events) => ({
   operation: { kind: 'stream', method: 'append', args: appendArgs(stream, events) },
@@ -48,6 +49,7 @@ export function appendArgs(stream: string, events: readonly NewStreamEvent[]): U
 
 function recordOf(event: NewStreamEvent): StreamRecord {
   checkObject(event, 'an event', "{ value: 'placed' }")
+  eventRules.check(event, 'an event')
   const { value, key, id } = event
   const bytes = toBytes(value, 'event')
   if (bytes.length > streamLimits.eventBytes) {
@@ -85,8 +87,10 @@ export function groupBytes(name: string): Uint8Array {
 export function groupOf(
   stream: string,
   group: string,
-  { guard, number }: Pick<StreamGroupOptions, 'guard' | 'number'>,
+  options: Pick<StreamGroupOptions, 'guard' | 'number'>,
 ): Pick<MoveArgs, 'stream' | 'group' | 'held' | 'number'> {
+  streamGroupRules.check(options, 'a change of a group')
+  const { guard, number } = options
   return {
     stream: streamBytes(stream),
     group: groupBytes(group),

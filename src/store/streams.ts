@@ -32,6 +32,13 @@ import type {
 } from '../api/index.ts'
 import { owned } from './entry.ts'
 import { checkNumber, requireNumber } from './input.ts'
+import {
+  streamAppendRules,
+  streamListRules,
+  streamOrGroupRules,
+  streamReadRules,
+  streamSettingsRules,
+} from './options.ts'
 import { explained } from './stream-errors.ts'
 import { appendArgs, appended, groupBytes, groupOf, moveArgs, moved, streamBytes } from './stream-operations.ts'
 
@@ -55,10 +62,12 @@ export function createStreams(engine: Engine): EventStreams {
       events: readonly NewStreamEvent[],
       options?: RequestOptions,
     ): Promise<readonly number[]> {
+      streamAppendRules.check(options, 'append')
       return decodeAppended(await command(stream, 'append', appendArgs(stream, events), options))
     },
 
     async read(stream: string, options: StreamReadOptions): Promise<StreamPage> {
+      streamReadRules.check(options, 'read')
       checkObject(options, 'the second argument of read()', '{ from: 1 }')
       const { from, waitMs, number, maxBytes, partitions = [], timeoutMs } = options
       const isTime = typeof from === 'object' && typeof (Object(from) as Partial<Date>).getTime === 'function'
@@ -115,6 +124,7 @@ export function createStreams(engine: Engine): EventStreams {
     },
 
     async set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings> {
+      streamSettingsRules.check(settings, 'set')
       checkObject(settings, 'the settings', '{ partitions: 8 }')
       const args = encodeStreamSet(streamBytes(stream), {
         partitions: checkNumber(settings.partitions, 'partitions'),
@@ -130,7 +140,14 @@ export function createStreams(engine: Engine): EventStreams {
     ): Promise<boolean> {
       // The name of a group in this place must not remove the whole stream.
       checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
+      streamOrGroupRules.check(options, 'remove')
       const { group } = options
+      if (group === undefined && 'group' in options) {
+        throw new NitroError(
+          'InvalidArgument',
+          'group is undefined, so remove would delete the whole stream; if you mean that, leave it out',
+        )
+      }
       const args = encodeStreamRemove(streamBytes(stream), group === undefined ? emptyBytes : groupBytes(group))
       return decodeStreamChanged(await command(stream, 'remove', args, options))
     },
@@ -139,6 +156,7 @@ export function createStreams(engine: Engine): EventStreams {
       stream: string,
       options: ReadOptions & { readonly group?: string | undefined } = {},
     ): Promise<StreamStatus | undefined> {
+      streamOrGroupRules.check(options, 'status')
       const name = streamBytes(stream)
       const group = options.group === undefined ? emptyBytes : groupBytes(options.group)
       const groups: StreamStatus['groups'][number][] = []
@@ -155,6 +173,7 @@ export function createStreams(engine: Engine): EventStreams {
     },
 
     async *list(options: ReadOptions & { readonly prefix?: string | undefined } = {}): AsyncIterable<StreamInfo> {
+      streamListRules.check(options, 'list')
       const prefix = utf8(options.prefix ?? '')
       for (let after = emptyBytes; ;) {
         const args = encodeStreamList(prefix, after, 0)

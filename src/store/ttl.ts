@@ -1,28 +1,32 @@
 /** Writes keys that expire by themselves. Each key gets a lease of its own, which nobody renews. */
-import { NitroError, isNitroError } from '../../base/index.ts'
-import type { ConditionalResult, Engine, PutResult, RequestOptions } from '../api/index.ts'
+import { NitroError, durationOf, isNitroError } from '../../base/index.ts'
+import type { ConditionalOptions, ConditionalResult, Engine, PutResult, RequestOptions } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
 import { createLeases } from './leases.ts'
+import { describesLease } from './options.ts'
 
-interface TtlOptions extends RequestOptions {
-  readonly ttl?: number | undefined
-  readonly lease?: number | undefined
+/** The time to live that a write asks for. Throws `InvalidArgument` if the write names a lease, too. */
+export function ttlOf(options: ConditionalOptions): number | undefined {
+  if (options.ttlMs === undefined && options.ttl === undefined) return undefined
+  if (options.lease === undefined) return durationOf(options, 'ttl')
+  if (describesLease(options)) return undefined
+  throw new NitroError('InvalidArgument', 'give either ttlMs or lease')
 }
 
 /**
  * Grants a lease and writes a key under it, both within one deadline. If the key was surely not written, the lease is revoked.
- * Throws `InvalidArgument` if both `lease` and `ttl` are given, and what granting and writing throw.
+ * Throws what granting and writing throw.
  */
-export async function forSomeTime<T extends PutResult | ConditionalResult, O extends TtlOptions>(
+export async function forSomeTime<T extends PutResult | ConditionalResult, O extends RequestOptions>(
   engine: Engine,
   { clock, scheduler, defaultTimeoutMs = 10_000 }: UpdatePorts,
-  { ttl = 0, ...options }: O,
-  write: (options: Omit<O, 'ttl'> & { readonly lease: number }) => Promise<T>,
+  ttlMs: number,
+  options: O,
+  write: (options: O & { readonly lease: number }) => Promise<T>,
 ): Promise<T> {
-  if (options.lease !== undefined) throw new NitroError('InvalidArgument', 'give either ttl or lease')
   const untilMs = clock.monotonicMs() + (options.timeoutMs ?? defaultTimeoutMs)
   const leases = createLeases(engine, scheduler)
-  const { id } = await leases.grant({ ttl, signal: options.signal, timeoutMs: options.timeoutMs })
+  const { id } = await leases.grant({ ttlMs, signal: options.signal, timeoutMs: options.timeoutMs })
   const giveBack = (): void => void leases.revoke(id).catch(() => {})
   try {
     const timeoutMs = Math.max(1, untilMs - clock.monotonicMs())

@@ -7,6 +7,7 @@ import type { UpdatePorts } from './conditional.ts'
 import { readCut } from './cut-reads.ts'
 import { owned } from './entry.ts'
 import { expected } from './operations.ts'
+import { commitRules } from './options.ts'
 import { explainedTxn } from './stream-operations.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
@@ -125,6 +126,7 @@ class TxnBuilder implements Op<Outcome> {
   }
 
   async commit(options?: RequestOptions): Promise<Outcome & { readonly revision: number }> {
+    commitRules.check(options, 'commit')
     const { store } = this
     if (store === undefined) throw new NitroError('InvalidArgument', 'only a transaction of a store can be committed')
     // Checked before encoding: the encoded form might not fit into memory, and would never reach the limits of the state machine.

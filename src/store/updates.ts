@@ -33,6 +33,7 @@ import type {
 } from '../api/index.ts'
 import { DocumentLog } from '../documents/index.ts'
 import { keyBytes } from './input.ts'
+import { appendUpdateRules } from './options.ts'
 
 const program = 'nitro documents'
 const watching = { puts: true, deletes: true, emits: true, previous: false, creditBytes: 1 << 20, progressMs: 0 }
@@ -64,6 +65,7 @@ export class EngineUpdates implements UpdateLog {
   }
 
   async append(update: Uint8Array, options?: AppendUpdateOptions): Promise<Position> {
+    appendUpdateRules.check(options, 'append')
     const created = checkRevision(options?.createRevision ?? 0)
     const args = encodeUpdateArgs({ key: fromLatin1(this.name), created, update: checkBytes(update, 'an update') })
     const result = decodeMergeResult(await this.engine.command(program, 'append', args, options).catch(explain))

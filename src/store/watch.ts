@@ -15,7 +15,8 @@ import type {
   WatchRequest,
 } from '../api/index.ts'
 import { StoredEvent } from './event.ts'
-import { codedRange, keyBytes } from './input.ts'
+import { codedRange } from './input.ts'
+import { watchRules } from './options.ts'
 
 const creditBytes = 1 << 20
 
@@ -50,8 +51,9 @@ class IteratedWatch implements Watch {
     this.opened = new Promise((resolve, reject) => (this.settleOpened = { resolve, reject }))
     // Prevents an unhandled rejection. A caller that does not use `opened` gets the error from the iteration.
     this.opened.catch(() => undefined)
-    this.signal = options.signal
     try {
+      watchRules.check(options, 'watch')
+      this.signal = options.signal
       this.signal?.throwIfAborted()
       this.handle = engine.watch(requestOf(options), this.listener())
       this.signal?.addEventListener('abort', this.aborted)
@@ -175,10 +177,7 @@ class IteratedWatch implements Watch {
 
 /** Throws `InvalidArgument`, `KeyTooLarge`. */
 function requestOf(options: WatchOptions): WatchRequest {
-  const { key, filter, progressMs = 0, fromRevision = 0, prev } = options
-  if (key !== undefined && (options.prefix ?? options.start ?? options.end) !== undefined) {
-    throw new NitroError('InvalidArgument', 'a watch is of one key or of a range, not of both')
-  }
+  const { filter, progressMs = 0, fromRevision = 0, prev } = options
   if (filter !== undefined && filter !== 'put' && filter !== 'delete' && filter !== 'emit') {
     throw new NitroError('InvalidArgument', `filter is ${JSON.stringify(filter)}; it must be put, delete or emit`)
   }
@@ -190,7 +189,7 @@ function requestOf(options: WatchOptions): WatchRequest {
   }
   const wants = (type: string): boolean => filter === undefined || filter === type
   return {
-    range: key === undefined ? codedRange(options) : { start: keyBytes(key) },
+    range: codedRange(options),
     fromRevision,
     puts: wants('put'),
     deletes: wants('delete'),

@@ -1,6 +1,6 @@
 /** Barrier and latch. Both keep their state in a cell, and callers wait for a change of that cell. */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
-import type { Barrier, Latch, ReadOptions, RequestOptions } from '../api/index.ts'
+import type { Barrier, Latch, ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
 import type { Cell } from './cell.ts'
 import { otherCount } from './cell.ts'
 
@@ -14,11 +14,13 @@ export class CellBarrier implements Barrier {
     this.cell = cell
   }
 
-  async raise(options?: RequestOptions): Promise<boolean> {
+  async raise(given?: RequestOptions): Promise<boolean> {
+    const options = this.cell.requestOptions(given, 'raise')
     return (await this.cell.set(undefined, raised, options)).done
   }
 
-  async lift(options?: RequestOptions): Promise<boolean> {
+  async lift(given?: RequestOptions): Promise<boolean> {
+    const options = this.cell.requestOptions(given, 'lift')
     let wasRaised = false
     await this.cell.change((cell) => {
       wasRaised = cell !== undefined
@@ -27,12 +29,13 @@ export class CellBarrier implements Barrier {
     return wasRaised
   }
 
-  async isRaised(options?: ReadOptions): Promise<boolean> {
+  async isRaised(given?: ReadOptions): Promise<boolean> {
+    const options = this.cell.requestOptions(given, 'isRaised')
     return (await this.cell.read(options)) !== undefined
   }
 
-  pass({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    return this.cell.until((value) => value === undefined, signal)
+  pass(options: WaitOptions = {}): Promise<void> {
+    return this.cell.until((value) => value === undefined, options, 'pass')
   }
 }
 
@@ -46,7 +49,8 @@ export class CellLatch implements Latch {
     this.count = count
   }
 
-  async countDown(options?: RequestOptions): Promise<number> {
+  async countDown(given?: RequestOptions): Promise<number> {
+    const options = this.cell.requestOptions(given, 'countDown')
     let left = 0
     await this.cell.change((cell) => {
       const before = this.leftOf(cell?.value)
@@ -56,15 +60,17 @@ export class CellLatch implements Latch {
     return left
   }
 
-  async left(options?: ReadOptions): Promise<number> {
+  async left(given?: ReadOptions): Promise<number> {
+    const options = this.cell.requestOptions(given, 'left')
     return this.leftOf((await this.cell.read(options))?.value)
   }
 
-  wait({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    return this.cell.until((value) => this.leftOf(value) === 0, signal)
+  wait(options: WaitOptions = {}): Promise<void> {
+    return this.cell.until((value) => this.leftOf(value) === 0, options, 'wait')
   }
 
-  async reset(options?: RequestOptions): Promise<void> {
+  async reset(given?: RequestOptions): Promise<void> {
+    const options = this.cell.requestOptions(given, 'reset')
     await this.cell.change((cell) => (cell === undefined ? undefined : { value: undefined }), options)
   }
 

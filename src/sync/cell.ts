@@ -2,7 +2,9 @@
 import { NitroError } from '../../base/index.ts'
 import { decodeCellResult, decodeSetResult, encodeCellArgs, encodeSetArgs, syncCellKey } from '../../execution/codec.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
-import type { ReadOptions, RequestOptions } from '../api/index.ts'
+import { readRules, waitRules } from '../api/codec.ts'
+import type { ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
+import { withinLimits } from '../waiting/index.ts'
 import { persist } from './entries.ts'
 import { watchKeys } from './key-watch.ts'
 import type { SyncPorts } from './ports.ts'
@@ -10,10 +12,20 @@ import type { SyncPorts } from './ports.ts'
 export class Cell {
   private readonly ports: SyncPorts
   private readonly resource: SyncResource
+  /** The options of the barrier or latch: the deadline of its requests and the signal of its waits, unless a call has its own. */
+  private readonly defaults: RequestOptions
 
-  constructor(ports: SyncPorts, resource: SyncResource) {
+  constructor(ports: SyncPorts, resource: SyncResource, defaults: RequestOptions = {}) {
     this.ports = ports
     this.resource = resource
+    this.defaults = defaults
+  }
+
+  /** Checks a caller's options, and returns those that a request takes. Throws `InvalidArgument`. */
+  requestOptions(options: ReadOptions | undefined, by: string): ReadOptions {
+    readRules.check(options, by)
+    const { signal, consistency, timeoutMs = this.defaults.timeoutMs } = options ?? {}
+    return { signal, consistency, timeoutMs }
   }
 
   async read(options?: ReadOptions): Promise<SyncCell | undefined> {
@@ -49,8 +61,17 @@ export class Cell {
     }
   }
 
-  /** Resolves when `enough` returns true for the value. Rejects with `signal.reason`, `Closed`, or what `enough` throws. */
-  async until(enough: (value: Uint8Array | undefined) => boolean, given: AbortSignal | undefined): Promise<void> {
+  /** Resolves when `enough` returns true for the value. Rejects with `signal.reason`, `Timeout`, `Closed`, or what `enough` throws. */
+  async until(enough: (value: Uint8Array | undefined) => boolean, options: WaitOptions, by: string): Promise<void> {
+    waitRules.check(options, by)
+    const limits = { ...options, signal: options.signal ?? this.defaults.signal }
+    await withinLimits(this.ports.scheduler, limits, (signal) => this.watchUntil(enough, signal))
+  }
+
+  private async watchUntil(
+    enough: (value: Uint8Array | undefined) => boolean,
+    given: AbortSignal | undefined,
+  ): Promise<void> {
     const signal = given ?? new AbortController().signal
     await persist(this.ports.scheduler, signal, async () => {
       const { revision, cell } = await this.readAt({ signal })

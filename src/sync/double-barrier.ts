@@ -5,7 +5,9 @@
  * enough participants were in, even if some of them have left again meanwhile.
  */
 import { decodeRangeResult, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
-import type { Together } from '../api/index.ts'
+import { waitRules } from '../api/codec.ts'
+import type { Together, WaitOptions } from '../api/index.ts'
+import { withinLimits } from '../waiting/index.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
@@ -17,11 +19,13 @@ export async function enterTogether(
   ports: SyncPorts,
   grant: Grant,
   count: number,
-  signal: AbortSignal | undefined,
+  limits: WaitOptions,
 ): Promise<Together> {
-  const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
   try {
-    return new Arrival(ports, grant, await untilOpen(ports, grant, count, either))
+    return await withinLimits(ports.scheduler, limits, async (signal) => {
+      const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
+      return new Arrival(ports, grant, await untilOpen(ports, grant, count, either))
+    })
   } catch (error) {
     await grant[Symbol.asyncDispose]()
     throw error
@@ -55,7 +59,12 @@ class Arrival extends Held implements Together {
     this.others = together
   }
 
-  async leave({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  async leave(options: WaitOptions = {}): Promise<void> {
+    waitRules.check(options, 'leave')
+    await withinLimits(this.ports.scheduler, options, (signal) => this.leaveWithOthers(signal))
+  }
+
+  private async leaveWithOthers(signal: AbortSignal | undefined): Promise<void> {
     await this.grant.give({ signal })
     const { others } = this
     await followEntries(this.ports, this.grant.resource, signal ?? new AbortController().signal, (entries) => {

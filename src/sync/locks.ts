@@ -1,6 +1,7 @@
 /** Locks of all kinds, and leaders. Each is a grant with the methods of its kind. */
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { decodeSyncRevision, defaultLimits, encodeProclaimArgs } from '../../execution/codec.ts'
+import { requestRules } from '../api/codec.ts'
 import type { BytesLike, Condition, HoldState, Leader, Lock, RequestOptions } from '../api/index.ts'
 import type { Grant } from './grant.ts'
 import { bytesOf } from './names.ts'
@@ -49,7 +50,8 @@ export abstract class Held {
 
 /** A lock, one side of a read-write lock, or a permit of a semaphore. */
 export class HeldLock extends Held implements Lock {
-  unlock(options?: RequestOptions): Promise<void> {
+  async unlock(options?: RequestOptions): Promise<void> {
+    requestRules.check(options, 'unlock')
     return this.grant.give(options)
   }
 }
@@ -84,7 +86,8 @@ export class HeldLeader extends Held implements Leader {
     }
   }
 
-  resign(options?: RequestOptions): Promise<void> {
+  async resign(options?: RequestOptions): Promise<void> {
+    requestRules.check(options, 'resign')
     return this.grant.give(options)
   }
 }

@@ -34,9 +34,9 @@ export function checkAcquire({ value }: Pick<Wanted, 'value'>, options: AcquireO
 export function checkTimes({ ttl, maxHold, wait }: Pick<AcquireOptions, 'ttl' | 'maxHold' | 'wait'>): void {
   const { leaseTtlMsMin, leaseTtlMsMax } = defaultLimits
   // A lease lasts at least `leaseTtlMsMin`. A shorter `ttl` is refused, because the lock would silently last longer than requested.
-  checkMs(ttl, 'ttl', leaseTtlMsMin, leaseTtlMsMax)
-  checkMs(maxHold, 'maxHold', 1, leaseTtlMsMax)
-  if (wait !== Infinity) checkMs(wait, 'wait', 0)
+  checkMs(ttl, 'ttlMs', leaseTtlMsMin, leaseTtlMsMax)
+  checkMs(maxHold, 'maxHoldMs', 1, leaseTtlMsMax)
+  if (wait !== Infinity) checkMs(wait, 'waitMs', 0)
 }
 
 /** The error when `wait` is over. Its detail `waitMs` distinguishes it from the timeout of a cluster that does not answer. */

@@ -1,9 +1,10 @@
 /** The plain interface, which takes names and gives tokens. In memory it serves one process; with a cluster's `sync`, the whole cluster. */
-import { NitroError } from '../../base/index.ts'
+import { NitroError, OptionRules } from '../../base/index.ts'
 import type { BytesLike, Hold, PlainLeader, PlainLockOptions, PlainSync, PlainUnlockOptions } from '../api/index.ts'
 import { MemoryLocks } from './memory-locks.ts'
 import type { Grants } from './memory-locks.ts'
 import { namespaceBytes } from './names.ts'
+import { acquireRules, plainUnlockRules, readSyncOptions } from './option-rules.ts'
 import { checkFunction, checkOptions } from './options.ts'
 
 /** Options of {@link plainSync}. */
@@ -14,13 +15,14 @@ export interface PlainSyncOptions {
   readonly namespace?: BytesLike | undefined
 }
 
+const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace: 'bytes' })
+
 /**
  * Makes the plain interface, in memory or over a cluster. An application can start in memory and change to a cluster later. Throws
  * `InvalidArgument`, `KeyTooLarge`.
  */
 export function plainSync(options: PlainSyncOptions = {}): PlainSync {
-  checkOptions(options)
-  const { cluster, namespace } = options
+  const { cluster, namespace } = readSyncOptions(options, plainRules, 'plainSync')
   namespaceBytes(namespace)
   if (cluster === undefined) return new HeldByName(new MemoryLocks(), namespace)
   checkOptions(cluster)
@@ -39,8 +41,10 @@ class HeldByName implements PlainSync {
   }
 
   async lock(id: string, options: PlainLockOptions = {}): Promise<number> {
-    checkOptions(options)
-    const lock = await this.grants.lock(id, { ...options, namespace: this.namespace })
+    const lock = await this.grants.lock(id, {
+      ...readSyncOptions(options, acquireRules, 'lock'),
+      namespace: this.namespace,
+    })
     this.held.set(id, lock)
     const gone = (): void => {
       if (this.held.get(id) === lock) this.held.delete(id)
@@ -51,8 +55,7 @@ class HeldByName implements PlainSync {
   }
 
   async unlock(id: string, options: PlainUnlockOptions = {}): Promise<void> {
-    checkOptions(options)
-    const { token } = options
+    const { token } = readSyncOptions(options, plainUnlockRules, 'unlock')
     const lock = this.held.get(id)
     if (lock === undefined) throw new NitroError('NotHeld', `${id} is not locked by this object`)
     if (token !== undefined && token !== lock.token) {
@@ -62,8 +65,10 @@ class HeldByName implements PlainSync {
   }
 
   async leader(id: string, options: PlainLockOptions = {}): Promise<PlainLeader> {
-    checkOptions(options)
-    const leader = await this.grants.leader(id, { ...options, namespace: this.namespace })
+    const leader = await this.grants.leader(id, {
+      ...readSyncOptions(options, acquireRules, 'leader'),
+      namespace: this.namespace,
+    })
     const resign = async (): Promise<void> => {
       leader.throwIfLost()
       await leader.resign()

@@ -10,9 +10,9 @@ export type Schedule = (afterMs: number) => number | undefined
 export function scheduleOf<Cron>(options: OnceOptions, cronOf: (options: OnceOptions) => Cron): Schedule | Cron {
   const { every, cron } = options
   if ((every === undefined) === (cron === undefined))
-    throw new NitroError('InvalidArgument', 'a job needs `every` or `cron`, and not both')
+    throw new NitroError('InvalidArgument', 'a job needs `everyMs` or `cron`, and not both')
   if (cron !== undefined) return cronOf(options)
-  const intervalMs = checkMs(every, 'every', 1) as number
+  const intervalMs = checkMs(every, 'everyMs', 1) as number
   return (afterMs) => (Math.floor(afterMs / intervalMs) + 1) * intervalMs
 }
 

@@ -58,7 +58,20 @@ import {
 } from './names.ts'
 import { Observation } from './observe.ts'
 import { ScheduledJob } from './once.ts'
-import { checkAcquire, checkFunction, checkOptions, checkSignal, waitOver } from './options.ts'
+import {
+  acquireRules,
+  assignRules,
+  enterRules,
+  inspectRules,
+  latchRules,
+  leaderRules,
+  nameRules,
+  onceRules,
+  readSyncOptions,
+  semaphoreRules,
+  syncListRules,
+} from './option-rules.ts'
+import { checkAcquire, checkFunction, checkSignal, waitOver } from './options.ts'
 import type { SyncPorts } from './ports.ts'
 import { refuseReentrant, runUnder } from './reentrancy.ts'
 import { scheduleOf } from './schedule.ts'
@@ -92,18 +105,21 @@ export class EngineSync implements Sync {
     this.acquirer.close()
   }
 
-  lock(name: BytesLike, options: AcquireOptions = {}): Promise<Lock> {
+  async lock(name: BytesLike, given: AcquireOptions = {}): Promise<Lock> {
+    const options = readSyncOptions(given, acquireRules, 'lock')
     return this.hold('lock', name, 'exclusive', 1, options)
   }
 
-  async tryLock(name: BytesLike, options: TryOptions = {}): Promise<Lock | undefined> {
+  async tryLock(name: BytesLike, given: TryOptions = {}): Promise<Lock | undefined> {
+    const options = readSyncOptions(given, acquireRules, 'tryLock')
     const resource = named('lock', name, options)
     const wanted = { resource, mode: 'exclusive', capacity: 1 } as const
     const grant = await this.acquirer.acquire(wanted, { ...options, wait: 0 })
     return grant && new HeldLock(grant)
   }
 
-  async withLock<T>(name: BytesLike, body: (lock: Lock) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
+  async withLock<T>(name: BytesLike, body: (lock: Lock) => Promise<T> | T, given: AcquireOptions = {}): Promise<T> {
+    const options = readSyncOptions(given, acquireRules, 'withLock')
     checkFunction(body, 'the body of withLock')
     const grant = await this.grant(named('lock', name, options), 'exclusive', 1, options)
     try {
@@ -115,52 +131,59 @@ export class EngineSync implements Sync {
     }
   }
 
-  async leader(name: BytesLike, options: LeaderOptions = {}): Promise<Leader> {
+  async leader(name: BytesLike, given: LeaderOptions = {}): Promise<Leader> {
+    const options = readSyncOptions(given, leaderRules, 'leader')
     const resource = named('leader', name, options)
     const value = bytesOf(options.value ?? '', 'the value')
     const grant = await this.grant(resource, 'exclusive', 1, options, value)
     return new HeldLeader(grant, this.ports)
   }
 
-  observe(name: BytesLike, options: ObserveOptions = {}): AsyncIterableIterator<LeaderView | undefined> {
+  observe(name: BytesLike, given: ObserveOptions = {}): AsyncIterableIterator<LeaderView | undefined> {
+    const options = readSyncOptions(given, nameRules, 'observe')
     const resource = named('leader', name, options)
     checkSignal(options.signal)
     return new Observation(this.ports, resource, options.signal)
   }
 
-  readLock(name: BytesLike, options: AcquireOptions = {}): Promise<Lock> {
+  async readLock(name: BytesLike, given: AcquireOptions = {}): Promise<Lock> {
+    const options = readSyncOptions(given, acquireRules, 'readLock')
     return this.hold('rwlock', name, 'shared', 0, options)
   }
 
-  writeLock(name: BytesLike, options: AcquireOptions = {}): Promise<Lock> {
+  async writeLock(name: BytesLike, given: AcquireOptions = {}): Promise<Lock> {
+    const options = readSyncOptions(given, acquireRules, 'writeLock')
     return this.hold('rwlock', name, 'exclusive', 0, options)
   }
 
-  async semaphore(name: BytesLike, options: SemaphoreOptions): Promise<Lock> {
-    checkOptions(options)
+  async semaphore(name: BytesLike, given: SemaphoreOptions): Promise<Lock> {
+    const options = readSyncOptions(given, semaphoreRules, 'semaphore')
     return this.hold('semaphore', name, 'shared', checkCount(options.permits, 'permits'), options)
   }
 
-  barrier(name: BytesLike, options: NameOptions = {}): Barrier {
-    return new CellBarrier(new Cell(this.ports, named('barrier', name, options)))
+  barrier(name: BytesLike, given: NameOptions = {}): Barrier {
+    const options = readSyncOptions(given, nameRules, 'barrier')
+    return new CellBarrier(new Cell(this.ports, named('barrier', name, options), options))
   }
 
-  async enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together> {
-    checkOptions(options)
+  async enter(name: BytesLike, given: DoubleBarrierOptions): Promise<Together> {
+    const options = readSyncOptions(given, enterRules, 'enter')
     const count = checkCount(options.count, 'count')
     const grant = await this.grant(named('doubleBarrier', name, options), 'shared', 0, options)
     const done = this.acquirer.waiters.add((reason) => grant.end('lost', reason))
-    return enterTogether(this.ports, grant, count, options.signal).finally(done)
+    // A wait of 0 concerns only the entry itself, which never queues.
+    const limits = { signal: options.signal, wait: options.wait === 0 ? undefined : options.wait }
+    return enterTogether(this.ports, grant, count, limits).finally(done)
   }
 
-  latch(name: BytesLike, options: LatchOptions): Latch {
-    checkOptions(options)
+  latch(name: BytesLike, given: LatchOptions): Latch {
+    const options = readSyncOptions(given, latchRules, 'latch')
     const count = checkCount(options.count, 'count')
-    return new CellLatch(new Cell(this.ports, named('latch', name, options)), count)
+    return new CellLatch(new Cell(this.ports, named('latch', name, options), options), count)
   }
 
-  once(options: OnceOptions, job: (run: OnceRun) => unknown): OnceJob {
-    checkOptions(options)
+  once(given: OnceOptions, job: (run: OnceRun) => unknown): OnceJob {
+    const options = readSyncOptions(given, onceRules, 'once')
     checkFunction(job, 'the job')
     if (options.missed !== undefined && options.missed !== 'skip' && options.missed !== 'run') {
       throw new NitroError('InvalidArgument', `missed is ${JSON.stringify(options.missed)}; it must be skip or run`)
@@ -171,25 +194,25 @@ export class EngineSync implements Sync {
     return new ScheduledJob(this.acquirer, { resource, options, schedule, job })
   }
 
-  assign(options: AssignOptions, work: (item: OwnedItem) => unknown): Assignment {
-    checkOptions(options)
+  assign(given: AssignOptions, work: (item: OwnedItem) => unknown): Assignment {
+    const options = readSyncOptions(given, assignRules, 'assign')
     checkFunction(work, 'the work')
     checkAcquire({}, options)
-    checkMs(options.grace, 'grace', 0, timerMsMax)
+    checkMs(options.grace, 'graceMs', 0, timerMsMax)
     groupResource(options.group, '', options.namespace)
     return new GroupMember(this.acquirer, { ...options, items: checkedItems(options) }, work)
   }
 
-  async inspect(name: BytesLike, options: InspectOptions = {}): Promise<Inspection> {
-    checkOptions(options)
+  async inspect(name: BytesLike, given: InspectOptions = {}): Promise<Inspection> {
+    const options = readSyncOptions(given, inspectRules, 'inspect')
     const resource = inspected(name, options)
     const payload = await this.ports.engine.query('sync', 'inspect', encodeInspectArgs(resource), options)
     const { revision, holders, waiters } = decodeInspectResult(payload)
     return { revision, holders: holders.map(partyOf), waiters: waiters.map(partyOf) }
   }
 
-  async list(options: SyncListOptions = {}): Promise<readonly SyncListed[]> {
-    checkOptions(options)
+  async list(given: SyncListOptions = {}): Promise<readonly SyncListed[]> {
+    const options = readSyncOptions(given, syncListRules, 'list')
     const request = {
       kind: options.kind === undefined ? undefined : syncKinds[checkKind(options.kind)],
       namespace: options.namespace === undefined ? undefined : namespaceBytes(options.namespace),
@@ -252,7 +275,6 @@ function checkKind(kind: SyncKind): SyncKind {
 
 /** The resource with this kind and name. Throws `InvalidArgument`, `KeyTooLarge`. */
 function named(kind: SyncKind, name: BytesLike, options: NameOptions): SyncResource {
-  checkOptions(options)
   return resourceFor(kind, name, options.namespace)
 }
 

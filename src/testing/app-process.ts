@@ -1,5 +1,5 @@
 /** The process of an app. Each of its lives connects to the cluster and makes the app anew, as a real process does. */
-import { NitroError, isNitroError } from '../../base/index.ts'
+import { NitroError, OptionRules, isNitroError } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
 import { createApp } from '../service/index.ts'
@@ -7,6 +7,9 @@ import type { App, AppOptions } from '../service/index.ts'
 import type { ClientProcess } from './client-process.ts'
 import type { Loopback } from './loopback.ts'
 import type { Life } from './process.ts'
+
+/** `createApp` checks the other options when the app starts. */
+const simulatedRules = new OptionRules<Pick<SimulatedAppOptions, 'setUp'>>({ setUp: 'function' })
 
 /** Options of an app in a virtual cluster, which gives it its connection and its ports. */
 export interface SimulatedAppOptions extends Omit<AppOptions, 'cluster' | 'ports'> {
@@ -38,6 +41,7 @@ export class AppProcess {
   private ended: Ended | undefined
 
   constructor(process: ClientProcess, machine: Loopback, logger: Logger, options: SimulatedAppOptions) {
+    simulatedRules.check(options, 'app')
     this.name = process.name
     this.process = process
     this.machine = machine

@@ -10,7 +10,7 @@
  * Time passes only inside methods such as {@link Cluster.run} and {@link Cluster.until}. The same seed always gives the same events:
  * see {@link Cluster.trace}.
  */
-import { NitroError, assert, checkObject, present } from '../../base/index.ts'
+import { NitroError, OptionRules, assert, checkObject, present } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { Files } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
@@ -41,6 +41,26 @@ import { SyncPicture } from './reached/sync-picture.ts'
 import { Trace } from './trace.ts'
 import { certifyMs } from './trust/certificates.ts'
 import { VirtualTime } from './virtual-time.ts'
+
+const clusterRules = new OptionRules<ClusterOptions>({
+  seed: 'any',
+  programs: 'object',
+  limits: 'object',
+  sizes: 'object',
+  folds: 'object',
+  tickMs: 'number',
+  electionTimeoutMs: 'number',
+  delayMs: 'object',
+  disk: 'object',
+  skew: 'number',
+  consensus: 'string',
+  liars: 'object',
+  older: 'object',
+  tls: 'string',
+  certificateTtlMs: 'number',
+  log: 'function',
+  keepEvents: 'number',
+})
 
 const defaultDelayMs = [0.2, 3] as const
 
@@ -81,6 +101,7 @@ export class Cluster {
   readonly tls: ClusterOptions['tls']
 
   constructor(size: number, options: ClusterOptions) {
+    clusterRules.check(options, 'cluster')
     const { delayMs = defaultDelayMs, liars = {}, skew = defaultSkew } = options
     this.liars = Object.keys(liars)
     this.consensus = options.consensus ?? 'raft'

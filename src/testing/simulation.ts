@@ -2,7 +2,7 @@
  * One run of one seed. First a cluster and its clients run under faults. Then the cluster is healed and must make progress. The checks
  * come last. The knobs describe the run.
  */
-import { assert, flagNumbers } from '../../base/index.ts'
+import { OptionRules, assert, flagNumbers } from '../../base/index.ts'
 import type { Final } from './checkers/checker.ts'
 import { describeOperation } from './checkers/history.ts'
 import type { History } from './checkers/history.ts'
@@ -41,6 +41,15 @@ import { ServiceWork } from './workload/services/work.ts'
 import { StreamWork } from './workload/streams/work.ts'
 import { SyncWork } from './workload/sync/work.ts'
 import { Workload } from './workload/workload.ts'
+
+const simulationRules = new OptionRules<SimulationOptions>({
+  knobs: 'object',
+  only: 'any',
+  older: 'object',
+  log: 'function',
+  note: 'function',
+  keepEvents: 'number',
+})
 
 /** Options of {@link simulate}. */
 export interface SimulationOptions {
@@ -97,6 +106,7 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
 
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
+  simulationRules.check(options, 'simulate')
   const knobs = knobsOf(seed, options.knobs)
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
   const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutGuests(knobs) : knobs, options)

@@ -1,10 +1,13 @@
 /** Members of a mesh under virtual time, for tests of protocols. */
+import { OptionRules, checkObject } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import type { Mesh, MeshOptions } from '../mesh/index.ts'
 import { VirtualProcess } from './process.ts'
 import { SeededRandom } from './random.ts'
 import { Trace } from './trace.ts'
 import { VirtualTime } from './virtual-time.ts'
+
+const meshRules = new OptionRules<{ seed: number }>({ seed: 'any' })
 
 /** What {@link virtualMesh} returns. */
 export interface VirtualMesh {
@@ -19,8 +22,9 @@ export interface VirtualMesh {
 }
 
 /** An empty mesh. The same seed gives the same run. */
-export function virtualMesh({ seed = 0 }: { readonly seed?: number } = {}): VirtualMesh {
-  const random = new SeededRandom(seed)
+export function virtualMesh(options: { readonly seed?: number | string } = {}): VirtualMesh {
+  meshRules.check(options, 'virtualMesh')
+  const random = new SeededRandom(options.seed ?? 0)
   const time = new VirtualTime(random.split('time'), new Trace())
   const network = new MemoryNetwork({ ...new VirtualProcess('network', time).begin(), random })
   const hosts = new Map<string, VirtualProcess>()
@@ -31,14 +35,15 @@ export function virtualMesh({ seed = 0 }: { readonly seed?: number } = {}): Virt
   return {
     network,
     kill,
-    async open(host, options) {
+    async open(host, given) {
+      if (given) checkObject(given, 'the second argument of open()', '{ protocols }')
       const { openMesh } = await import('../mesh/index.ts')
       if (hosts.has(host)) kill(host)
       const member = new VirtualProcess(host, time)
       const join = [...hosts.set(host, member).keys()].slice(0, 3).map((one) => `${one}:1`)
       const { clock, scheduler } = member.begin()
       const ports = { clock, scheduler, random, transport: network.transport(host) }
-      return openMesh({ name: 'virtual', label: host, listen: `${host}:1`, join, ports, ...options })
+      return openMesh({ name: 'virtual', label: host, listen: `${host}:1`, join, ports, ...given })
     },
     run: async (ms) => void (await time.run(time.nowMs + ms)),
   }

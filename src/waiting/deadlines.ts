@@ -1,5 +1,5 @@
 /** Waits for work, but not for ever. The work itself goes on; no timer and no listener is left behind. */
-import { timerMsMax } from '../../base/index.ts'
+import { NitroError, durationOf, timerMsMax } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
 import { onAbort, unlessAborted } from './aborts.ts'
 
@@ -38,4 +38,38 @@ export function inTime<T>(
     Promise.resolve(work).then(resolve, reject)
   })
   return unlessAborted(timed, signal).finally(() => timer?.cancel())
+}
+
+/** The limits that a caller sets on waiting, as in `WaitOptions`. */
+interface WaitLimits {
+  readonly signal?: AbortSignal | undefined
+  readonly timeoutMs?: number | undefined
+  readonly waitMs?: number | undefined
+  readonly wait?: number | undefined
+}
+
+/** Runs `work` with a signal that aborts with the caller's signal, or with `Timeout` when the caller's time is over. */
+export async function withinLimits<T>(
+  scheduler: Scheduler,
+  limits: WaitLimits,
+  work: (signal: AbortSignal | undefined) => Promise<T>,
+): Promise<T> {
+  const { signal } = limits
+  const waitMs = durationOf(limits, 'wait') ?? limits.timeoutMs ?? Infinity
+  if (waitMs === Infinity) return work(signal)
+  if (!(waitMs > 0 && waitMs <= timerMsMax)) {
+    throw new NitroError(
+      'InvalidArgument',
+      `the time to wait is ${waitMs} ms; it must be above 0 and at most ${timerMsMax}`,
+    )
+  }
+  const late = new AbortController()
+  const timer = scheduler.after(waitMs, () =>
+    late.abort(new NitroError('Timeout', `gave up waiting after ${waitMs} ms`, { details: { waitMs } })),
+  )
+  try {
+    return await work(signal ? AbortSignal.any([signal, late.signal]) : late.signal)
+  } finally {
+    timer.cancel()
+  }
 }

@@ -5,6 +5,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { Executed } from '../../base/index.ts'
 import type { Caller } from '../../execution/codec.ts'
+import { readRules } from '../api/codec.ts'
 import type { Consistency, ReadOptions } from '../api/index.ts'
 import type { QueryChannel } from './channel.ts'
 import { MachineRequests, Request } from './requests.ts'
@@ -33,6 +34,7 @@ export interface QueryRetrierOptions extends RequestsOptions {
 
 /** Repeats queries until they are answered, their deadline passes, or they are aborted. */
 export class QueryRetrier extends MachineRequests<QueryTry> {
+  protected override readonly optionRules = readRules
   private readonly channel: QueryChannel
 
   constructor(options: QueryRetrierOptions) {

@@ -8,6 +8,7 @@
 import { AssertionError, NitroError, briefCopy, checkTimeout, messageOf } from '../../base/index.ts'
 import type { Backoff, Clock, Executed, Random, Scheduler, Timer } from '../../base/index.ts'
 import { decodeResult, okStatus } from '../../execution/codec.ts'
+import { requestRules } from '../api/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
 import { Alarm, requestBackoff } from './alarm.ts'
 import type { CommandOwner } from './channel.ts'
@@ -99,6 +100,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   private last: R | undefined
   private live = 0
   private liveBytes = 0
+  protected readonly optionRules = requestRules
   private readonly names = new Set<string>()
   private lastProgram: string | undefined
   private lastMethod: string | undefined
@@ -140,6 +142,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   }
 
   private admit(request: R, options: RequestOptions | undefined): void {
+    if (options !== undefined) this.optionRules.check(options, request.method)
     const signal = options?.signal
     if (this.closed) throw new NitroError('Closed', 'the engine is closed', { cause: this.closedBy })
     const timeoutMs = options?.timeoutMs === undefined ? this.defaultTimeoutMs : checkTimeout(options.timeoutMs)

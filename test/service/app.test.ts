@@ -211,7 +211,9 @@ describe('an app alone', () => {
     })
     await app.start()
     const typo = { timeoutMS: 5 } as object
-    await expect(app.call('greeter', 'refuse', {}, typo)).rejects.toThrow('timeoutMS: calls have no such option')
+    await expect(app.call('greeter', 'refuse', {}, typo)).rejects.toThrow(
+      'timeoutMS: a call has no such option; did you mean timeoutMs?',
+    )
     const error: unknown = await app.call('greeter', 'Refuse').catch((thrown: unknown) => thrown)
     expect(error).toMatchObject({ reason: 'Tired', stack: expect.stringContaining('at the call of greeter.refuse') })
   })

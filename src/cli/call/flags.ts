@@ -1,7 +1,7 @@
 /** The words after an endpoint as its input: `--name Jane --address.city Bern --tag a --tag b`. Texts get their types as in a form. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, nearestName } from '../../../base/index.ts'
 import type { JsonSchema } from '../../service/index.ts'
-import { nearestName, valueOfFields } from '../../service/tools.ts'
+import { valueOfFields } from '../../service/tools.ts'
 import { fieldsOf, isSwitch, shapeOf, type Shape } from '../../service/codec.ts'
 
 /** What the words say. */

@@ -179,7 +179,8 @@ class Reader {
     const kinds = [only, prefix, start ?? end].filter((one) => one !== undefined).length
     if (kinds !== 1) throw this.wrong('give one of: "key", "prefix", "start" and "end"')
     if (only !== undefined) return only
-    return prefix === undefined ? { start, end } : { prefix }
+    if (prefix !== undefined) return { prefix }
+    return end === undefined ? { start } : { start, end }
   }
 
   /** The members that were not taken. */

@@ -136,7 +136,7 @@ export class Keeping {
       this.shelf.journal.replaces(writer)
       const from = Math.max(doc.from, countOf(copy.doc, writer))
       const made = copy.change((into) => redo(doc.copy, new Map([[writer, from]]), into))
-      if (made !== undefined) this.anchoring.add(made, new ChangeReceipt())
+      if (made !== undefined) this.anchoring.add(made, new ChangeReceipt(this.ports.scheduler))
       copy.tell()
     }
     this.taken.add(writer)

@@ -1,6 +1,6 @@
 /** Calls of apps: finds their endpoints for the door, passes them on, and says why that can't be done. */
-import { NitroError, asNitroError } from '../../../base/index.ts'
-import { nearestName, noHeaders, noService, settle, tokenOf, whenThere, firstWordOf } from '../../service/gateway.ts'
+import { NitroError, asNitroError, nearestName } from '../../../base/index.ts'
+import { noHeaders, noService, settle, tokenOf, whenThere, firstWordOf } from '../../service/gateway.ts'
 import type { Arrival, Asker, Finder, Soon, Target } from '../../service/gateway.ts'
 import { isGranted, withLoginAsked } from './known/callers.ts'
 import type { Namespace } from './known/namespace.ts'

@@ -1,5 +1,6 @@
 /** The Admin interface of a node in this process. */
 import { NitroError } from '../../../base/index.ts'
+import { addMemberRules, checkLocalRequest } from '../../api/codec.ts'
 import type { Admin, Deployments, RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { deedOf, untold } from './acts.ts'
@@ -25,19 +26,20 @@ export function wholeAdmin(service: AdminService, deployments: Deployments, duri
 /** Asks `service` directly; changes still go through the leader. */
 export function localAdmin(service: AdminService, during: During = untold): ClusterAdmin {
   const change = async (method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> => {
-    options?.signal?.throwIfAborted()
+    checkLocalRequest(options, method)
     const { timeoutMs } = options ?? {}
     const asked = timeoutMs === undefined ? params : { ...params, timeoutMs }
     return during(deedOf(method, params), () => service.call(method, asked))
   }
   return {
-    status: () => Promise.resolve(service.status()),
-    members: () => settle(() => service.members()),
-    card: () => settle(() => service.card()),
+    status: (options) => answer('status', options, () => service.status()),
+    members: (options) => answer('members', options, () => service.members()),
+    card: (options) => answer('card', options, () => service.card()),
     changeMembers: async (signed, options) => void (await change('changeMembers', { signed }, options)),
-    watches: () => settle(() => service.watches()),
-    hash: () => service.hash(),
+    watches: (options) => answer('watches', options, () => service.watches()),
+    hash: (options) => answer('hash', options, () => service.hash()),
     addMember: async (name, address, options) => {
+      addMemberRules.check(options, 'addMember')
       const target = options?.learner === true ? 'learner' : 'voter'
       await change('addMember', { name, address, target }, options)
     },
@@ -51,10 +53,17 @@ export function localAdmin(service: AdminService, during: During = untold): Clus
       return leader
     },
     newDrawKey: async (options) => void (await change('newDrawKey', {}, options)),
-    snapshot: () => service.snapshot(),
+    async *snapshot(options) {
+      checkLocalRequest(options, 'snapshot')
+      for await (const chunk of service.snapshot()) {
+        options?.signal?.throwIfAborted()
+        yield chunk
+      }
+    },
   }
 }
 
-function settle<T>(get: () => T): Promise<T> {
-  return new Promise((resolve) => resolve(get()))
+async function answer<T>(method: string, options: RequestOptions | undefined, get: () => T | Promise<T>): Promise<T> {
+  checkLocalRequest(options, method)
+  return get()
 }

@@ -9,6 +9,7 @@ import { ByteReader, ByteWriter, NitroError, concatBytes, emptyBytes, latin1, ut
 import type { Crypto, Random, Secrets, Signatures } from '../../../base/index.ts'
 import { deviceIdleMs, encodeTrustArgs } from '../../../execution/index.ts'
 import type { Device, Machine } from '../../../execution/index.ts'
+import { requestRules } from '../../api/codec.ts'
 import type { DeviceLogin, Devices, Engine, RequestOptions } from '../../api/index.ts'
 import { decodeInvite } from '../../identity/index.ts'
 import type { TrustService } from '../trust/service.ts'
@@ -49,6 +50,7 @@ export class LocalDevices implements Devices {
   }
 
   async add(invite: string, publicKey: Uint8Array, options?: RequestOptions): Promise<DeviceLogin> {
+    requestRules.check(options, 'add')
     const { admitted, crypto, signatures, tokenOf } = this.options
     if (!signatures.isPublicKey(publicKey)) throw new NitroError('InvalidArgument', 'the key is no point on P-256')
     const { number, secret } = decodeInvite(invite)
@@ -90,6 +92,7 @@ export class LocalDevices implements Devices {
     signature: Uint8Array,
     options?: RequestOptions,
   ): Promise<DeviceLogin> {
+    requestRules.check(options, 'login')
     const { engine, logTime, signatures, tokenOf } = this.options
     const endMs = this.endOf(device, challenge)
     if (endMs <= logTime() || this.answered.has(challenge)) {

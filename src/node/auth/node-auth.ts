@@ -1,8 +1,9 @@
 /** The auth of a node: management of users through the log, and logins, which only a node can check. */
-import { NitroError, emptyBytes, equalBytes, flagNumbers } from '../../../base/index.ts'
+import { NitroError, OptionRules, emptyBytes, equalBytes, flagNumbers } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
 import type { Caller, CommandRow, Machine, Principal } from '../../../execution/index.ts'
+import { checkLocalRequest, requestRules } from '../../api/codec.ts'
 import type {
   Access,
   Auth,
@@ -34,6 +35,8 @@ import { Rights } from './rights.ts'
 import type { RightsOptions } from './rights.ts'
 import type { TokenClaims } from './tokens.ts'
 import { nameOf } from './user-name.ts'
+
+const loginRules = new OptionRules<LoginOptions>({ address: 'string', ...requestRules.types })
 
 export interface NodeAuthOptions {
   readonly replica: Replica
@@ -133,6 +136,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   }
 
   async authenticate(user: string, password: string, options?: LoginOptions): Promise<{ readonly token: string }> {
+    loginRules.check(options, 'authenticate')
     const { clock } = this.options
     const untilMs = options?.timeoutMs === undefined ? undefined : clock.monotonicMs() + options.timeoutMs
     const left = (): LoginOptions =>
@@ -272,15 +276,18 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return this.options.engineFor(principal)
   }
 
-  who(shown: Shown): Promise<Identified> {
+  async who(shown: Shown, options?: RequestOptions): Promise<Identified> {
+    checkLocalRequest(options, 'who')
     return this.rights.who('owner', shown)
   }
 
-  async allows(user: string, access: Access, key: string | Uint8Array): Promise<boolean> {
+  async allows(user: string, access: Access, key: string | Uint8Array, options?: RequestOptions): Promise<boolean> {
+    checkLocalRequest(options, 'allows')
     return this.rights.allows('owner', user, access, key)
   }
 
-  async namespaceKey(namespace: string): Promise<Uint8Array> {
+  async namespaceKey(namespace: string, options?: RequestOptions): Promise<Uint8Array> {
+    checkLocalRequest(options, 'namespaceKey')
     return this.rights.namespaceKey('owner', namespace)
   }
 

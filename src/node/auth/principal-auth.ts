@@ -1,6 +1,7 @@
 /** Management of users on behalf of somebody, and questions about who may do what. */
 import type { Principal } from '../../../execution/index.ts'
-import type { Access, Auth, Engine, Identified, Shown } from '../../api/index.ts'
+import { checkLocalRequest } from '../../api/codec.ts'
+import type { Access, Auth, Engine, Identified, RequestOptions, Shown } from '../../api/index.ts'
 import { EngineAuth } from '../../store/index.ts'
 import type { CredentialMaker } from '../../store/index.ts'
 import type { Rights } from './rights.ts'
@@ -16,15 +17,18 @@ export class PrincipalAuth extends EngineAuth implements Auth {
     this.principal = principal
   }
 
-  who(shown: Shown): Promise<Identified> {
+  async who(shown: Shown, options?: RequestOptions): Promise<Identified> {
+    checkLocalRequest(options, 'who')
     return this.rights.who(this.principal(), shown)
   }
 
-  async allows(user: string, access: Access, key: string | Uint8Array): Promise<boolean> {
+  async allows(user: string, access: Access, key: string | Uint8Array, options?: RequestOptions): Promise<boolean> {
+    checkLocalRequest(options, 'allows')
     return this.rights.allows(this.principal(), user, access, key)
   }
 
-  async namespaceKey(namespace: string): Promise<Uint8Array> {
+  async namespaceKey(namespace: string, options?: RequestOptions): Promise<Uint8Array> {
+    checkLocalRequest(options, 'namespaceKey')
     return this.rights.namespaceKey(this.principal(), namespace)
   }
 }

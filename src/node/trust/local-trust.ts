@@ -1,4 +1,5 @@
 /** The Trust interface of a node in this process. */
+import { checkLocalRequest, inviteRules } from '../../api/codec.ts'
 import type { Engine, Trust } from '../../api/index.ts'
 import { deedOf } from '../admin/acts.ts'
 import type { During } from '../admin/acts.ts'
@@ -7,16 +8,30 @@ import type { TrustService } from './service.ts'
 /** `by` sends commands for whoever uses the interface. */
 export function localTrust(service: TrustService, by: Engine, during: During): Trust {
   return {
-    status: () => service.status(),
-    invite: (options) =>
-      during(deedOf('trust.invite', { user: options.user, service: options.service, role: options.role }), () =>
-        service.invite(by, options),
-      ),
-    invites: async () => service.invites(),
-    revoke: (what, options) => during(deedOf('trust.revoke', { name: what }), () => service.revoke(by, what, options)),
-    replaceAuthority: (options) =>
-      during(deedOf('trust.replaceAuthority', {}), () => service.replaceAuthority(options)),
-    require: (required, options) =>
-      during(deedOf('trust.require', { required }), () => service.require(by, required, options)),
+    async status(options) {
+      checkLocalRequest(options, 'status')
+      return service.status()
+    },
+    async invite(options) {
+      inviteRules.check(options, 'invite')
+      const deed = deedOf('trust.invite', { user: options.user, service: options.service, role: options.role })
+      return during(deed, () => service.invite(by, options))
+    },
+    async invites(options) {
+      checkLocalRequest(options, 'invites')
+      return service.invites()
+    },
+    async revoke(what, options) {
+      checkLocalRequest(options, 'revoke')
+      return during(deedOf('trust.revoke', { name: what }), () => service.revoke(by, what, options))
+    },
+    async replaceAuthority(options) {
+      checkLocalRequest(options, 'replaceAuthority')
+      return during(deedOf('trust.replaceAuthority', {}), () => service.replaceAuthority(options))
+    },
+    async require(required, options) {
+      checkLocalRequest(options, 'require')
+      return during(deedOf('trust.require', { required }), () => service.require(by, required, options))
+    },
   }
 }

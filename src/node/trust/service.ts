@@ -2,6 +2,7 @@
 import {
   Fields,
   NitroError,
+  durationOf,
   emptyBytes,
   equalBytes,
   flagNumbers,
@@ -80,7 +81,8 @@ export class TrustService {
       throw invalidWish(`the name of a user has at most ${authLimits.nameBytes} bytes`)
     const kind = user === undefined ? (service === undefined ? 'member' : 'service') : 'user'
     const endless = kind === 'service'
-    const { uses = endless ? 0 : 1, ttlMs: lastsMs = endless ? 0 : inviteTtlMs } = wish
+    const { uses = endless ? 0 : 1 } = wish
+    const lastsMs = durationOf(wish, 'ttl') ?? (endless ? 0 : inviteTtlMs)
     const given = requestOf(wish)
     if (authority.machine().trust.authority === undefined) await this.found(given)
     const secret = random.bytes(secretBytes)

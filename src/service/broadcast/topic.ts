@@ -4,10 +4,12 @@
  * To the registry and to permissions, all topics of a namespace are one service, `topics`, and each topic is an endpoint of it. So who
  * may broadcast is decided as who may call: `shop/topics/orders`. The metadata of an instance list its topics, each with its queues.
  */
-import { NitroError, checkObject } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject } from '../../../base/index.ts'
 import type { Schema } from '../definition/contract.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
 import type { Instance } from '../discovery/discovery.ts'
+
+const topicRules = new OptionRules<{ schema: Schema }>({ schema: 'any' })
 
 /** The service whose endpoints are topics. */
 export const topicsService = 'topics'
@@ -31,6 +33,7 @@ export function topic<In, Out = In>(
   name: string,
   options: { readonly schema?: Schema<In, Out> | undefined } = {},
 ): Topic<In, Out> {
+  topicRules.check(options, 'topic()')
   checkObject(options, 'the second argument of topic()', '{ schema: z.string() }')
   return { name: topicName(name), schema: options.schema }
 }

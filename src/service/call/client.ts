@@ -53,8 +53,11 @@ function functionOf(
   const { timeoutMs, input, output, reads, idempotent } = endpoint
   const terms: EndpointTerms = { timeoutMs, isRepeatable: reads === true || idempotent === true }
   const takesMany = input !== undefined && 'many' in input
-  const optionsOf = (options: CallOptions | undefined): CallOptions =>
-    options === undefined ? standard : { ...standard, ...options }
+  const optionsOf = (options: CallOptions | undefined): CallOptions => {
+    if (!options) return standard
+    // A number or a bare signal is passed on for the call to refuse, because a spread would drop it.
+    return typeof options !== 'object' || 'aborted' in options ? options : { ...standard, ...options }
+  }
   const check = (given: unknown): void => {
     if (takesMany === isMany(given)) return
     const wanted = takesMany ? 'many inputs: give an AsyncIterable' : 'one input, not an AsyncIterable'

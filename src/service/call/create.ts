@@ -1,5 +1,5 @@
 /** The calls of one app. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, nearestName } from '../../../base/index.ts'
 import { ambient } from '../ambient.ts'
 import type { Ambient } from '../ambient.ts'
 import type { BroadcastOptions, CallOptions, Delivery, PassingCall } from '../api.ts'
@@ -12,7 +12,6 @@ import type { Definition, Endpoints } from '../definition/contract.ts'
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Description } from '../definition/describe.ts'
 import type { ClientOf } from '../definition/inference.ts'
-import { nearestName } from '../definition/names.ts'
 import type { Instances, ServiceSummary } from '../discovery/discovery.ts'
 import type { Headers } from '../wire/arrival.ts'
 import { Aborts } from './aborts.ts'
@@ -29,7 +28,7 @@ import type { ForwardedAnswer, ForwardedCall } from './forward.ts'
 import { PassedOn, headersOfForwarded } from './forwarding.ts'
 import { ManyAnswers } from './many-answers.ts'
 import { OneAnswer } from './one-answer.ts'
-import { checkNames } from './options.ts'
+import { callRules, checkBroadcastOptions } from './options.ts'
 import { checkTimeout, headersOf, isMany } from './parcels.ts'
 import { passThrough, passThroughMany } from './plugins.ts'
 import type { Parcel, Request } from './request.ts'
@@ -97,6 +96,7 @@ class AppCalls implements Calling, TermedCalls {
   }
 
   client<E extends Endpoints>(definition: Definition<E>, options: CallOptions = noOptions): ClientOf<E> {
+    callRules.check(options, 'a client')
     return clientOf(this, definition, options)
   }
 
@@ -104,7 +104,7 @@ class AppCalls implements Calling, TermedCalls {
     const around = aroundOf(options)
     const start = (headers?: Headers): Promise<unknown> =>
       new Promise((resolve, reject) => {
-        checkNames(options)
+        callRules.check(options, 'a call')
         const route = this.routeTo(service, endpoint, options)
         const codec = this.codecs.toSend(options.contentType)
         const parcel = this.parcel(terms, route, codec, input, options, around, headers)
@@ -137,7 +137,7 @@ class AppCalls implements Calling, TermedCalls {
   ): AsyncIterable<unknown> {
     const around = aroundOf(options)
     const start = (headers?: Headers): ManyAnswers<unknown> => {
-      checkNames(options)
+      callRules.check(options, 'a call')
       const route = this.routeTo(service, endpoint, options)
       const codec = this.codecs.toSend(options.contentType)
       const parcel = this.parcel(terms, route, codec, input, options, around, headers, Infinity)
@@ -213,7 +213,7 @@ class AppCalls implements Calling, TermedCalls {
   async broadcast(topic: string, message: unknown, options: BroadcastOptions): Promise<Delivery> {
     const around = aroundOf(options)
     const start = async (headers?: Headers): Promise<Delivery> => {
-      checkNames(options)
+      checkBroadcastOptions(options)
       const route = this.routeTo(topicsService, topic, noOptions)
       const codec = this.codecs.toSend(options.contentType)
       const parcel = this.parcel(noTerms, route, codec, message, options, around, headers)

@@ -1,11 +1,12 @@
 /** Configurations: sources that are followed, merged, and checked by a schema. */
 import { isDeepStrictEqual } from 'node:util'
-import { NitroError, checkList, checkObject, messageOf } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
-import { checkKnown } from '../known-options.ts'
 import type { Config, ConfigOptions } from './api.ts'
 import { readBy } from './reading.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
+
+const configRules = new OptionRules<ConfigOptions<unknown>>({ schema: 'any', sources: 'any' }, { strict: true })
 
 export interface ConfigPorts extends Omit<SourcePorts, 'signal' | 'schema'> {
   /** What counts where no sources are named. */
@@ -45,7 +46,7 @@ export class Configs {
 
 function checkOptions(options: ConfigOptions<unknown>): void {
   checkObject(options, 'what config is given', '{ schema, sources: [env()] }')
-  checkKnown(options, 'config()', ['schema', 'sources'])
+  configRules.check(options, 'config()')
   const { schema, sources = [] } = options
   if (schema !== undefined && typeof schema['~standard']?.validate !== 'function') {
     throw new NitroError('InvalidArgument', 'schema is no schema; it takes one of zod, valibot or arktype')

@@ -28,28 +28,3 @@ export function endpointName(service: string, typed: unknown): string {
   if (second === undefined) return first
   return first === service.replaceAll('-', '') ? second : `${first}.${second}`
 }
-
-/** The name in a list that is most like another one, for messages; undefined if none is like it. */
-export function nearestName(wanted: string, names: Iterable<string>): string | undefined {
-  let best: { readonly name: string; readonly steps: number } | undefined
-  const stepsMax = Math.max(1, Math.floor(wanted.length / 3))
-  for (const name of names) {
-    const steps = stepsBetween(wanted, name)
-    if (steps <= stepsMax && (best === undefined || steps < best.steps)) best = { name, steps }
-  }
-  return best?.name
-}
-
-/** How many letters must be added, removed or changed to make one text of the other (V. Levenshtein, 1966). */
-function stepsBetween(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, at) => at)
-  for (let i = 1; i <= from.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= to.length; j++) {
-      const changed = (row[j - 1] as number) + (from[i - 1] === to[j - 1] ? 0 : 1)
-      next.push(Math.min(changed, (row[j] as number) + 1, (next[j - 1] as number) + 1))
-    }
-    row = next
-  }
-  return row[to.length] as number
-}

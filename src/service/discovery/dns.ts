@@ -1,6 +1,6 @@
 /** Instances as DNS lists them: the addresses of a name, or its SRV records. They are looked up again while a service is called. */
 import type { promises } from 'node:dns'
-import { checkObject, messageOf } from '../../../base/index.ts'
+import { OptionRules, checkObject, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import { serviceName } from '../definition/names.ts'
@@ -8,6 +8,8 @@ import type { Discovery, Following, Instance, Instances, ServiceSummary, Source,
 import { Lookup, isAbsent, isServiceRecord, systemLookup } from './dns-lookup.ts'
 import type { Found } from './dns-lookup.ts'
 import { instanceAt, listed } from './fixed.ts'
+
+const dnsRules = new OptionRules<DnsOptions>({ resolver: 'object' })
 
 /** Options of {@link dns}. */
 export interface DnsOptions {
@@ -27,6 +29,7 @@ const askMsMax = 5_000
  * SRV records say. Throws `InvalidArgument`.
  */
 export function dns(services: Readonly<Record<string, string>>, options: DnsOptions = {}): Discovery {
+  dnsRules.check(options, 'dns()')
   checkObject(services, 'the services', "{ greeter: 'greeter.example:8080' }")
   const names = new Map<string, string>()
   for (const [typed, name] of Object.entries(services)) {

@@ -1,6 +1,6 @@
 /** The options of `mdns`: with a wrong one, apps would look for each other where nobody is, in silence. */
 import { isIPv4 } from 'node:net'
-import { checkObject, checkOptionNames } from '../../../base/index.ts'
+import { OptionRules, checkObject } from '../../../base/index.ts'
 import { wrongOption } from '../wrong-option.ts'
 import { isInterface } from './multicast.ts'
 import type { OpenMulticast, SubnetOptions } from './multicast.ts'
@@ -11,12 +11,15 @@ export interface MdnsOptions extends SubnetOptions {
   readonly socket?: OpenMulticast | undefined
 }
 
-const names: Readonly<Record<keyof MdnsOptions, true>> = { interface: true, broadcast: true, port: true, socket: true }
+const mdnsRules = new OptionRules<MdnsOptions>(
+  { interface: 'any', broadcast: 'any', port: 'any', socket: 'any' },
+  { strict: true },
+)
 
 /** Throws `InvalidArgument`, which names the option. */
 export function checkMdnsOptions(options: MdnsOptions): void {
   checkObject(options, 'what mdns is given', "{ broadcast: '192.168.1.255' }")
-  checkOptionNames(Object.keys(options), 'mdns', Object.keys(names))
+  mdnsRules.check(options, 'mdns')
   const { interface: ownAddress, broadcast, port } = options
   if (ownAddress !== undefined && !isAddress(ownAddress)) {
     throw wrongOption('interface', ownAddress, 'an IPv4 address of this machine')

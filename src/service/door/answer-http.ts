@@ -1,10 +1,23 @@
 /** Calls by HTTP in anybody's own server, for gateways. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { asNitroError, systemClock, systemScheduler } from '../../../base/index.ts'
+import { OptionRules, asNitroError, systemClock, systemScheduler } from '../../../base/index.ts'
 import type { App, ServiceLimits } from '../api.ts'
 import { httpDoor } from './door.ts'
 import { noHeaders } from './answers.ts'
 import { Forwarder, forwardedCodecs } from './forwarder.ts'
+
+const limitRules = new OptionRules<ServiceLimits>({
+  callsMax: 'numeric',
+  messageBytesMax: 'numeric',
+  creditBytes: 'numeric',
+})
+
+const answerRules = new OptionRules<AnswerHttpOptions>({
+  allowOrigin: 'any',
+  hosts: 'object',
+  onBehalfOf: 'string',
+  limits: 'object',
+})
 
 export interface AnswerHttpOptions {
   /** Origins of web pages that may call, such as `https://app.example`. Default: none. */
@@ -27,7 +40,9 @@ export function answerHttp(
   app: Pick<App, 'forward' | 'services' | 'describe'>,
   options: AnswerHttpOptions = {},
 ): (request: IncomingMessage, response: ServerResponse) => void {
+  answerRules.check(options, 'answerHttp()')
   const { onBehalfOf = 'public', limits, ...pages } = options
+  limitRules.check(limits, 'limits')
   const forwarder = new Forwarder(app)
   const door = httpDoor({
     ...pages,

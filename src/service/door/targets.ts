@@ -1,8 +1,8 @@
 /** Which endpoint a request calls, by its path or by the header `Micro-Endpoint`. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, nearestName } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import type { Description, EndpointDescription } from '../definition/describe.ts'
-import { endpointName, nearestName } from '../definition/names.ts'
+import { endpointName } from '../definition/names.ts'
 import { whenThere } from './turns.ts'
 import type { Soon } from './turns.ts'
 

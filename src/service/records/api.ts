@@ -32,6 +32,8 @@ export interface Found<T> extends Stored<T> {
 export interface PutRecordOptions {
   /** Milliseconds after which the record is gone. Default: it stays, also if it had a time to live. */
   readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
+  readonly ttl?: number | undefined
   /** Writes only if the record has this version; with null, only if there is none. */
   readonly ifVersion?: string | null | undefined
 }

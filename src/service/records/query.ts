@@ -1,9 +1,23 @@
 /** What users say about records, checked: ids, options, queries. Ids and positions become bytes, one in each character. */
-import { NitroError, checkObject, fromHex, fromLatin1, hex, latin1, text, utf8 } from '../../../base/index.ts'
-import { checkKnown } from '../known-options.ts'
+import {
+  NitroError,
+  OptionRules,
+  checkObject,
+  fromHex,
+  fromLatin1,
+  hex,
+  latin1,
+  text,
+  utf8,
+} from '../../../base/index.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { RecordQuery } from './api.ts'
 import { isComparable } from './sortable.ts'
+
+const findRules = new OptionRules<RecordQuery<Record<string, unknown>>>(
+  { where: 'any', order: 'any', reverse: 'any', prefix: 'any', after: 'any', limit: 'any' },
+  { strict: true },
+)
 
 const idBytesMax = 512
 
@@ -38,15 +52,10 @@ export function typedId(id: string): string {
   return text(fromLatin1(id))
 }
 
-/** Throws `InvalidArgument` for options that do not exist. */
-export function checkOptions(options: unknown, method: string, known: readonly string[]): void {
-  checkObject(options, `the last argument of ${method}()`, `{ ${known.join(', ')} }`)
-  checkKnown(options as object, `${method}()`, known)
-}
-
 /** Throws `InvalidArgument`, `KeyTooLarge`. */
 export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: readonly string[]): Query {
-  checkOptions(given, 'find', ['where', 'order', 'reverse', 'prefix', 'after', 'limit'])
+  checkObject(given, 'the last argument of find()', '{ where, order }')
+  findRules.check(given, 'find()')
   const { where = {}, order, reverse = false, prefix = '', after, limit = Infinity } = given
   checkObject(where, 'where', "{ email: 'ada@example.org' }")
   for (const [field, value] of Object.entries(where)) {

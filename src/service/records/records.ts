@@ -1,5 +1,5 @@
 /** The tables of an app, and each of them as one part of a program has declared it. */
-import { NitroError, hex } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, durationOf, hex } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
 import { newDate } from '../codecs/dates.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
@@ -10,12 +10,24 @@ import { wrongOption } from '../wrong-option.ts'
 import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
 import { living, matchesOf } from './find.ts'
 import type { Match } from './find.ts'
-import { checkOptions, cursorOf, idOf, queryOf, typedId } from './query.ts'
+import { cursorOf, idOf, queryOf, typedId } from './query.ts'
 import { isExpired } from './row.ts'
 import type { Content } from './row.ts'
 import type { RecordStore, TableStore } from './store.ts'
 import { Table, indexesMax } from './table.ts'
 import type { Capacities, Decide, TablePorts } from './table.ts'
+
+const tableRules = new OptionRules<RecordsOptions<unknown, unknown>>(
+  { schema: 'any', indexes: 'any' },
+  { strict: true },
+)
+
+const putRecordRules = new OptionRules<PutRecordOptions>(
+  { ttlMs: 'any', ifVersion: 'any', ttl: 'any' },
+  { strict: true },
+)
+
+const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({ ifVersion: 'any' }, { strict: true })
 
 const valueBytesMax = 512 * 1024
 const fieldMax = 256
@@ -42,7 +54,8 @@ export class Tables {
   /** Opens nothing. Throws `InvalidArgument`. */
   records<T, In>(typed: string, options: RecordsOptions<T, In> = {}): Records<T, In> {
     const name = tableName(typed)
-    checkOptions(options, 'records', ['schema', 'indexes'])
+    checkObject(options, 'the last argument of records()', '{ schema, indexes }')
+    tableRules.check(options, 'records()')
     const { schema, indexes = [] } = options
     if (schema !== undefined && typeof (Object(schema) as Partial<Schema>)['~standard']?.validate !== 'function') {
       throw wrongOption('schema', schema, 'one of zod, valibot or arktype')
@@ -104,8 +117,10 @@ class DeclaredTable<T, In> implements Records<T, In> {
 
   async put(typed: string, value: In, options: PutRecordOptions = {}): Promise<{ readonly version: string }> {
     const id = idOf(typed)
-    checkOptions(options, 'put', ['ttlMs', 'ifVersion'])
-    const { ttlMs, ifVersion } = options
+    checkObject(options, 'the last argument of put()', '{ ttlMs, ifVersion }')
+    putRecordRules.check(options, 'put()')
+    const { ifVersion } = options
+    const ttlMs = durationOf(options, 'ttl')
     if (ifVersion !== null) checkVersion(ifVersion)
     if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs >= 1 && ttlMs <= ttlMsMax)) {
       throw wrongOption('ttlMs', ttlMs, `a number of milliseconds from 1 to ${ttlMsMax}`)
@@ -139,7 +154,8 @@ class DeclaredTable<T, In> implements Records<T, In> {
 
   async delete(typed: string, options: { readonly ifVersion?: string | undefined } = {}): Promise<boolean> {
     const id = idOf(typed)
-    checkOptions(options, 'delete', ['ifVersion'])
+    checkObject(options, 'the last argument of delete()', '{ ifVersion }')
+    deleteRecordRules.check(options, 'delete()')
     const { ifVersion } = options
     checkVersion(ifVersion)
     let wasThere = false

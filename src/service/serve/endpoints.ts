@@ -1,5 +1,5 @@
 /** Endpoints that have handlers, by their names. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, nearestName } from '../../../base/index.ts'
 import type { Context, Handler, Handlers } from '../api.ts'
 import { topicsService } from '../broadcast/topic.ts'
 import type { MessagePlace } from '../codecs/codec.ts'
@@ -7,7 +7,7 @@ import type { Definition, Endpoint, Many, Schema } from '../definition/contract.
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Description, EndpointDescription } from '../definition/describe.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
-import { endpointName, nearestName, serviceName } from '../definition/names.ts'
+import { endpointName, serviceName } from '../definition/names.ts'
 import { isMany } from '../definition/service.ts'
 
 /** One side of an endpoint. */

@@ -1,13 +1,13 @@
 /** Settings in the cluster. Each change is one transaction on their present state, which holds only if nobody was quicker. */
-import { NitroError, checkObject, isNitroError } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, isNitroError } from '../../../base/index.ts'
 import type { Clock, Random } from '../../../base/index.ts'
+import { requestRules } from '../../api/codec.ts'
 import type { Auth, Entry, RequestOptions, Store } from '../../api/index.ts'
 import { del, key as testOf, put } from '../../store/index.ts'
 import { followKeys } from '../config/keys.ts'
 import { childOf, over, treeOf } from '../config/merge.ts'
 import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
-import { checkKnown } from '../known-options.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
 import { checkedValue, isBelow, leavesOf, nameOf, pathOf, replaced, undoOf, undone } from './leaves.ts'
 import type { Leaf, Leaves, Path } from './leaves.ts'
@@ -22,6 +22,8 @@ import {
 } from './record.ts'
 import type { Change, State } from './record.ts'
 import { Seals } from './seals.ts'
+
+const setRules = new OptionRules<SetOptions>({ secret: 'truthy', ...requestRules.types }, { strict: true })
 
 const versionsMax = 100
 const attemptsMax = 100
@@ -71,7 +73,7 @@ export class StoredSettings implements Settings {
   async set(typed: string, value: unknown, given: SetOptions = {}): Promise<SettingsChange> {
     const path = pathOf(typed)
     checkObject(given, 'the third argument of set()', '{ secret: true }')
-    checkKnown(given, 'set()', ['secret', 'signal', 'timeoutMs'])
+    setRules.check(given, 'set()')
     const { secret = false, ...options } = given
     if (value === undefined) throw new NitroError('InvalidArgument', `${typed} has no value; use delete to remove it`)
     if (!secret) return this.change((leaves) => replaced(leaves, path, leavesOf(path, value)), options)
@@ -141,7 +143,7 @@ export class StoredSettings implements Settings {
     }
     const start = changeKey(prefix, version)
     const changes: Change[] = []
-    const range = { start, end: `${prefix}changes0`, ...options }
+    const range = { start, end: `${prefix}changes0`, signal: options?.signal, timeoutMs: options?.timeoutMs }
     for await (const { value } of store.entries(range)) changes.push(decodeChange(value))
     return changes.reverse()
   }
@@ -150,6 +152,7 @@ export class StoredSettings implements Settings {
     make: (leaves: Leaves, found: Found) => Leaves | Promise<Leaves>,
     options: RequestOptions | undefined,
   ): Promise<SettingsChange> {
+    requestRules.check(options, 'a change of settings')
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       const found = await this.read(options)
       const { store, prefix, revision, leaves: before } = found

@@ -55,6 +55,8 @@ export interface ConsumeOptions {
   readonly attempts?: number | undefined
   /** How long others wait for this consumer when it is silent, in milliseconds; at least 1,000. Default 10,000. */
   readonly ttlMs?: number | undefined
+  /** The same as `ttlMs`. */
+  readonly ttl?: number | undefined
 }
 
 /** A member of a group. */

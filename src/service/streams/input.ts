@@ -1,12 +1,21 @@
 /** Checks what users give to streams. Everything here throws `InvalidArgument`. */
-import { NitroError, checkObject, timerMsMax } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkObject, durationOf, timerMsMax } from '../../../base/index.ts'
 import { streamLimits } from '../../../execution/codec.ts'
 import type { StreamSettings } from '../../api/index.ts'
 import { isDate, newDate } from '../codecs/dates.ts'
 import type { Schema } from '../definition/contract.ts'
-import { checkKnown } from '../known-options.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { ConsumeOptions, From, StreamOptions } from './api.ts'
+
+const streamRules = new OptionRules<StreamOptions>(
+  { schema: 'any', partitions: 'any', retainBytes: 'any', retainMs: 'any' },
+  { strict: true },
+)
+
+const consumeRules = new OptionRules<ConsumeOptions>(
+  { from: 'any', attempts: 'any', ttlMs: 'any', ttl: 'any' },
+  { strict: true },
+)
 
 /** The dead letters of a stream with the longest name can be named, too. */
 export function streamName(name: unknown): string {
@@ -25,7 +34,7 @@ export function readStreamOptions(options: StreamOptions): {
   readonly settings: Partial<StreamSettings>
 } {
   checkObject(options, 'the second argument of stream()', '{ partitions: 8 }')
-  checkKnown(options, 'stream()', ['schema', 'partitions', 'retainBytes', 'retainMs'])
+  streamRules.check(options, 'stream()')
   const { schema, partitions, retainBytes, retainMs } = options
   if (schema !== undefined && typeof (Object(schema) as Partial<Schema>)['~standard']?.validate !== 'function') {
     throw wrongOption('schema', schema, 'a Standard Schema, such as one of zod')
@@ -47,8 +56,9 @@ export interface ConsumeTerms {
 
 export function readConsumeOptions(options: ConsumeOptions): ConsumeTerms {
   checkObject(options, 'the third argument of consume()', "{ from: 'earliest' }")
-  checkKnown(options, 'consume()', ['from', 'attempts', 'ttlMs'])
-  const { from, attempts = 5, ttlMs = 10_000 } = options
+  consumeRules.check(options, 'consume()')
+  const { from, attempts = 5 } = options
+  const ttlMs = durationOf(options, 'ttl') ?? 10_000
   return {
     from: checkFrom(from),
     attempts: whole(attempts, 'attempts', 1),

@@ -1,9 +1,8 @@
 /** The streams of one app: what those of one name share, and their end. */
-import { NitroError, SharedTurns, checkObject, messageOf } from '../../../base/index.ts'
+import { NitroError, OptionRules, SharedTurns, checkObject, messageOf } from '../../../base/index.ts'
 import type { Op, RequestOptions } from '../../api/index.ts'
 import { atMost } from '../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
-import { checkKnown } from '../known-options.ts'
 import type { AppendOptions, ConsumeOptions, Consumer, Event, ReadEventsOptions, Stream, StreamOptions } from './api.ts'
 import { Appender } from './appender.ts'
 import { GroupConsumer } from './consumer.ts'
@@ -22,6 +21,18 @@ import { readEvents, summaryOf } from './reading.ts'
 import type { Described } from './reading.ts'
 import { fullName, setStream } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
+
+const appendRules = new OptionRules<AppendOptions>(
+  { key: 'any', id: 'any', signal: 'any', timeoutMs: 'any' },
+  { strict: true },
+)
+
+const appendedRules = new OptionRules<Pick<AppendOptions, 'key' | 'id'>>({ key: 'any', id: 'any' }, { strict: true })
+
+const readEventsRules = new OptionRules<ReadEventsOptions>(
+  { from: 'any', follow: 'truthy', signal: 'any' },
+  { strict: true },
+)
 
 /** A suspect that hangs keeps the next one waiting for so long. */
 const aloneMs = 10_000
@@ -100,7 +111,7 @@ export class Streams {
     options: AppendOptions,
   ): Promise<{ readonly sequence: number }> {
     checkObject(options, 'the second argument of append()', "{ key: 'customer-3' }")
-    checkKnown(options, 'append()', ['key', 'id', 'signal', 'timeoutMs'])
+    appendRules.check(options, 'append()')
     const { key, signal, timeoutMs = this.options.timeoutMs } = options
     checkTimeout(timeoutMs)
     checkSignal(signal)
@@ -124,7 +135,7 @@ export class Streams {
     options: Pick<AppendOptions, 'key' | 'id'>,
   ): Op<{ readonly sequence: number }> {
     checkObject(options, 'the second argument of appended()', "{ key: 'customer-3' }")
-    checkKnown(options, 'appended()', ['key', 'id'])
+    appendedRules.check(options, 'appended()')
     const { name, schema } = stream
     const checked = schema && checkValues(schema, [event])
     if (checked !== undefined) {
@@ -145,7 +156,7 @@ export class Streams {
 
   private read(stream: Described, options: ReadEventsOptions): AsyncIterable<Event<unknown>> {
     checkObject(options, 'what read() is given', "{ from: 'earliest' }")
-    checkKnown(options, 'read()', ['from', 'follow', 'signal'])
+    readEventsRules.check(options, 'read()')
     checkSignal(options.signal)
     return readEvents(this.options, stream, { ...options, from: checkFrom(options.from) }, this.ending.signal)
   }

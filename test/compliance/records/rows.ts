@@ -148,7 +148,7 @@ export const rowCases: readonly RecordCase[] = [
       await rejects(things.put('ä'.repeat(257), {}), { code: 'KeyTooLarge', message: /514 bytes/ })
       await rejects(things.put('a', { a: 'x'.repeat(512 * 1024) }), { code: 'ValueTooLarge' })
       await rejects(things.put('a', undefined as never), wrong(/no value/))
-      await rejects(things.put('a', {}, { ttl: 5 } as never), wrong(/^ttl: put\(\) has no such option/))
+      await rejects(things.put('a', {}, { expireIn: 5 } as never), wrong(/^expireIn: put\(\) has no such option/))
       for (const ttlMs of [0, Number.NaN, Infinity]) await rejects(things.put('a', {}, { ttlMs }), wrong(/^ttlMs is/))
       await rejects(things.put('a', {}, { ifVersion: 1 as never }), wrong(/^ifVersion is 1/))
       await rejects(all(things.find({ where: { b: 1 } })), wrong(/^where: b has no index; .* names a$/))

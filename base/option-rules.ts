@@ -1,0 +1,280 @@
+/**
+ * Checks the options of public functions for callers without a compiler.
+ *
+ * Programs pass one object to several functions, so an unknown field is allowed unless it is evidently meant as an option: it is a
+ * misspelling or another library's name of an option that is not given, or the function lists it as unsupported.
+ */
+import { NitroError } from './errors.ts'
+import { isTypoOf, nearestName } from './spelling.ts'
+
+/**
+ * The type of an option's value. The function itself checks the range of the value, and all of an `any` value. `truthy` is a boolean that
+ * also works as `1` or `'true'`, and `numeric` is a number that also works as text; released programs may rely on both.
+ */
+type OptionType =
+  | 'number'
+  | 'numeric'
+  | 'boolean'
+  | 'truthy'
+  | 'string'
+  | 'bytes'
+  | 'object'
+  | 'function'
+  | 'signal'
+  | 'any'
+
+/** Fields that a function cannot honour and must not ignore. */
+export interface UnsupportedOptions {
+  readonly names: readonly string[]
+  /** Refuses only values of this type. Default `any`. */
+  readonly type?: OptionType
+  /** `false` and `null` count as absent, except for the one that is named here. */
+  readonly significant?: false | null | undefined
+  /** Recognises options in which these fields are harmless. */
+  readonly unless?: (options: object) => boolean
+  /** What to do instead. */
+  readonly advice: string
+}
+
+/** How a function treats fields that are not its options. */
+interface UnknownFields {
+  /** Refuses all of them. */
+  readonly strict?: boolean
+  readonly unsupported?: readonly UnsupportedOptions[]
+}
+
+/** A reason to refuse an unknown field. */
+type Objection = Omit<UnsupportedOptions, 'names'>
+
+/** The context of a request often has a deadline, which its signal enforces. */
+const deadline: UnsupportedOptions = {
+  names: ['deadline'],
+  unless: (options) => 'signal' in options || 'timeoutMs' in options,
+  advice: 'did you mean timeoutMs?',
+}
+
+/** The names that etcd, Redis, Deno KV, LevelDB and other libraries have for our options. */
+const synonyms: Readonly<Record<string, readonly string[]>> = {
+  ttlMs: [
+    'ex',
+    'px',
+    'exAt',
+    'pxAt',
+    'expire',
+    'expires',
+    'expireIn',
+    'expiresIn',
+    'expireAt',
+    'expiresAt',
+    'expiry',
+    'expiration',
+    'expirationTtl',
+    'timeToLive',
+  ],
+  connectTimeoutMs: ['dialTimeout', 'connectionTimeout'],
+  waitMs: ['acquireTimeout', 'waitTime', 'maxWait'],
+  retainMs: ['retention', 'maxAge'],
+  signal: ['abortSignal'],
+  lease: ['leaseId'],
+  ignoreLease: ['keepTtl'],
+  prev: ['prevKv'],
+  prefix: ['keyPrefix', 'withPrefix', 'startsWith'],
+  start: ['from', 'gt', 'gte', 'startKey', 'after', 'cursor'],
+  end: ['to', 'lt', 'lte', 'endKey', 'rangeEnd'],
+  rangeEnd: ['end'],
+  reverse: ['descending', 'desc'],
+  sort: ['sortTarget', 'sortBy', 'orderBy'],
+  revision: ['rev'],
+  fromRevision: ['startRevision', 'revision', 'rev', 'since'],
+  attempts: ['retries', 'maxRetries', 'maxAttempts'],
+  group: ['groupId', 'groupName', 'consumerGroup', 'consumer'],
+  queue: ['group', 'queueGroup'],
+  timeZone: ['tz'],
+  endpoints: ['hosts'],
+  user: ['username'],
+  uses: ['maxUses'],
+  learner: ['isLearner'],
+}
+
+/** All names by which a caller may ask for a time to live. */
+export const expiryNames: readonly string[] = ['ttl', ...(synonyms['ttlMs'] ?? [])]
+
+const cachedNamesMax = 256
+
+/** The options of a function. The compiler demands one entry for each field of `Options`. */
+export class OptionRules<Options> {
+  readonly types: Readonly<Record<keyof Options, OptionType>>
+  private readonly known: ReadonlyMap<string, OptionType>
+  private readonly unknown: UnknownFields
+  /** A cache by the names of unknown fields, so that a shared object costs no comparison of spellings on every call. */
+  private readonly objections = new Map<string, readonly Objection[]>()
+
+  constructor(types: Readonly<Record<keyof Options, OptionType>>, unknown: UnknownFields = {}) {
+    this.types = types
+    this.known = new Map(Object.entries(types))
+    this.unknown = unknown
+  }
+
+  /** Throws `InvalidArgument`, which names the function as `by`. `null` and `false`, as from `flag && { ... }`, mean no options. */
+  check(options: unknown, by: string): void {
+    if (options === undefined || options === null || options === false) return
+    if (!isRecord(options)) {
+      throw invalid(
+        `${by} takes an object such as { ${this.names().slice(0, 3).join(', ')} }, not ${describe(options)}`,
+      )
+    }
+    if (this.known.has('schema') && '~standard' in options) {
+      throw invalid(`${by} takes its schema among its options: write { schema }`)
+    }
+    for (const name in options) {
+      const type = this.known.get(name)
+      if (type === undefined) {
+        this.checkUnknown(options, name, by)
+        continue
+      }
+      const value = options[name]
+      if (value !== undefined && value !== null && !hasType(value, type)) {
+        throw invalid(`${name} must be ${typeNames[type]}, not ${describe(value)}`)
+      }
+    }
+  }
+
+  private names(): string[] {
+    return [...this.known.keys()]
+  }
+
+  private checkUnknown(options: Readonly<Record<string, unknown>>, name: string, by: string): void {
+    for (const { type = 'any', advice, unless, significant } of this.objectionsTo(name)) {
+      const value = options[name]
+      if (value === undefined || ((value === null || value === false) && value !== significant)) continue
+      if (!hasType(value, type) || unless?.(options) === true) continue
+      throw invalid(`${name}: ${by} has no such option; ${advice}`)
+    }
+    if (this.unknown.strict !== true || !Object.hasOwn(options, name)) return
+    const nearest = nearestName(name, this.names())
+    const advice = nearest === undefined ? `known are ${this.names().join(', ')}` : `did you mean ${nearest}?`
+    throw invalid(`${name}: ${by} has no such option; ${advice}`)
+  }
+
+  /** Whether the caller has written this option, in either spelling of a duration. */
+  private isGiven(options: object, name: string): boolean {
+    const short = name.replace(/Ms$/, '')
+    return [short, `${short}Ms`].some((spelling) => this.known.has(spelling) && spelling in options)
+  }
+
+  private objectionsTo(name: string): readonly Objection[] {
+    const cached = this.objections.get(name)
+    if (cached !== undefined) return cached
+    const objections = [...this.findObjections(name)]
+    if (this.objections.size < cachedNamesMax) this.objections.set(name, objections)
+    return objections
+  }
+
+  private *findObjections(name: string): Generator<Objection> {
+    const stem = stemOf(name)
+    const isSame = (other: string): boolean => stemOf(other) === stem
+    const { unsupported = [] } = this.unknown
+    yield* unsupported.filter(({ names }) => names.some(isSame))
+    if (this.known.has('timeoutMs') && deadline.names.some(isSame)) yield deadline
+    // A leading underscore marks a private field of the caller.
+    if (name.startsWith('_')) return
+    const gap = (option: string): number => Math.abs(stemOf(option).length - stem.length)
+    const closestFirst = [...this.known].sort(([one], [other]) => gap(one) - gap(other))
+    for (const [option, type] of closestFirst) {
+      const isSynonym = isSame(option) || synonyms[option]?.some(isSame) === true
+      if (!isSynonym && !isTypoOf(stem, stemOf(option)) && !isTypoOf(name.toLowerCase(), option.toLowerCase())) continue
+      yield {
+        // Other libraries take durations as '5s', as dates and as objects.
+        type: isSynonym && option.endsWith('Ms') ? 'any' : type,
+        significant: type === 'boolean' || type === 'truthy' ? false : undefined,
+        unless: (options) => this.isGiven(options, option),
+        advice: `did you mean ${option}?`,
+      }
+    }
+  }
+}
+
+/** Checks the names in an object that overrides some of these defaults. Throws `InvalidArgument` for a misspelt name. */
+export function checkOverrides(given: unknown, defaults: object, by: string): void {
+  const types = Object.fromEntries(Object.keys(defaults).map((name) => [name, 'any'] as const))
+  new OptionRules<Record<string, unknown>>(types).check(given, by)
+}
+
+/** Reads a duration that has two spellings, such as `ttlMs` and `ttl`. Throws `InvalidArgument` if they disagree. */
+export function durationOf<Name extends string>(
+  options: { readonly [Spelling in NoInfer<Name | `${Name}Ms`>]?: number | undefined },
+  name: Name,
+): number | undefined {
+  const short = options[name]
+  const long = options[`${name}Ms`]
+  if (long === undefined) return short
+  if ((short ?? long) === long) return long
+  throw invalid(`${name}Ms is ${long} and ${name} is ${short}; both are milliseconds, so give only ${name}Ms`)
+}
+
+/** A name without case, separators and unit of time: `TTL`, `ttl_ms` and `ttlSeconds` all give `ttl`. */
+function stemOf(name: string): string {
+  return name
+    .toLowerCase()
+    .replaceAll(/[-_]/g, '')
+    .replace(/(?<=...)(?:ms|millis|milliseconds|secs?|seconds|minutes)$/, '')
+}
+
+/** Built-in objects that have no fields, so that they would read as empty options. Tags also recognise those of other realms. */
+const opaqueTags =
+  /^(?:\w*Array|ArrayBuffer|Promise|Map|Set|Date|RegExp|String|Number|URL|URLSearchParams|AbortSignal)$/
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (typeof value !== 'object' || value === null) return false
+  return value.constructor === Object || !opaqueTags.test(tagOf(value))
+}
+
+function tagOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1)
+}
+
+function hasType(value: unknown, type: OptionType): boolean {
+  switch (type) {
+    case 'number':
+      return typeof value === 'number' && !Number.isNaN(value)
+    case 'signal':
+      return typeof (value as { readonly addEventListener?: unknown }).addEventListener === 'function'
+    case 'boolean':
+      return typeof value === 'boolean' || value === 0 || value === ''
+    case 'truthy':
+      return hasType(value, 'boolean') || value === 1 || value === '1' || value === 'true'
+    case 'numeric':
+      return hasType(typeof value === 'string' ? Number(value) : value, 'number')
+    case 'bytes':
+      return typeof value === 'string' || value instanceof Uint8Array
+    case 'string':
+    case 'object':
+    case 'function':
+      return typeof value === type
+    case 'any':
+      return true
+  }
+}
+
+const typeNames: Readonly<Record<OptionType, string>> = {
+  number: 'a number',
+  numeric: 'a number',
+  boolean: 'true or false',
+  truthy: 'true or false',
+  string: 'a string',
+  bytes: 'a string or a Uint8Array',
+  object: 'an object',
+  function: 'a function',
+  signal: 'an AbortSignal',
+  any: 'a value',
+}
+
+/** Names the type of a value, and never its content, which may be a password. */
+function describe(value: unknown): string {
+  if (Number.isNaN(value)) return 'NaN'
+  return typeof value === 'object' ? tagOf(value) : typeof value
+}
+
+function invalid(message: string): NitroError {
+  return new NitroError('InvalidArgument', message)
+}

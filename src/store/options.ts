@@ -1,0 +1,211 @@
+/** The rules for the options of keys, transactions, leases, documents and streams. */
+import { OptionRules, expiryNames } from '../../base/index.ts'
+import type { UnsupportedOptions } from '../../base/index.ts'
+import { readRules, requestRules } from '../api/codec.ts'
+import type {
+  AppendUpdateOptions,
+  ConditionalOptions,
+  DeleteOptions,
+  DocumentOptions,
+  DocumentsOptions,
+  FollowOptions,
+  GetOptions,
+  HistoryOptions,
+  KeyRange,
+  NewStreamEvent,
+  RangeOptions,
+  RangeQuery,
+  ReadOptions,
+  RequestOptions,
+  SessionOptions,
+  StreamGroupOptions,
+  StreamReadOptions,
+  StreamSettings,
+  TimeToLiveOptions,
+  UpdateOptions,
+  WatchOptions,
+  WriteOptions,
+} from '../api/index.ts'
+
+const request = requestRules.types
+const read = readRules.types
+
+/** Whether a session or a granted lease serves as options. Its `ttlMs` describes that lease and asks for no other. */
+export function describesLease(options: object): boolean {
+  if ('ttl' in options || !('lease' in options) || options.lease === undefined) return false
+  return 'throwIfLost' in options || ('id' in options && options.id === options.lease)
+}
+
+// These lists leave out the fields of entries, sessions and locks, such as `modRevision` and `token`: programs pass those as options.
+const conditions: UnsupportedOptions = {
+  names: [
+    'nx',
+    'xx',
+    'cas',
+    'if',
+    'condition',
+    'ifAbsent',
+    'ifExists',
+    'ifNotExists',
+    'ifMatch',
+    'ifRev',
+    'ifRevision',
+    'ifVersion',
+    'ifValue',
+    'prevExist',
+    'prevValue',
+    'prevIndex',
+    'expectedRevision',
+    'expectedVersion',
+  ],
+  // Records take `ifVersion: null` for "only if absent".
+  significant: null,
+  advice: 'write under a condition with putIfAbsent, putIfRevision or txn().if(...)',
+}
+const guards: UnsupportedOptions = { names: ['guard'], type: 'object', advice: 'use txn().if(lock.guard())' }
+const expiry: UnsupportedOptions = {
+  names: expiryNames,
+  unless: describesLease,
+  advice: 'get a lease from leases.grant({ ttlMs }), and write with { lease }',
+}
+const manyKeys: UnsupportedOptions = {
+  names: ['prefix', 'withPrefix', 'recursive', 'recurse'],
+  type: 'boolean',
+  advice: "select several keys with a range, such as { prefix: 'a/' }",
+}
+const selectors: readonly UnsupportedOptions[] = [
+  {
+    names: ['match', 'pattern', 'glob', 'suffix', 'where', 'prefixes'],
+    advice: 'keys are selected by key, by prefix, or by start and end',
+  },
+  { names: ['keys', 'range'], type: 'object', advice: 'keys are selected by key, by prefix, or by start and end' },
+  { names: ['offset', 'skip'], advice: 'begin at a key with start' },
+  manyKeys,
+]
+const filters: UnsupportedOptions = {
+  names: ['limit', 'minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'],
+  advice: 'it covers every key of the range, so select the keys with range() first',
+}
+const dryRun: UnsupportedOptions = { names: ['dryRun'], advice: 'count the keys with range({ countOnly: true })' }
+const order: UnsupportedOptions = { names: ['sortOrder', 'order'], type: 'string', advice: 'use sort and reverse' }
+const retention: UnsupportedOptions = {
+  names: expiryNames,
+  unless: describesLease,
+  advice: "events expire by the stream's retainMs",
+}
+const writing = { unsupported: [conditions, guards] }
+
+export type PutOpOptions = Pick<WriteOptions, 'lease' | 'prev' | 'ignoreValue' | 'ignoreLease'>
+
+export const putOpRules = new OptionRules<PutOpOptions>(
+  { lease: 'number', prev: 'boolean', ignoreValue: 'boolean', ignoreLease: 'boolean' },
+  { unsupported: [conditions, guards, expiry] },
+)
+export const conditionalRules = new OptionRules<ConditionalOptions>(
+  { ttlMs: 'number', lease: 'number', ...request, ttl: 'number' },
+  writing,
+)
+export const putRules = new OptionRules<WriteOptions>({ ...conditionalRules.types, ...putOpRules.types }, writing)
+export const updateRules = new OptionRules<UpdateOptions>({ ...conditionalRules.types, attempts: 'number' }, writing)
+export const commitRules = new OptionRules<RequestOptions>(request, writing)
+export const getRules = new OptionRules<GetOptions>({ revision: 'number', ...read }, { unsupported: [manyKeys] })
+export const historyRules = new OptionRules<HistoryOptions>({ limit: 'number', ...getRules.types })
+export const deleteRules = new OptionRules<DeleteOptions>(
+  { prev: 'boolean', ...request },
+  { unsupported: [conditions, guards, manyKeys, dryRun] },
+)
+export const deleteRangeRules = new OptionRules<DeleteOptions>(deleteRules.types, {
+  unsupported: [conditions, guards, filters, dryRun],
+})
+
+export const keyRangeRules = new OptionRules<KeyRange>(
+  { prefix: 'bytes', start: 'bytes', end: 'bytes', key: 'bytes' },
+  { unsupported: selectors },
+)
+export const rangeOpRules = new OptionRules<RangeQuery>(
+  {
+    ...keyRangeRules.types,
+    revision: 'number',
+    limit: 'number',
+    reverse: 'truthy',
+    sort: 'string',
+    minModRevision: 'number',
+    maxModRevision: 'number',
+    minCreateRevision: 'number',
+    maxCreateRevision: 'number',
+    keysOnly: 'truthy',
+    countOnly: 'truthy',
+  },
+  { unsupported: [...selectors, order] },
+)
+export const rangeRules = new OptionRules<RangeOptions>(
+  { ...rangeOpRules.types, ...read },
+  { unsupported: [...selectors, order] },
+)
+export const watchRules = new OptionRules<WatchOptions>(
+  {
+    ...keyRangeRules.types,
+    fromRevision: 'number',
+    prev: 'boolean',
+    filter: 'any',
+    progressMs: 'numeric',
+    signal: 'signal',
+  },
+  { unsupported: selectors },
+)
+export const followRules = new OptionRules<FollowOptions>(
+  { prev: 'boolean', signal: 'signal', consistency: 'string' },
+  { unsupported: [{ names: ['fromRevision'], advice: 'it begins with the current state; watch() can begin earlier' }] },
+)
+
+export const leaseRules = new OptionRules<SessionOptions>({ ttlMs: 'number', id: 'number', ...request, ttl: 'number' })
+export const timeToLiveRules = new OptionRules<TimeToLiveOptions>({ keys: 'boolean', ...read })
+
+export const docRules = new OptionRules<DocumentOptions>(
+  { initial: 'function', lease: 'number', ...request },
+  { unsupported: [expiry] },
+)
+const onlyPrefix: UnsupportedOptions = {
+  names: ['start', 'end', 'match', 'pattern'],
+  type: 'bytes',
+  advice: 'it selects only by prefix',
+}
+export const docsRules = new OptionRules<DocumentsOptions>(
+  { prefix: 'bytes', limit: 'number', ...read },
+  { unsupported: [onlyPrefix] },
+)
+export const keepDocsRules = new OptionRules<Pick<DocumentsOptions, 'prefix'>>(
+  { prefix: 'bytes' },
+  { unsupported: [onlyPrefix] },
+)
+export const deleteDocRules = new OptionRules<RequestOptions>(request, {
+  unsupported: [{ ...conditions, advice: 'it takes no condition' }],
+})
+export const appendUpdateRules = new OptionRules<AppendUpdateOptions>({ createRevision: 'number', ...request })
+
+export const streamAppendRules = new OptionRules<RequestOptions>(request, {
+  unsupported: [
+    { ...conditions, advice: 'use txn().if(...).then(streams.appended(...))' },
+    guards,
+    retention,
+    { names: ['key', 'id'], type: 'bytes', advice: 'give it in each event, as in [{ value, key, id }]' },
+  ],
+})
+export const streamReadRules = new OptionRules<StreamReadOptions>(
+  { from: 'any', partitions: 'any', maxBytes: 'number', waitMs: 'number', number: 'number', ...read },
+  { unsupported: [{ names: ['limit', 'count'], advice: 'a page is limited by maxBytes' }] },
+)
+export const streamGroupRules = new OptionRules<StreamGroupOptions>({ guard: 'any', number: 'number', ...request })
+export const streamSettingsRules = new OptionRules<StreamSettings>(
+  { partitions: 'number', retainBytes: 'number', retainMs: 'number' },
+  { unsupported: [retention] },
+)
+export const streamOrGroupRules = new OptionRules<ReadOptions & { group: string }>({ group: 'bytes', ...read })
+export const streamListRules = new OptionRules<ReadOptions & { prefix: string }>(
+  { prefix: 'string', ...read },
+  { unsupported: [onlyPrefix, { names: ['limit'], advice: 'leave the loop when you have enough' }] },
+)
+export const eventRules = new OptionRules<NewStreamEvent>(
+  { value: 'any', key: 'bytes', id: 'bytes' },
+  { unsupported: [{ names: ['ttl'], advice: retention.advice }] },
+)

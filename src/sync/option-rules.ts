@@ -1,0 +1,84 @@
+/** The names and types of the options of locks, elections, barriers and jobs. */
+import { OptionRules, durationOf } from '../../base/index.ts'
+import { readRules, requestRules } from '../api/codec.ts'
+import { checkOptions } from './options.ts'
+import type {
+  AcquireOptions,
+  AssignOptions,
+  DoubleBarrierOptions,
+  InspectOptions,
+  LatchOptions,
+  LeaderOptions,
+  NameOptions,
+  OnceOptions,
+  PlainUnlockOptions,
+  SemaphoreOptions,
+  SyncListOptions,
+} from '../api/index.ts'
+
+export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes', ...requestRules.types })
+
+const holder = { ttlMs: 'number', label: 'string', ...nameRules.types, ttl: 'number' } as const
+const background = { unsupported: [{ names: ['maxHold'], advice: 'the work must limit its own time' }] }
+
+export const plainUnlockRules = new OptionRules<PlainUnlockOptions>({ token: 'number' })
+export const acquireRules = new OptionRules<AcquireOptions>(
+  { waitMs: 'number', maxHoldMs: 'number', ...holder, wait: 'number', maxHold: 'number', session: 'any' },
+  { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' }] },
+)
+export const leaderRules = new OptionRules<LeaderOptions>({ value: 'bytes', ...acquireRules.types })
+export const semaphoreRules = new OptionRules<SemaphoreOptions>({ permits: 'number', ...acquireRules.types })
+export const enterRules = new OptionRules<DoubleBarrierOptions & AcquireOptions>({
+  count: 'number',
+  ...acquireRules.types,
+})
+export const latchRules = new OptionRules<LatchOptions>({ count: 'number', ...nameRules.types })
+export const onceRules = new OptionRules<OnceOptions>(
+  {
+    name: 'bytes',
+    everyMs: 'number',
+    cron: 'string',
+    every: 'number',
+    timeZone: 'string',
+    missed: 'string',
+    onError: 'function',
+    ...holder,
+  },
+  background,
+)
+export const assignRules = new OptionRules<AssignOptions>(
+  { group: 'bytes', items: 'any', graceMs: 'number', grace: 'number', onError: 'function', ...holder },
+  background,
+)
+export const inspectRules = new OptionRules<InspectOptions>({
+  kind: 'string',
+  item: 'string',
+  namespace: 'bytes',
+  ...readRules.types,
+})
+export const syncListRules = new OptionRules<SyncListOptions>(
+  { kind: 'string', prefix: 'bytes', namespace: 'bytes', ...readRules.types },
+  { unsupported: [{ names: ['limit'], advice: 'narrow the list by kind, namespace or prefix' }] },
+)
+
+/**
+ * Checks options and returns a copy without unknown fields. A duration with two spellings comes back under the one without `Ms` alone,
+ * which is the one that this folder reads. Throws `InvalidArgument`.
+ */
+export function readSyncOptions<Options extends object>(
+  options: Options,
+  rules: OptionRules<NoInfer<Options>>,
+  by: string,
+): Options {
+  checkOptions(options)
+  rules.check(options, by)
+  const names = Object.keys(rules.types)
+  const copy: Record<string, unknown> = {}
+  for (const name of names) {
+    if (name.endsWith('Ms') && names.includes(name.slice(0, -2))) continue
+    copy[name] = names.includes(`${name}Ms`)
+      ? durationOf(options as Record<string, number>, name)
+      : Reflect.get(options, name)
+  }
+  return copy as Options
+}

@@ -1,0 +1,204 @@
+/** What options select and expire, and which objects programs may go on passing as options. */
+import { expect, test } from 'vitest'
+import { del, get, keys, openNode, put } from '../../src/index.ts'
+import { service } from '../../src/service/index.ts'
+import { Scene } from '../service/streams/scene.ts'
+
+/** Runs a test with a client of a virtual cluster that holds the keys a/1, a/2 and b. */
+async function withClient(run): Promise<void> {
+  const scene = await Scene.begin()
+  const guest = await scene.guest()
+  await scene.answer(Promise.all(['a/1', 'a/2', 'b'].map((key) => guest.client.store.put(key, 'v'))))
+  await scene.answer(run(guest.client, { ...guest, node: scene.world.node('n1') }))
+}
+
+const invalid = { code: 'InvalidArgument' }
+
+test.each(
+  [
+    [{ prefx: 'a/' }],
+    [{ prefix: undefined }],
+    [{ key: undefined }],
+    [{ key: null }],
+    [{ start: '', end: undefined }],
+    [{ id: 7 }],
+    [{ id: undefined }],
+    [{ prefix: '', owner: 'ada' }],
+    [{}, { prefix: 'a/' }],
+    [[]],
+    [Promise.resolve({ prefix: 'a/' })],
+    [/^a/],
+    [new Set(['b'])],
+    [{ start: 'a', lt: 'b' }],
+    [{ key: 'a', range_end: 'b' }],
+    [{ key: 'a/1', prefix: 'a/' }],
+    [{ prefix: 'a/', limit: 1 }],
+    [{ prefix: 'a/' }, { dryRun: true }],
+  ].map(([range, options]) => ({ range, options })),
+)('a delete of $range with $options is refused', ({ range, options }) =>
+  withClient(async ({ store }) => {
+    await expect(store.deleteRange(range, options)).rejects.toMatchObject(invalid)
+    expect(() => del(range, options)).toThrow(expect.objectContaining(invalid))
+    expect((await store.range()).count).toBe(3)
+  }),
+)
+
+test('a key or an entry selects one key, and an empty range selects all', () =>
+  withClient(async ({ store }) => {
+    const entry = await store.get('a/1')
+    expect((await store.range({ key: 'b' })).count).toBe(1)
+    expect((await store.range({ start: undefined })).count).toBe(3)
+    expect(
+      (
+        await store
+          .txn()
+          .if(keys({ key: 'c' }).missing())
+          .commit()
+      ).succeeded,
+    ).toBe(true)
+    const followed = store.follow(entry)
+    expect((await followed.next()).value.entries).toHaveLength(1)
+    await store.put('b', 'other')
+    const { deleted, revision } = await store.deleteRange(entry)
+    expect(deleted).toBe(1)
+    expect((await followed.next()).value.revision).toBe(revision)
+    expect((await store.deleteRange({})).deleted).toBe(2)
+  }))
+
+test('options that stand in the range of a delete or follow are honoured', () =>
+  withClient(async ({ store }) => {
+    const range = { prefix: 'a/', signal: AbortSignal.abort('stop') }
+    await expect(store.deleteRange(range)).rejects.toBe('stop')
+    await expect(store.follow(range).next()).rejects.toBe('stop')
+  }))
+
+test.each(['ttl', 'ttlMs'])('%s expires what is written with it', (name) =>
+  withClient(async ({ store, leases, session, sync }, { app, pause }) => {
+    const options = { [name]: 2_000 }
+    await store.put('t/put', 'v', options)
+    await store.putIfAbsent('t/absent', 'v', options)
+    await store.update('b', () => 'v', options)
+    await store.put('t/lease', 'v', { lease: (await leases.grant(options)).id })
+    await app.records('r').put('i', Uint8Array.of(1), options)
+    expect((await session(options)).ttlMs).toBe(2_000)
+    expect((await leases.timeToLive((await sync.lock('l', options)).lease)).grantedMs).toBe(2_000)
+    expect(() => put('k', 'v', options)).toThrow('leases.grant')
+    await expect(store.doc('d', options)).rejects.toThrow('leases.grant')
+    await expect(store.put('k', 'v', { ...options, lease: 1 })).rejects.toMatchObject(invalid)
+    expect((await store.range({ start: 'b' })).count).toBe(4)
+    await pause(5_000)
+    expect((await store.range({ start: 'b' })).count).toBe(0)
+    expect(await app.records('r').get('i')).toBeUndefined()
+  }),
+)
+
+test('an update may take longer than its time to live', () =>
+  withClient(async ({ store }, { pause }) => {
+    const { entry } = await store.update('b', () => pause(4_000).then(() => 'new'), { ttlMs: 1_000 })
+    expect(entry.lease).toBeGreaterThan(0)
+  }))
+
+test('locks, jobs and waits keep to durations in Ms', () =>
+  withClient(async ({ sync }, { pause }) => {
+    const timeout = { code: 'Timeout', details: { waitMs: 100 } }
+    let runs = 0
+    sync.once({ name: 'job', everyMs: 500 }, () => runs++)
+    const lock = await sync.lock('l', { maxHoldMs: 2_000 })
+    await expect(sync.lock('l', { waitMs: 100 })).rejects.toMatchObject(timeout)
+    expect(await sync.tryLock('l', { waitMs: 5_000 })).toBeUndefined()
+    await expect(sync.latch('l', { count: 1 }).wait({ timeoutMs: 100 })).rejects.toMatchObject(timeout)
+    await expect(sync.enter('e', { count: 2, waitMs: 100 })).rejects.toMatchObject(timeout)
+    await expect(sync.latch('l', { count: 1, signal: AbortSignal.abort('stop') }).wait()).rejects.toBe('stop')
+    await pause(3_000)
+    expect(lock.state).toBe('lost')
+    expect(runs).toBeGreaterThan(3)
+  }))
+
+test.each([
+  { EX: 60 },
+  { expireIn: 60 },
+  { expiration: { type: 'EX', value: 60 } },
+  { ttlSeconds: 60 },
+  { NX: true },
+  { KEEPTTL: true },
+  { ifVersion: null },
+  { leaseId: 1 },
+  { timeout: '5s' },
+  { deadline: 1 },
+  { ttl: 30, ttlMs: 30_000 },
+  new AbortController().signal,
+])('a put with %o writes nothing', (options) =>
+  withClient(async ({ store }) => {
+    await expect(store.put('k', 'v', options)).rejects.toMatchObject(invalid)
+    expect(await store.get('k')).toBeUndefined()
+  }),
+)
+
+test('a mistake neither widens a permission nor removes a whole stream', () =>
+  withClient(async ({ auth, streams }, { node }) => {
+    await auth.roleAdd('r')
+    for (const range of [
+      { key: undefined, rangeEnd: '\0' },
+      { key: 'a/', prefix: true },
+      { key: 'a', end: 'b' },
+      { key: '\0', rangeEnd: '\0', only: 'a/' },
+    ]) {
+      for (const one of [auth, node.auth])
+        await expect(one.roleGrantPermission('r', { access: 'read', ...range })).rejects.toMatchObject(invalid)
+    }
+    for (const options of [{ group: undefined }, { groupId: 'g' }])
+      await expect(streams.remove('a/s', options)).rejects.toMatchObject(invalid)
+  }))
+
+test('a typed client and a broadcast ignore no limit or selector', () =>
+  withClient(async (_, { app }) => {
+    await expect(app.client(service('s', { e: {} })).e(1, 5_000)).rejects.toMatchObject(invalid)
+    await expect(app.broadcast('t', 1, { where: () => false })).rejects.toMatchObject(invalid)
+  }))
+
+test('the nested options of a node are checked', async () => {
+  await expect(openNode({ sizes: { logSegmentByte: 1024 } })).rejects.toThrow('did you mean logSegmentBytes?')
+  await expect(openNode({ companyLogins: { issuer: 'https://issuer.invalid', aud: 'a' } })).rejects.toThrow(
+    'needs audience',
+  )
+})
+
+test('a configuration, a context, an entry, a session or a lock may serve as options', () =>
+  withClient(async ({ store, sync, leases, session: openSession }) => {
+    const session = await openSession()
+    const granted = await leases.grant({ ttlMs: 60_000 })
+    const shared = [
+      { env: 'test', port: '80', url: 'u', tls: true, release: 3, state: 'on', limits: {}, level: 'info', token: 't' },
+      { signal: session.signal, deadline: 1, timeout: 5, timeoutMs: 5_000, session, NX: false, expires: undefined },
+      { prefix: 'a/', limit: 5, consistency: 'committed', prev: true, keysOnly: 1, wait: 100 },
+      await store.get('b'),
+      session,
+      { ...session },
+      { ...granted, lease: granted.id },
+      await sync.lock('outer'),
+    ]
+    for (const options of shared) {
+      await store.put('k', 'v', options)
+      await store.update('k', () => 'w', options)
+      await store
+        .txn()
+        .then(put('k', 'x', options))
+        .commit(options)
+      expect((await store.get('k', options)).lease).toBe(options.lease ?? 0)
+      await store.range({ ...options })
+      await store.delete('k', options)
+      await (await sync.lock('l', options)).unlock(options)
+      await sync.barrier('b').raise(options)
+    }
+  }))
+
+test('null, false and the index of map() are no options', () =>
+  withClient(async ({ store }) => {
+    await store.put('b', 'new', false)
+    expect((await store.get('b', null)).text()).toBe('new')
+    await store
+      .txn()
+      .then(...['b'].map(get), ...['a/1', 'a/2'].map(del))
+      .commit()
+    expect((await store.range()).count).toBe(1)
+  }))

@@ -1,0 +1,84 @@
+/** Calls every public function that takes options as a caller without types might. The compiler supplies the functions and options. */
+import { expect, test } from 'vitest'
+import { Scene } from '../service/streams/scene.ts'
+import { engineCalls, hostCalls, libraryCalls, serviceCalls } from './calls.ts'
+import type { Calls } from './calls.ts'
+import { functionsWithOptions } from './surface.ts'
+
+const exempt = [
+  // A refusal would hide the error that is being made.
+  ['NitroError', 'ServiceError'],
+  // It runs in the state machine, where old and new members must give the same answer.
+  ['Transaction.put'],
+  // These encode the fields of a command.
+  ['encodeDeleteArgs', 'writeDelete', 'writeKeyRange', 'boundsOf', 'encodeStreamSet'],
+  // These pass their options to createApp when the simulated process starts.
+  ['AppProcess', 'Cluster.app'],
+].flat()
+
+/** The functions that refuse every unknown field. */
+const strict =
+  /^(openNode|openMesh|VirtualMesh|createApp|mdns|Records|Settings.set|Stream\.(?!status)|App\.(?!run|subscribe))/
+
+// The store loads this on demand, and virtual time would run away meanwhile.
+await import('../../src/store/updates.ts')
+
+const surface = functionsWithOptions()
+const scene = await Scene.begin()
+const { app, client } = await scene.guest()
+const node = scene.world.node('n1')
+const tables: Record<string, Calls> = {
+  node: await scene.answer(engineCalls(node, 'node')),
+  client: await scene.answer(engineCalls(client, 'client')),
+  host: hostCalls(node, client, scene),
+  service: serviceCalls(app),
+  library: await libraryCalls(),
+}
+const rows = Object.entries(tables).flatMap(([part, calls]) => Object.keys(calls).map((name) => [name, part]))
+
+/** The code and message of the error that a call, or the first step of its iteration, gives. */
+function outcomeOf(call: Calls[string], options: unknown): Promise<string> {
+  const run = async () => {
+    const result = await call(options)
+    await result?.[Symbol.asyncIterator]?.().next()
+    return 'accepted'
+  }
+  return scene.answer(run().catch((error) => `${error.code} ${error.message}`))
+}
+
+function sampleOf(type: string): unknown {
+  if (type === 'number') return 1_000
+  if (type === 'boolean') return true
+  if (type === 'AbortSignal') return new AbortController().signal
+  if (type.startsWith('(')) return () => undefined
+  return /^(string|"|BytesLike|Consistency|RangeOrder|SyncKind|Expand)/.test(type) ? 'text' : {}
+}
+
+test('the table has every public function that takes options', () => {
+  expect([...new Set(rows.map(([name]) => name)), ...exempt].sort()).toEqual([...surface.keys()].sort())
+})
+
+/** Options that the table itself passes. Beside the right name, a similar name is an extra field. */
+const supplied = /^(connect (endpoints|ports)|Doc\S* replica|Stream\S* from)$/
+
+test.each(rows)('%s (%s) refuses wrong options', async (name, part) => {
+  const call = tables[part][name]
+  // The extra field comes first, so the error would name it if it were refused.
+  const extra = strict.test(name) ? {} : { requestId: 'r1' }
+  for (const [option, type] of surface.get(name)) {
+    if (supplied.test(`${name} ${option}`)) continue
+    const swapped = option.slice(0, -2) + option.at(-1) + option.at(-2)
+    for (const typo of [option.toUpperCase(), swapped].filter((one) => one !== option)) {
+      const outcome = await outcomeOf(call, { ...extra, [typo]: sampleOf(type) })
+      expect.soft(outcome).toMatch(new RegExp(`^InvalidArgument ${typo}: .*did you mean ${option}(Ms)?\\?`))
+    }
+    for (const value of { number: [NaN, 'soon'], boolean: ['false'], AbortSignal: [new AbortController()] }[type] ??
+      []) {
+      expect.soft(await outcomeOf(call, { [option]: value })).toMatch(new RegExp(`^InvalidArgument .*${option}`))
+    }
+  }
+  // As a listener, close gets the name of a signal or an exit code.
+  for (const value of name === 'Node.close' ? [['a']] : [5_000, 'EX', ['a']]) {
+    expect.soft(await outcomeOf(call, value), JSON.stringify(value)).toMatch(/^InvalidArgument/)
+  }
+})
