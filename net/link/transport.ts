@@ -121,5 +121,8 @@ export const defaultLinkLimits: LinkLimits = {
   maxBufferedBytes: 32 * 1024 * 1024,
 }
 
-/** What every transport checks before it dials. */
+/** What a transport over sockets checks before it dials. */
 export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', signal: 'signal' })
+
+/** What a transport over sockets checks before it listens. */
+export const listenRules = new OptionRules<ListenOptions>({ exclusive: 'boolean' })

@@ -3,7 +3,7 @@ import { connect, createServer } from 'node:net'
 import type { Socket } from 'node:net'
 import { messageOf, NitroError, type Scheduler, systemClock, text } from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../link/address.ts'
-import { dialRules } from '../link/transport.ts'
+import { dialRules, listenRules } from '../link/transport.ts'
 import { bind, mustBeSafe } from './bind.ts'
 import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
 import { securityOf } from '../link/encryption.ts'
@@ -52,6 +52,7 @@ async function listen(
   settings: LinkSettings,
   listenOptions: ListenOptions | undefined,
 ): Promise<Listener> {
+  listenRules.check(listenOptions, 'listen')
   const place = parseAddress(bareOf(address))
   const { scheduler, encryption } = options
   mustBeSafe(place, address, options)

@@ -22,6 +22,7 @@ import { tellApart } from './preface.ts'
 import {
   defaultLinkLimits,
   dialRules,
+  listenRules,
   type Link,
   type ListenOptions,
   type Listener,
@@ -158,6 +159,7 @@ async function listen(
   settings: LinkSettings,
   listenOptions: ListenOptions | undefined,
 ): Promise<Listener> {
+  listenRules.check(listenOptions, 'listen')
   const place = placeOf(address)
   const { scheduler } = options
   // Bytes in a Unix socket never leave the machine.

@@ -255,6 +255,6 @@ export async function libraryCalls(): Promise<Calls> {
       wsTransport: [],
       socketTransport: [],
     }),
-    ...methods('Transport', net.wsTransport({}), { dial: [''] }),
+    ...methods('Transport', net.wsTransport({}), { dial: [''], listen: ['', nothing] }),
   }
 }
