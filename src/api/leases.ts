@@ -54,7 +54,9 @@ export interface TimeToLive {
 /** Leases: lifetimes that keys are attached to with the option `lease` of a write. */
 export interface Leases {
   /** Makes a lease. Throws `LeaseExists`, `LimitExceeded`, `InvalidArgument`, and what {@link Engine.command} throws. */
-  grant(options: LeaseOptions | LeaseGrantOptions): Promise<GrantedLease>
+  grant(options: LeaseOptions): Promise<GrantedLease>
+  /** The same, with the spelling `ttl`. */
+  grant(options: LeaseGrantOptions): Promise<GrantedLease>
   /** Renews a lease; resolves with its time to live. Calls in one turn of the event loop share a command. Throws `LeaseNotFound`. */
   keepAlive(id: number, options?: RequestOptions): Promise<number>
   /** Ends a lease and deletes its keys in one revision. Throws `LeaseNotFound`. */
