@@ -48,15 +48,15 @@ export function refuseCheck(): never {
   throw new NitroError('UnknownMethod', '', { details: { program: 'nitro modules', method: 'check' } })
 }
 
-/** Answers whether a version is deployed, but not in force yet. */
-export function awaits({ modules }: ModuleContext, args: Uint8Array, logTime: number): Uint8Array {
+/** Answers whether a version is deployed, but not in force yet. Calls go by the time of the last entry, and so does this. */
+export function awaits({ leases: { logTime }, modules }: ModuleContext, args: Uint8Array): Uint8Array {
   const fields = moduleFields(args)
   const last = modules.versions.byName.get(fields.text('name'))?.at(-1)
   return okResult(encodeValue({ isAwaited: last?.version === fields.count('version') && last.fromMs > logTime }))
 }
 
 /** Answers with the programs in force, in the order of their names. */
-export function list({ modules: { versions } }: ModuleContext, _args: Uint8Array, logTime: number): Uint8Array {
+export function list({ leases: { logTime }, modules: { versions } }: ModuleContext): Uint8Array {
   const inForce = [...versions.byName.keys()].sort().flatMap((name) => versions.inForce(name, logTime) ?? [])
   return okResult(encodeValue({ programs: inForce.map(told) }))
 }
