@@ -13,6 +13,7 @@ export const flagNumbers = {
   draws: 6,
   bft: 7,
   wasm: 8,
+  programOptions: 9,
 } as const
 
 /** The built-in programs, as commands name them. */

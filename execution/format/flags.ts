@@ -47,6 +47,10 @@ export const knownFlags: readonly Flag[] = [
   { number: streamsFlag, summary: 'The log takes events of streams and the places of groups, also in transactions.' },
   { number: drawsFlag, summary: 'The log takes draws, and what members say when they deal the key of draws.' },
   { number: wasmFlag, summary: 'The log takes modules of WebAssembly, and calls go to them.' },
+  {
+    number: flagNumbers.programOptions,
+    summary: 'Programs in code are refused a misspelt or unsupported option of a put or a range.',
+  },
 ]
 
 /** The numbers of the flags that this release knows, up to `last`. */

@@ -56,6 +56,8 @@ export class State {
   readonly chain: Hash128 = new Uint32Array(4)
   /** Whether commands can write the keys of the product. */
   takesProductKeys = (): boolean => false
+  /** Whether the options that programs give to puts and ranges are checked. */
+  checksProgramOptions = (): boolean => false
   /** What transactions can be about beside keys. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */

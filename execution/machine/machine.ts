@@ -125,6 +125,7 @@ export class Machine {
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
     this.activation = new Activation(offer, (active) => programs.use(active))
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
+    this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
     this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases)
     const { activation, auth, trust } = this

@@ -9,6 +9,7 @@ import type { KeyEntry } from '../keys/key-index.ts'
 import type { KvEntry } from '../format/kv-codec.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { checkPutOptions, checkRangeOptions } from './option-checks.ts'
 import type { GrantInput, KeyInput, PutOptions, RangeInput, Transaction } from './program.ts'
 import { SeededRandom } from './seeded-random.ts'
 import type { State } from '../keys/state.ts'
@@ -44,6 +45,7 @@ interface Written {
 type Pending = Written | undefined
 
 const randomBytesMax = 65_536
+const noOptions: PutOptions = {}
 
 /** The only implementation of {@link Transaction}; queries see only its reading half. */
 export class StateTransaction implements Transaction {
@@ -92,6 +94,7 @@ export class StateTransaction implements Transaction {
 
   range(range: RangeInput): KvEntry[] {
     this.mustBeOpen()
+    if (this.state.checksProgramOptions()) checkRangeOptions(range)
     const stop = range.end === undefined ? undefined : bytesOf(range.end)
     const [start, end] = boundsOf({ start: bytesOf(range.start), end: stop, fromKey: stop === undefined })
     const { rangeRecords } = this.limits
@@ -113,7 +116,8 @@ export class StateTransaction implements Transaction {
     return records
   }
 
-  put(key: KeyInput, value: string | Uint8Array, options: PutOptions = {}): void {
+  put(key: KeyInput, value: string | Uint8Array, options: PutOptions = noOptions): void {
+    if (options !== noOptions && this.state.checksProgramOptions()) checkPutOptions(options)
     const { lease = 0 } = options
     const written = this.written(key, value, lease)
     if (lease !== 0) this.attach(written.key, lease)

@@ -16,7 +16,7 @@ import { builtins, knownFlags } from '../../execution/index.ts'
 import { firstFreeKind } from '../../net/index.ts'
 
 const frozen = {
-  flagNumbers: { auth: 1, ground: 2, trust: 3, documents: 4, streams: 5, draws: 6, bft: 7, wasm: 8 },
+  flagNumbers: { auth: 1, ground: 2, trust: 3, documents: 4, streams: 5, draws: 6, bft: 7, wasm: 8, programOptions: 9 },
   programNumbers: {
     kv: 1,
     session: 2,

@@ -8,7 +8,7 @@ import { functionsWithOptions } from './surface.ts'
 const exempt = [
   // A refusal would hide the error that is being made.
   ['NitroError', 'ServiceError'],
-  // It runs in the state machine, where old and new members must give the same answer.
+  // Its refusals are replicated, so it has rules of its own: see test/execution/program-options.test.ts.
   ['Transaction.put'],
   // These encode the fields of a command.
   ['encodeDeleteArgs', 'writeDelete', 'writeKeyRange', 'boundsOf', 'encodeStreamSet'],

@@ -129,7 +129,8 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
 
 /** Where members may lie, there are no users and documents. Members need their keys, so that flag can't be held back. */
 function bftFlags(given: readonly number[] | undefined): readonly number[] {
-  return [flagNumbers.ground, ...(given?.includes(flagNumbers.streams) === false ? [] : [flagNumbers.streams])]
+  const optional = [flagNumbers.streams, flagNumbers.programOptions]
+  return [flagNumbers.ground, ...optional.filter((flag) => given?.includes(flag) !== false)]
 }
 
 function operatorKey({ consensus, join = [], operator }: ReplicaSettings): Uint8Array | undefined {
