@@ -31,8 +31,6 @@ export interface Content {
   judge(block: Block, taken: ReadonlySet<string>): Judgement
   /** Whether one of these batches is not here. */
   lacks(batches: readonly string[]): boolean
-  /** The member that has sent all of these batches; 0 if there is no such one. */
-  senderOf(batches: readonly string[]): MemberId
   /** A block is final: no other may have its batches. */
   ordered(block: Block): void
 }
@@ -44,8 +42,6 @@ export interface SimplexOptions {
   readonly base: Base
   /** Twice this without a proposal gives a view up, in ms. */
   readonly delayMs: number
-  /** When so many blocks of one sender have followed each other quickly, the last one names it as its heir (`crews.ts`); default 5. */
-  readonly quickBlocks?: number | undefined
   readonly ports: SimplexPorts
   readonly content: Content
 }

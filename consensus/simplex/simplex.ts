@@ -15,7 +15,6 @@ import { Admission } from './admission.ts'
 import { Ballots } from './ballots.ts'
 import { Chain } from './chain.ts'
 import { Clocks } from './clocks.ts'
-import { Crews } from './crews.ts'
 import { Effects } from './effects.ts'
 import type { FinalBlock } from './effects.ts'
 import { Losses } from './losses.ts'
@@ -37,7 +36,6 @@ export class Simplex {
   readonly chain: Chain
   private readonly options: SimplexOptions
   readonly ballots: Ballots
-  readonly crews: Crews
   private readonly teller: Teller
   private readonly succession: Succession
   private readonly admission: Admission
@@ -59,7 +57,6 @@ export class Simplex {
     this.turns = new Turns(members, this.ballots, this.chain)
     this.succession = new Succession(this.ballots, this.chain, this.turns)
     this.losses = new Losses(this.ballots, this.chain, options.content)
-    this.crews = new Crews(options, this.turns, this.chain)
     this.clocks = new Clocks(ports, faultyOf(members.length))
     this.admission = new Admission(this.succession, this.chain, this.clocks, options.content)
     this.voter = new Voter(options, this.ballots, () => this.effects)
@@ -240,8 +237,7 @@ export class Simplex {
     const isOld = this.nowMs - this.pace.enteredAtMs > delayMs || this.clocks.isOld(times, staleMs / 2)
     if (!isEmpty && isOld) return this.nullify()
     const place = { epoch: this.epoch, view, parentView: tip.view, parentHash: tip.hash, index: tip.nextIndex }
-    const plain = { ...place, ...times, batches, change }
-    const block = { ...plain, heir: this.crews.heirFor(plain) }
+    const block = { ...place, ...times, batches, change }
     const vote = this.voter.signed('notarize', view, ports.hashOf(block))
     const proposal = { block, proof, vote }
     this.ballots.of(view).proposal = proposal
@@ -295,7 +291,6 @@ export class Simplex {
 
   private notarize(proposal: Proposal, vote: Vote, message: Message): void {
     this.chain.add(vote.hash, proposal.block)
-    this.crews.meet(proposal)
     this.effects.notes.push(...this.losses.notesFor(proposal))
     this.voter.cast(vote, message)
   }

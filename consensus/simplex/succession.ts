@@ -28,10 +28,7 @@ export class Succession {
       const round = ballots.known(before)
       const nullified = round?.certificates.nullify
       // If a view has both, its block can't be final, and perhaps nobody has it any more.
-      const newest = isFinal ? chain.proof : nullified === undefined ? round?.certified : undefined
-      // A crew has verified the votes for the block already, and has not got those for its finality.
-      const notarized = this.turns.heirOf(view) === undefined ? undefined : round?.certificates.notarize
-      const certificate = notarized ?? newest
+      const certificate = isFinal ? chain.proof : nullified === undefined ? round?.certified : undefined
       if (certificate !== undefined || isFinal) {
         const tip = chain.tipOf(certificate?.hash ?? chain.final)
         if (certificate !== undefined) proof.push(certificate)

@@ -1,9 +1,10 @@
 /**
  * Whose turn it is to propose, and for whom nobody waits any more.
  *
- * The members lead in turn. But a block may name an heir, who leads the next view if that follows the block. Safety does not depend on who
- * leads, nor on members agreeing about it. So that no liar keeps the lead, no heir leads every seventh view, and those go round all
- * members, too. Nor can it keep the lead and dawdle: a block that follows a slow view may name nobody.
+ * The members lead in turn. A block of release 0.2.0 may name an heir, who leads the next view if that follows the block. This member
+ * names none, but follows them, so that both releases agree on the leader. Safety does not depend on that agreement.
+ *
+ * So that no liar keeps the lead, no heir leads every seventh view, and a block that follows a slow view may name nobody.
  */
 import type { Ballots } from './ballots.ts'
 import type { Chain } from './chain.ts'
@@ -12,7 +13,7 @@ import { faultyOf, quorumOf } from './types.ts'
 import type { Block, MemberId, Proposal } from './types.ts'
 
 /** A block with an heir follows its parent by so much log time at most. */
-export const heirWithinMs = 100
+const heirWithinMs = 100
 
 export class Turns {
   private readonly members: readonly MemberId[]
@@ -40,7 +41,7 @@ export class Turns {
   }
 
   /** Who leads a view out of turn, as far as is known here. */
-  heirOf(view: number): MemberId | undefined {
+  private heirOf(view: number): MemberId | undefined {
     const before = this.ballots.known(view - 1)
     const hash = before?.certificates.nullify === undefined ? before?.certified?.hash : undefined
     return hash === undefined ? undefined : this.namedBy(hash, view)

@@ -50,7 +50,7 @@ export interface Block {
   readonly batches: readonly string[]
   /** The change of members that ends the epoch, in a block without batches. */
   readonly change: Uint8Array | undefined
-  /** Who is to lead the next view out of turn (`turns.ts`). */
+  /** Who is to lead the next view out of turn. Only release 0.2.0 names one (`turns.ts`). */
   readonly heir?: MemberId | undefined
 }
 

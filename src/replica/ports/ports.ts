@@ -111,7 +111,7 @@ export interface ReplicaSizes {
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
-  /** From which quick block of one member on that member leads, where members may lie. For tests. */
+  /** Has no effect. Release 0.2.0 named a sticky BFT leader after so many quick blocks. */
   readonly quickBlocks?: number
   /** After a block with so many commands a leader lets batches gather, where members may lie. For tests. */
   readonly manyCommands?: number

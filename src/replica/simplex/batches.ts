@@ -179,11 +179,6 @@ export class Batches implements Omit<Content, 'change'> {
     return isLacking
   }
 
-  senderOf(ids: readonly string[]): number {
-    const sender = this.open.get(ids[0] ?? '')?.from ?? 0
-    return ids.every((id) => this.open.get(id)?.from === sender) ? sender : 0
-  }
-
   private bodiesOf(ids: Iterable<string>): readonly Batch[] {
     return [...ids].flatMap((id) => this.open.get(id) ?? [])
   }

@@ -101,7 +101,6 @@ export class Changes {
         return judgement
       },
       lacks: (ids) => batches.lacks(ids),
-      senderOf: (ids) => batches.senderOf(ids),
       ordered: (block) => batches.ordered(block),
     }
   }

@@ -19,7 +19,7 @@ import type { Jump } from './jump.ts'
 export interface CourseOptions {
   readonly selfId: number
   readonly delayMs: number
-  readonly sizes: Pick<ReplicaSizes, 'manyCommands' | 'quickBlocks'>
+  readonly sizes: Pick<ReplicaSizes, 'manyCommands'>
   readonly nowMs: () => number
   readonly ports: SimplexPorts
   readonly electorate: Electorate
@@ -63,12 +63,11 @@ export class Course {
   /** Begins at a place of the log, with what this member has noted since. */
   begin(base: Base, notes: readonly Note[]): Simplex {
     const { batches, delayMs, electorate, nowMs, ports, selfId: self } = this.options
-    const { quickBlocks } = this.options.sizes
     const members = electorate.epochs.votersOf(base.epoch)
     const content = electorate.changes.with(batches, this.gathering)
     this.reserves.push(...notes.filter(({ type }) => type === 'reserve'))
     const known = [...this.reserves, ...notes]
-    this.core = new Simplex({ self, members, base, delayMs, quickBlocks, ports, content }, known, nowMs())
+    this.core = new Simplex({ self, members, base, delayMs, ports, content }, known, nowMs())
     return this.core
   }
 

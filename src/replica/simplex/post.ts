@@ -1,6 +1,5 @@
 /**
- * What members tell each other about the order, as frames. What is told within a turn leaves together at its end; what a member
- * does not wait for is held back (`held-votes.ts`, `held-blocks.ts`).
+ * What members tell each other about the order, as frames. What is told within a turn leaves together at its end.
  *
  *   0 messages   as the core makes them, and small batches, one behind the other
  *   1 batch      as it travels
@@ -20,8 +19,6 @@ import type { MemberId, Message, Simplex } from '../../../consensus/simplex/inde
 import { frameKinds } from '../../wire/index.ts'
 import type { PeerChannel } from '../members/links.ts'
 import type { Peers } from '../members/peers.ts'
-import { HeldBlocks } from './held-blocks.ts'
-import { HeldVotes } from './held-votes.ts'
 
 const kinds = {
   messages: 0,
@@ -59,14 +56,11 @@ export interface PostOptions {
   readonly others: () => readonly MemberId[]
   readonly peers: Pick<Peers, 'connected' | 'send'>
   readonly core: () => Simplex | undefined
-  readonly nowMs: () => number
 }
 
 export class Post {
   private readonly options: PostOptions
   private readonly open = new Map<MemberId, ByteWriter>()
-  private readonly held = new HeldVotes()
-  private readonly heldBlocks = new HeldBlocks()
   /** Who was greeted, and has got everything since then. */
   private readonly greeted = new Set<MemberId>()
 
@@ -76,32 +70,9 @@ export class Post {
 
   /** Adds a message; 0 stands for everybody. */
   add(to: MemberId, message: Message): void {
-    let bytes: Uint8Array | undefined
-    for (const one of this.receivers(to)) {
-      if (this.holds(one, message, to === 0 ? this.untilMs(one, message) : undefined)) continue
-      if (bytes === undefined) {
-        const writer = new ByteWriter(512)
-        writeMessage(writer, message)
-        bytes = writer.view()
-      }
-      this.letterTo(one).raw(bytes)
-    }
-  }
-
-  /** Until when a message for everybody may be held back from a member; undefined if not at all. */
-  private untilMs(to: MemberId, message: Message): number | undefined {
-    const core = this.options.core()
-    if (core === undefined) return undefined
-    const { crews, view } = core
-    const isAwaited = message.type === 'batch' ? crews.needsBatches(to, view) : crews.isAwaited(to, message)
-    return isAwaited ? undefined : this.options.nowMs() + crews.patienceMs
-  }
-
-  private holds(to: MemberId, message: Message, untilMs: number | undefined): boolean {
-    if (untilMs === undefined || (message.type !== 'batch' && message.type !== 'proposal'))
-      return this.held.holds(to, message, untilMs)
-    this.heldBlocks.hold(to, message, untilMs)
-    return true
+    const writer = new ByteWriter(512)
+    writeMessage(writer, message)
+    for (const one of this.receivers(to)) this.letterTo(one).raw(writer.view())
   }
 
   /** Adds a new batch of this member for everybody. */
@@ -110,7 +81,6 @@ export class Post {
     else this.batch(0, bytes)
   }
 
-  /** Whatever a member is told comes behind the blocks that were held back from it. */
   private letterTo(member: MemberId): ByteWriter {
     let letter = this.open.get(member)
     if (letter === undefined) {
@@ -118,20 +88,14 @@ export class Post {
       this.open.set(member, letter)
       letter.u8(kinds.messages)
     }
-    for (const message of this.heldBlocks.take(member, this.options.core())) writeMessage(letter, message)
     return letter
   }
 
-  /** Sends what was added, and what was held back for long enough. */
+  /** Sends the messages that were added. */
   flush(): void {
-    const core = this.options.core()
-    const nowMs = this.options.nowMs()
-    for (const to of this.heldBlocks.due(nowMs, (one) => core?.crews.needsBatches(one, core.view) !== false))
-      this.letterTo(to)
-    for (const { to, vote } of this.held.due(nowMs)) writeMessage(this.letterTo(to), { type: 'vote', vote })
     if (this.open.size === 0) return
     // Each frame takes a while to send, and the others wait for the leader.
-    const leader = core?.leader
+    const leader = this.options.core()?.leader
     for (const [to, letter] of this.open) if (to === leader) this.send(to, letter)
     for (const [to, letter] of this.open) this.send(to, letter)
   }
@@ -139,11 +103,6 @@ export class Post {
   private send(to: MemberId, letter: ByteWriter): void {
     this.open.delete(to)
     this.tell(to, 'control', letter.view())
-  }
-
-  /** When the next message that is held back is to leave. */
-  get dueAtMs(): number {
-    return Math.min(this.held.dueAtMs, this.heldBlocks.dueAtMs)
   }
 
   /**
@@ -227,12 +186,7 @@ export class Post {
     this.tell(to, 'control', framed(kinds.state, frame))
   }
 
-  /** About reads. Whoever asks waits for what was held back, too. */
   read(to: MemberId, frame: Uint8Array): void {
-    const view = (this.options.core()?.view ?? 0) + 1
-    if (this.heldBlocks.has(to)) this.letterTo(to)
-    for (const { vote } of to === 0 ? [] : this.held.awaited(to, view))
-      writeMessage(this.letterTo(to), { type: 'vote', vote })
     this.tell(to, 'control', framed(kinds.read, frame))
   }
 

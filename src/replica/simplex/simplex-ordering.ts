@@ -136,7 +136,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       marked: (index, block) => this.states.marked(index, block),
     })
     const others = (): readonly number[] => this.electorate.others
-    this.post = new Post({ others, peers, core: () => this.core, nowMs: () => this.nowMs() })
+    this.post = new Post({ others, peers, core: () => this.core })
     this.questions = new Questions({ clock: ports.clock, electorate, post: this.post, batches, finalLog })
     this.jump = new Jump({
       ...this.signatures.ports,
@@ -312,7 +312,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     core.contentChanged(this.nowMs())
   }
 
-  /** Does what the core has handed out, and lets go what was held back for long enough. */
+  /** Does what the core has handed out. */
   private settle(core: Simplex): void {
     if (this.course.gathering.isOver()) core.contentChanged(this.nowMs())
     while (core.hasEffects) {
@@ -327,7 +327,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (this.course.mayCommit(core)) this.commit(core)
     this.reads.settle(core)
     this.course.turn(core)
-    this.ticker.alarm(Math.min(this.post.dueAtMs, this.course.gathering.untilMs))
+    this.ticker.alarm(this.course.gathering.untilMs)
   }
 
   private saved(all: readonly Effects[]): void {
