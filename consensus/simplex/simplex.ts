@@ -75,7 +75,8 @@ export class Simplex {
     if (note.type === 'certificate') return this.certified(note.certificate)
     if (note.type === 'proposal') {
       const { block, proof, vote } = note.proposal
-      for (const certificate of proof) this.certified(certificate)
+      // Release 0.2.0 noted proofs with certificates that it had not verified.
+      for (const certificate of proof) this.verifyAndAccept(certificate)
       if (block.view <= this.finalView) return
       this.chain.add(vote.hash, block)
       this.ballots.of(block.view).proposal ??= note.proposal
@@ -167,7 +168,7 @@ export class Simplex {
       const { certificate } = message
       // Who tells of an old block as the newest one is behind.
       if (certificate.kind === 'finalize' && certificate.view < this.finalView) this.teller.help(from, nowMs)
-      if (this.ballots.isNews(certificate) && this.ballots.isValid(certificate)) this.certified(certificate)
+      this.verifyAndAccept(certificate)
     }
     this.countOwn()
   }
@@ -255,22 +256,36 @@ export class Simplex {
     const known = this.ballots.known(view)
     if (known?.isSplit === true || known?.proposal?.vote.hash === vote.hash) return
     if (vote.hash !== this.options.ports.hashOf(block) || !this.ballots.isSigned(vote)) return
-    // The times follow from the last certificate, so it must be right even if another one for the same view is here.
-    for (const certificate of proof) {
-      if (certificate !== proof.at(-1) && !this.ballots.isNews(certificate)) continue
-      if (!this.ballots.isValid(certificate)) return
-      this.certified(certificate)
-    }
-    if (view <= this.finalView || !this.turns.isLeader(proposal)) return
+    const verified = this.acceptProof(proof)
+    if (verified === undefined || view <= this.finalView || !this.turns.isLeader(proposal)) return
     // The proof is not signed. Whoever passes a proposal on with another one must not make this member vote against the leader.
     if (from !== vote.signer && this.succession.judge(proposal) !== 'yes') return
     const round = this.ballots.of(view)
-    if (round.proposal === undefined) round.proposal = proposal
+    if (round.proposal === undefined) round.proposal = { block, proof: verified, vote }
     else round.isSplit = round.certificates.notarize === undefined
     this.chain.add(vote.hash, block)
     this.count(vote)
     this.tryNotarize()
     this.deliver()
+  }
+
+  /**
+   * Accepts the certificates of a proposal. Returns the proof to note and to pass on, which has verified certificates only, or undefined
+   * if one is invalid. A certificate that brings no news is not verified: this member's own copy takes its place.
+   */
+  private acceptProof(proof: readonly Certificate[]): readonly Certificate[] | undefined {
+    const last = proof.at(-1)
+    const earlier = new Set<Certificate>()
+    for (const certificate of proof) {
+      // The times follow from the last certificate, so it must be right even if another one for the same view is here.
+      if (certificate === last || this.ballots.isNews(certificate)) {
+        if (!this.ballots.isValid(certificate)) return undefined
+        this.certified(certificate)
+      }
+      const own = this.ballots.known(certificate.view)?.certificates[certificate.kind]
+      if (certificate !== last && own !== undefined) earlier.add(own)
+    }
+    return last === undefined ? [] : [...earlier, last]
   }
 
   // ---- voting
@@ -329,6 +344,10 @@ export class Simplex {
   /** Counts own votes that have left. */
   private countOwn(): void {
     for (let vote = this.voter.fresh.shift(); vote !== undefined; vote = this.voter.fresh.shift()) this.count(vote)
+  }
+
+  private verifyAndAccept(certificate: Certificate): void {
+    if (this.ballots.isNews(certificate) && this.ballots.isValid(certificate)) this.certified(certificate)
   }
 
   /** A quorum has voted alike. */
