@@ -1,6 +1,7 @@
 /** Whether a member may vote for a block: by its place in the chain, by its time, and by what it names. */
 import type { Chain } from './chain.ts'
 import type { Clocks } from './clocks.ts'
+import { staleMs } from './options.ts'
 import type { Content } from './options.ts'
 import type { Judgement, Succession } from './succession.ts'
 import type { Proposal } from './types.ts'
@@ -23,7 +24,7 @@ export class Admission {
     const judgement = this.succession.judge(proposal)
     if (judgement !== 'yes') return judgement
     const isEmpty = block.batches.length === 0 && block.change === undefined
-    if (!isEmpty && this.clocks.refuses(block)) return 'never'
+    if (!isEmpty && this.clocks.isOld(block, staleMs)) return 'never'
     return this.content.judge(block, this.chain.takenUpTo(block.parentHash))
   }
 }

@@ -1,7 +1,7 @@
 /** The votes and certificates of all views that are not final, and whether signatures are right. */
 import type { SimplexPorts } from './options.ts'
 import { Round } from './round.ts'
-import { quorumOf } from './types.ts'
+import { quorumOf, voteIn } from './types.ts'
 import type { Base, Certificate, MemberId, Message, Note, Vote } from './types.ts'
 
 /** Votes of so many views that are over are known without verifying them again. */
@@ -85,8 +85,7 @@ export class Ballots {
    * nobody pays for the late votes of honest members.
    */
   overhear(from: MemberId, message: Message): void {
-    const vote =
-      message.type === 'proposal' ? message.proposal.vote : message.type === 'vote' ? message.vote : undefined
+    const vote = voteIn(message)
     const round = vote && this.rounds.get(vote.view)
     if (round === undefined || from !== vote?.signer) return
     if (vote.view > this.finalView && round.certificates[vote.kind] === undefined) return

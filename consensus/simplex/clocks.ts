@@ -1,15 +1,31 @@
-/** Whether times of the log are right by this member's clock, and whether that clock is right by the others'. */
-import { staleMs } from './options.ts'
+/**
+ * Whether times of the log are right by this member's clock, and whether that clock is ahead of the others'.
+ *
+ * A clock that stays ahead is dangerous: with the votes of liars it becomes the median, log time jumps, and leases end early. So a member
+ * sets its clock back as soon as f + 1 peers, one of which is honest, are behind it. A clock can then stay ahead only together with f
+ * other honest ones, and these members are enough to refuse every block with an old time.
+ *
+ * A peer's clock is read when its vote arrives. The votes of a certificate can't be compared with each other, because the leader decides
+ * when each member gets to vote.
+ */
 import type { SimplexPorts } from './options.ts'
-import { medianOf } from './types.ts'
-import type { Block, Certificate, Vote } from './types.ts'
+import type { Block, MemberId, Vote } from './types.ts'
+
+/** A reading of a peer's clock counts for so long. */
+const readingLifeMs = 1_000
+
+interface Reading {
+  /** The position of the vote among those of its signer. */
+  readonly sequence: number
+  readonly clock: number
+  readonly arrivedAtMs: number
+}
 
 export class Clocks {
   private readonly ports: Pick<SimplexPorts, 'middle' | 'times'>
   /** How many members may lie. */
   private readonly faulty: number
-  /** The last view whose block was refused for its time. */
-  private refusedIn = 0
+  private readonly readings = new Map<MemberId, Reading>()
 
   constructor(ports: Pick<SimplexPorts, 'middle' | 'times'>, faulty: number) {
     this.ports = ports
@@ -21,24 +37,18 @@ export class Clocks {
     return this.ports.times().clock - logTime > limitMs
   }
 
-  /** Whether a block may not be voted for because of its time. */
-  refuses(block: Block): boolean {
-    const isRefused = this.isOld(block, staleMs)
-    if (isRefused) this.refusedIn = block.view
-    return isRefused
-  }
-
-  /** A quorum has voted alike, and perhaps this member, too. */
-  compare({ kind, view, votes }: Certificate, own: Vote | undefined): void {
-    if (kind !== 'nullify') {
-      if (own !== undefined) this.ports.middle(medianOf(votes, 'clock'), own.clock)
-      return
+  /** A vote has arrived from the peer that signed it. */
+  compare({ clock, kind, signer, view }: Vote, nowMs: number): void {
+    const sequence = 2 * view + (kind === 'nullify' ? 1 : 0)
+    // A vote to finalize has waited for the disk, and a retransmitted vote has its original time.
+    if (kind === 'finalize' || sequence <= (this.readings.get(signer)?.sequence ?? 0)) return
+    this.readings.set(signer, { sequence, clock, arrivedAtMs: nowMs })
+    const clocks: number[] = []
+    for (const reading of this.readings.values()) {
+      const ageMs = nowMs - reading.arrivedAtMs
+      if (ageMs <= readingLifeMs) clocks.push(reading.clock + ageMs)
     }
-    // Votes against a view come one after the other, so they tell little. But the newest one has just been given: if this member has
-    // refused the block for its time, and the others' clocks still show less, its own clock is ahead.
-    if (view !== this.refusedIn) return
-    const others = votes.filter(({ signer }) => signer !== own?.signer).map(({ clock }) => clock)
-    const newest = others.sort((a, b) => b - a)[this.faulty]
-    if (newest !== undefined) this.ports.middle(newest, this.ports.times().clock)
+    const reference = clocks.sort((a, b) => a - b)[this.faulty]
+    if (reference !== undefined) this.ports.middle(reference, this.ports.times().clock)
   }
 }

@@ -2,7 +2,10 @@
 import type { Judgement } from './succession.ts'
 import type { Base, Block, MemberId, Vote } from './types.ts'
 
-/** No block with commands is voted for whose time lies further back than this, by the member's own clock. */
+/**
+ * No block with commands is voted for whose time lies further back than this, by the member's own clock. It can't follow the configured
+ * delay, because the fixed grace of leases, which is part of the state machine, must cover it.
+ */
 export const staleMs = 1_000
 
 export interface SimplexPorts {
@@ -15,7 +18,7 @@ export interface SimplexPorts {
   suspect(one: Vote, other: Vote): void
   /** The log time as this member's clock tells it, and its wall clock. */
   times(): Pick<Vote, 'clock' | 'wall'>
-  /** A quorum has voted at `clock`, by the middle one of its clocks, while this member's showed `own`. */
+  /** More peers than may lie have clocks that show `clock` or less, while this member's shows `own`. */
   middle(clock: number, own: number): void
 }
 

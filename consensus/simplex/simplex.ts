@@ -24,7 +24,7 @@ import { Pace } from './pace.ts'
 import { Succession, timesOf } from './succession.ts'
 import { Teller } from './teller.ts'
 import { Turns } from './turns.ts'
-import { epochOf, faultyOf } from './types.ts'
+import { epochOf, faultyOf, voteIn } from './types.ts'
 import type { Block, Certificate, MemberId, Message, Note, Proposal, Vote } from './types.ts'
 import { Voter } from './voter.ts'
 
@@ -161,6 +161,8 @@ export class Simplex {
     if (this.end !== undefined || epoch === undefined) return
     if (epoch !== this.epoch) return this.meet(from, message, epoch)
     this.ballots.overhear(from, message)
+    const vote = voteIn(message)
+    if (vote?.signer === from && this.options.members.includes(from)) this.clocks.compare(vote, nowMs)
     if (message.type === 'vote') this.hear(from, message.vote)
     else if (message.type === 'proposal') this.consider(from, message.proposal)
     else if (message.type === 'chain') this.learn(message.blocks, message.certificate)
@@ -356,7 +358,6 @@ export class Simplex {
     const { kind, view, hash } = certificate
     const round = this.ballots.of(view)
     round.certify(certificate)
-    this.clocks.compare(certificate, round.own[kind])
     if (kind === 'notarize' && view >= this.view) this.voter.finalize(certificate)
     if (kind === 'finalize') {
       this.pace.progressed(this.nowMs)

@@ -113,6 +113,12 @@ export function epochOf(message: Message | Note): number | undefined {
   }
 }
 
+/** The single vote that a message carries, if any. */
+export function voteIn(message: Message): Vote | undefined {
+  if (message.type === 'proposal') return message.proposal.vote
+  return message.type === 'vote' ? message.vote : undefined
+}
+
 /** How many must vote alike, of so many members. At most a third of them, rounded down, may lie or be gone. */
 export function quorumOf(members: number): number {
   return members - faultyOf(members)

@@ -4,7 +4,7 @@ import type { SimplexPorts } from '../../../consensus/simplex/index.ts'
 import type { LogClock } from '../raft/log-clock.ts'
 
 /** How far a member's clock may be ahead of the others': what votes need on their way, and small differences, are no mistake. */
-const aheadMsMax = 100
+const aheadMsMax = 250
 
 /**
  * Members keep their clocks together, so that log time does not leap when others vote. Who is behind takes the time of each entry; who is
