@@ -5,7 +5,7 @@
 import type { Ballots } from './ballots.ts'
 import type { Chain } from './chain.ts'
 import type { Content } from './options.ts'
-import type { Note, Proposal } from './types.ts'
+import type { Block, Note, Proposal, Vote } from './types.ts'
 
 const viewsMax = 64
 
@@ -36,19 +36,36 @@ export class Losses {
     return block === undefined || this.content.lacks(block.batches)
   }
 
-  /** What must be on disk before a block can be final: the block, and those before it that this member has not noted yet. */
+  /** The notes for a vote to notarize: the proposal, after those of its ancestors that are not noted yet. */
   notesFor(proposal: Proposal): readonly Note[] {
-    const notes: Note[] = [{ type: 'proposal', proposal }]
-    this.ballots.of(proposal.block.view).isNoted = true
+    this.ballots.of(proposal.block.view).noted = proposal.vote.hash
+    return [...this.notesUpTo(proposal.block.parentHash), { type: 'proposal', proposal }]
+  }
+
+  /** Whether a certified block and its ancestors are here with all their batches. Missing ones are requested. */
+  isComplete(hash: string): boolean {
+    return this.chain.hasAllUpTo(hash) && !this.content.lacks([...this.chain.takenUpTo(hash)])
+  }
+
+  /** The notes for a certified block and its ancestors, oldest first, as far as they are here and not noted yet. */
+  notesUpTo(newest: string): readonly Note[] {
     const { chain } = this
-    for (let at = chain.get(proposal.block.parentHash); at !== undefined && at.view > chain.delivered.view;) {
-      const round = this.ballots.of(at.view)
-      const vote = round.certified?.votes[0]
-      if (!round.isNoted && vote !== undefined)
-        notes.unshift({ type: 'proposal', proposal: { block: at, proof: [], vote } })
-      round.isNoted = true
-      at = chain.get(at.parentHash)
+    const notes: Note[] = []
+    let hash = newest
+    for (let block = chain.get(hash); block !== undefined && block.view > chain.delivered.view; block = chain.get(hash)) {
+      const round = this.ballots.of(block.view)
+      if (round.noted !== hash && !this.content.lacks(block.batches)) {
+        const vote = round.certified?.votes[0] ?? placeholderVote(block, hash)
+        notes.unshift({ type: 'proposal', proposal: { block, proof: [], vote } })
+        round.noted = hash
+      }
+      hash = block.parentHash
     }
     return notes
   }
+}
+
+/** A note has the hash of its block in a vote. This one is for an ancestor whose certificate is not here; it never counts or leaves. */
+function placeholderVote({ epoch, view }: Block, hash: string): Vote {
+  return { kind: 'notarize', epoch, view, hash, clock: 0, wall: 0, signer: 0, signature: new Uint8Array(64) }
 }

@@ -32,7 +32,7 @@ export interface Content {
   next(view: number, taken: ReadonlySet<string>): readonly string[]
   /** Whether a block may come into the log behind blocks with the batches in `taken`, all of which must be here. */
   judge(block: Block, taken: ReadonlySet<string>): Judgement
-  /** Whether one of these batches is not here. */
+  /** Whether one of these batches of certified blocks is not here. */
   lacks(batches: readonly string[]): boolean
   /** A block is final: no other may have its batches. */
   ordered(block: Block): void

@@ -11,8 +11,8 @@ export class Round {
   proposal: Proposal | undefined
   /** The leader has signed two blocks, so none of them is voted for. */
   isSplit = false
-  /** The block is in this member's notes, or on its way there. */
-  isNoted = false
+  /** The hash of the block that is in this member's notes with all its batches, or on its way there. */
+  noted: string | undefined
   /** What this member has signed. */
   readonly own: ByKind<Vote> = {}
   readonly certificates: ByKind<Certificate> = {}

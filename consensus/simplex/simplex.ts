@@ -46,6 +46,8 @@ export class Simplex {
   private readonly voter: Voter
   private readonly clocks: Clocks
   private readonly losses: Losses
+  /** The newest notarization, until its block is here and this member can vote to finalize it. */
+  private toFinalize: Certificate | undefined
 
   /** `notes` are what this member has kept since `base`, in order. */
   constructor(options: SimplexOptions, notes: readonly Note[], nowMs: number) {
@@ -217,6 +219,7 @@ export class Simplex {
 
   private goOn(): void {
     if (this.end !== undefined) return
+    this.tryFinalize()
     this.tryPropose(false)
     this.tryNotarize()
   }
@@ -267,6 +270,7 @@ export class Simplex {
     else round.isSplit = round.certificates.notarize === undefined
     this.chain.add(vote.hash, block)
     this.count(vote)
+    this.tryFinalize()
     this.tryNotarize()
     this.deliver()
   }
@@ -310,6 +314,16 @@ export class Simplex {
     this.chain.add(vote.hash, proposal.block)
     this.effects.notes.push(...this.losses.notesFor(proposal))
     this.voter.cast(vote, message)
+  }
+
+  /** The vote leaves when the block and its ancestors are durable here, so a final block is on the disks of f + 1 honest members. */
+  private tryFinalize(): void {
+    const certificate = this.toFinalize
+    if (certificate === undefined || certificate.view <= this.finalView) return
+    if (!this.losses.isComplete(certificate.hash)) return
+    this.toFinalize = undefined
+    this.effects.notes.push(...this.losses.notesUpTo(certificate.hash))
+    this.voter.finalize(certificate)
   }
 
   /** Votes against the present view, and against earlier ones whose block is not here: perhaps all have lost it. */
@@ -358,7 +372,7 @@ export class Simplex {
     const { kind, view, hash } = certificate
     const round = this.ballots.of(view)
     round.certify(certificate)
-    if (kind === 'notarize' && view >= this.view) this.voter.finalize(certificate)
+    if (kind === 'notarize' && view >= this.view && !this.voter.isRestoring) this.toFinalize = certificate
     if (kind === 'finalize') {
       this.pace.progressed(this.nowMs)
       this.chain.final = hash
