@@ -62,7 +62,7 @@ export {
   emptyProgramSet,
   lacking,
   namesOf,
-  nextActivation,
+  newIn, nextActivation,
   writeProgramSet,
 } from './format/program-set.ts'
 export type { ProgramSet, ProgramVersion } from './format/program-set.ts'

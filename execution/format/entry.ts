@@ -34,6 +34,11 @@ export interface EntryHeader {
   readonly bodyLength: number
 }
 
+/** Whether an entry may have so many commands and bytes, with its header. A single command is limited only by its own size. */
+export function isWithinEntryLimits(count: number, sizeBytes: number): boolean {
+  return count <= 1 || (count <= maxEntryCommands && sizeBytes - entryHeaderBytes <= maxEntryBytes)
+}
+
 /** Collects the commands of one turn into an entry. */
 export class EntryBuilder {
   /** Commands added so far. */
@@ -49,8 +54,7 @@ export class EntryBuilder {
 
   /** Whether one more command fits the limits of an entry; the first command always fits. */
   fits(command: Uint8Array): boolean {
-    if (this.count === 0) return true
-    return this.count < maxEntryCommands && this.end - entryHeaderBytes + 4 + command.length <= maxEntryBytes
+    return isWithinEntryLimits(this.count + 1, this.end + 4 + command.length)
   }
 
   /** Appends a command; the caller has asked {@link fits} first. */

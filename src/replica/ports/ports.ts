@@ -15,6 +15,7 @@ import type {
   Wasm,
 } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Ready } from '../../../consensus/index.ts'
+import type { Note } from '../../../consensus/simplex/index.ts'
 import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../storage/index.ts'
@@ -41,6 +42,8 @@ export interface ReplicaObserver {
   /** A message leaves for a peer. */
   sent(message: Message): void
   leads(term: number): void
+  /** These notes are durable in the vote log of a BFT member. */
+  noted?(notes: readonly Note[]): void
   /** A machine was read from disk or taken from a snapshot. */
   loaded(machine: Machine): void
   /** The machine has just applied this entry, and nothing after it. */
@@ -115,6 +118,8 @@ export interface ReplicaSizes {
   readonly quickBlocks?: number
   /** After a block with so many commands a leader lets batches gather, where members may lie. For tests. */
   readonly manyCommands?: number
+  /** The bytes of blocks and batches that one BFT peer can request in a second. For tests. */
+  readonly answerBytesPerSecond?: number
 }
 
 /** Defaults of {@link ReplicaTiming}: 50 ms heartbeats, elections after 0.5 to 1 s. */

@@ -1,29 +1,31 @@
 /**
  * Programs and flags come into force when every member has them: a member that is linked proposes that, and the others
  * check it. They take turns, since one of them may lie.
+ *
+ * Voters can refuse an activation. So it travels in a batch without commands of clients, and that batch is never sent again.
  */
 import { ByteWriter, isNitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
-import { decodeCommand, encodeCommand, nextActivation } from '../../../execution/index.ts'
-import type { CommandOwner } from '../../wire/index.ts'
-import type { Proposals } from '../commands/proposals.ts'
+import { EntryBuilder, decodeCommand, encodeCommand, lacking, newIn, nextActivation } from '../../../execution/index.ts'
+import type { ProgramSet } from '../../../execution/index.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { decodeOffer, encodeOffer, offersOf } from '../members/offers.ts'
 import type { Peers } from '../members/peers.ts'
 import type { Standing } from '../members/standing.ts'
+import type { Verdict } from './batches.ts'
 
 export interface ActivationsOptions {
   readonly standing: Standing
   readonly peers: Peers
-  readonly proposals: Proposals
+  readonly configuration: () => Configuration
+  /** Sends an entry as a batch, once. */
+  readonly submit: (entry: Uint8Array) => void
   readonly clock: Clock
   /** Throws if a command that another member has admitted may not come into the log. */
   readonly check: (command: Uint8Array) => void
 }
 
 const everyMs = 1_000
-/** Owns commands whose answer nobody needs. */
-const nobody: CommandOwner = { completed: () => undefined, failed: () => undefined }
 
 export class Activations {
   private readonly options: ActivationsOptions
@@ -36,8 +38,9 @@ export class Activations {
   }
 
   /** Called once a tick. */
-  tick(configuration: Configuration): void {
-    const { clock, peers, proposals, standing } = this.options
+  tick(): void {
+    const { clock, peers, standing, submit } = this.options
+    const configuration = this.options.configuration()
     const { machine, selfId } = standing
     const nowMs = clock.monotonicMs()
     if (machine?.activation.offersMore !== true) {
@@ -54,23 +57,46 @@ export class Activations {
     this.proposedAtMs = nowMs
     const writer = new ByteWriter(256)
     encodeCommand(writer, { program: 'system', method: 'activate', args: encodeOffer(changes) })
-    proposals.submit(writer.take(), nobody, 0)
+    const builder = new EntryBuilder()
+    builder.add(writer.take())
+    submit(builder.finish(0, 0))
   }
 
-  /**
-   * Whether a command of another member may come into the log. Throws `UnsupportedVersion` for a change that would
-   * halt this member, and what a malformed command throws.
-   */
-  mayOrder(command: Uint8Array): boolean {
+  /** Whether a command of another member may come into the log. */
+  judge(command: Uint8Array): Verdict {
     try {
       this.options.check(command)
-      return true
+      return 'yes'
     } catch (error) {
       if (!isNitroError(error)) throw error
+      // A flag is off in this member's state, but it may be on in the sender's.
+      if (error.code === 'Unavailable' || error.code === 'UnknownProgram') return 'wait'
+      if (error.code === 'RequestTooLarge') return 'never'
     }
-    const { args, method, program } = decodeCommand(command)
-    if (program !== 'system' || method !== 'activate') return false
-    this.options.standing.machine?.activation.check(decodeOffer(args))
-    return true
+    const changes = activationIn(command)
+    if (changes === undefined) return 'never'
+    return this.isOfferedByAll(changes) ? 'conditional' : 'wait'
+  }
+
+  /** Whether the hellos of all members offer everything that a change would switch on. A member that lacks a part of it would halt. */
+  private isOfferedByAll(changes: ProgramSet): boolean {
+    const { configuration, peers, standing } = this.options
+    if (standing.machine === undefined) return false
+    const added = newIn(changes, standing.machine.activation.active)
+    if (added.programs.length + added.flags.length === 0) return true
+    const offers = offersOf(configuration(), standing, peers)
+    return offers?.every((offer) => lacking(added, offer).length === 0) === true
+  }
+}
+
+/** The programs and flags that a command switches on; undefined unless it is an activation as members make them. */
+function activationIn(command: Uint8Array): ProgramSet | undefined {
+  try {
+    const { args, caller, method, program, session } = decodeCommand(command)
+    if (program !== 'system' || method !== 'activate' || caller !== undefined || session !== undefined) return undefined
+    return decodeOffer(args)
+  } catch (error) {
+    if (!isNitroError(error)) throw error
+    return undefined
   }
 }

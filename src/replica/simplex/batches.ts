@@ -9,7 +9,7 @@
 import { ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
 import type { Block, Content, Judgement } from '../../../consensus/simplex/index.ts'
-import { EntryBuilder, forEachCommandOf, readEntryHeader } from '../../../execution/index.ts'
+import { EntryBuilder, forEachCommandOf, isWithinEntryLimits, readEntryHeader } from '../../../execution/index.ts'
 import { Marks } from './marks.ts'
 import type { MarkTiming } from './marks.ts'
 
@@ -18,6 +18,19 @@ export const viewsAllowed = 32
 export const batchesPerBlock = 64
 /** What a peer may have here that is not final. Honest members have two batches, and send others' when they are asked. */
 const heldDefault = { batches: 64, bytes: 16 << 20 }
+
+/** Conditional batches join others only in every third view, so that voters who refuse them can't lose every block that way. */
+const conditionalEveryViews = 3
+
+/**
+ * Whether a command may come into the log. `conditional`: it may for now, but other honest members can disagree. `wait`: it may not by
+ * this member's state or links, which can lag. `never`: no honest member sends it.
+ */
+export type Verdict = Judgement | 'conditional'
+const verdictsBestFirst: readonly Verdict[] = ['yes', 'conditional', 'wait', 'never']
+
+/** How far the block has come that names a missing batch. */
+type Stage = 'proposed' | 'certified' | 'final'
 
 export interface Batch {
   readonly id: string
@@ -29,6 +42,8 @@ export interface Batch {
   readonly isMark: boolean
   /** The member that made it. */
   readonly from: number
+  /** Whether honest voters may refuse it. Then it is checked again before it is proposed. */
+  readonly isConditional?: boolean
 }
 
 const headBytes = 16
@@ -71,10 +86,10 @@ export class Batches implements Omit<Content, 'change'> {
   private readonly final = new Map<string, Batch>()
   /** Those that were ordered lately, by the view of their block. */
   private done = new Map<string, number>()
-  /** Batches that are missing here, and whether their block is final; else it was only proposed. */
-  readonly missing = new Map<string, boolean>()
+  /** Batches that are missing here. */
+  readonly missing = new Map<string, Stage>()
   private readonly crypto: Crypto
-  private readonly admit: (command: Uint8Array) => boolean
+  private readonly admit: (command: Uint8Array) => Verdict
   private readonly marks: Marks
   /** What the batches of a block may have. */
   private readonly blockBytes: number
@@ -83,7 +98,7 @@ export class Batches implements Omit<Content, 'change'> {
   /** `admit` says whether a command may come into the log. One that no machine can read would stop all members. */
   constructor(
     crypto: Crypto,
-    admit: (command: Uint8Array) => boolean,
+    admit: (command: Uint8Array) => Verdict,
     timing: MarkTiming,
     blockBytes = 4 << 20,
     held = heldDefault,
@@ -118,28 +133,48 @@ export class Batches implements Omit<Content, 'change'> {
   hear(bytes: Uint8Array, from: number): boolean {
     const batch = readBatch(bytes.slice(), from, this.crypto)
     const { id } = batch
-    const isFinal = this.missing.get(id)
-    // What a proposal names may come beside what its sender has here. If that is too much, too, another member is asked.
-    if (isFinal !== true && !this.hasRoom(batch, isFinal === undefined ? 1 : 2)) return false
-    this.missing.delete(id)
-    if (isFinal === true) {
+    const stage = this.missing.get(id)
+    if (stage === 'final') {
+      this.missing.delete(id)
       this.final.set(id, batch)
       return true
     }
-    if (this.done.has(id) || this.open.has(id)) return false
-    if (isFinal === undefined && batch.isMark && !this.marks.isDue) return false
-    forEachCommandOf(batch.entry, (command) => {
-      if (!this.admit(command))
-        throw new NitroError('MalformedFrame', 'a batch has a command that may not be in the log')
-    })
-    this.open.set(id, batch)
+    if (this.done.has(id) || this.open.has(id)) {
+      this.missing.delete(id)
+      return false
+    }
+    // What a proposal names may come beside what its sender has here. If that is too much, too, another member is asked.
+    if (!this.hasRoom(batch, stage === undefined ? 1 : 2)) return false
+    if (stage === undefined && batch.isMark && !this.marks.isDue) return false
+    const verdict = this.verdictOn(batch)
+    if (verdict === 'never') throw new NitroError('MalformedFrame', 'a batch has a command that may not be in the log')
+    // A dropped batch is fetched again while a block needs it. Once a quorum has approved it, refusing it would block all later blocks.
+    if (verdict === 'wait' && stage !== 'certified') return false
+    this.missing.delete(id)
+    this.keep(batch, verdict)
     return true
+  }
+
+  /** The worst verdict on any command of a batch. */
+  private verdictOn({ commands, entry }: Batch): Verdict {
+    // This is no reason to end a link: honest members of release 0.2.0 pass such batches on.
+    if (!isWithinEntryLimits(commands, entry.length)) return 'wait'
+    let worst: Verdict = 'yes'
+    forEachCommandOf(entry, (command) => {
+      const verdict = this.admit(command)
+      if (verdict !== worst && verdictsBestFirst.indexOf(verdict) > verdictsBestFirst.indexOf(worst)) worst = verdict
+    })
+    return worst
+  }
+
+  private keep(batch: Batch, verdict: Verdict): void {
+    this.open.set(batch.id, verdict === 'yes' ? batch : { ...batch, isConditional: true })
   }
 
   /** What was kept on disk. */
   restore(bytes: Uint8Array): void {
     const batch = readBatch(bytes, 0, this.crypto)
-    if (!this.done.has(batch.id)) this.open.set(batch.id, batch)
+    if (!this.done.has(batch.id)) this.keep(batch, this.verdictOn(batch))
   }
 
   /** Whether the sender of a batch may have one more here, or `times` as many as usual. */
@@ -158,22 +193,30 @@ export class Batches implements Omit<Content, 'change'> {
     const ids: string[] = []
     let bytes = 0
     let mayMark = this.marks.isDue && !this.bodiesOf(taken).some(({ isMark }) => isMark)
-    for (const [id, batch] of this.open) {
-      if (taken.has(id) || !mayBeIn(view, batch) || (batch.isMark && !mayMark)) continue
+    for (const batch of sendersInTurn(this.candidates(view, taken))) {
+      if (batch.isMark && !mayMark) continue
       if (batch.isMark) mayMark = false
       bytes += batch.bytes.length
       if (ids.length === batchesPerBlock || (bytes > this.blockBytes && ids.length > 0)) break
-      ids.push(id)
+      ids.push(batch.id)
     }
     return ids
   }
 
-  /** Whether one of these batches, which are in no final block, is not here. They are asked for then. */
+  /** The batches that this member may propose in a view, oldest first. */
+  private candidates(view: number, taken: ReadonlySet<string>): readonly Batch[] {
+    const all = [...this.open.values()].filter((batch) => !taken.has(batch.id) && mayBeIn(view, batch))
+    const certain = all.filter(({ isConditional }) => isConditional !== true)
+    if (certain.length > 0 && view % conditionalEveryViews !== 0) return certain
+    return all.filter((batch) => batch.isConditional !== true || ['yes', 'conditional'].includes(this.verdictOn(batch)))
+  }
+
+  /** Whether one of these batches, whose blocks are certified but not final, is not here. They are asked for then. */
   lacks(ids: Iterable<string>): boolean {
     let isLacking = false
     for (const id of ids) {
       if (this.open.has(id)) continue
-      this.missing.set(id, false)
+      if (this.missing.get(id) !== 'final') this.missing.set(id, 'certified')
       isLacking = true
     }
     return isLacking
@@ -194,7 +237,7 @@ export class Batches implements Omit<Content, 'change'> {
     let bytes = 0
     for (const id of batches) {
       const batch = this.open.get(id)
-      if (batch === undefined) this.missing.set(id, false)
+      if (batch === undefined) this.missing.set(id, this.missing.get(id) ?? 'proposed')
       else if (!mayBeIn(view, batch)) return 'never'
       else bytes += batch.bytes.length
     }
@@ -212,12 +255,12 @@ export class Batches implements Omit<Content, 'change'> {
       for (const [id, { isMark }] of this.open) if (isMark && !batches.includes(id)) this.open.delete(id)
     }
     // What was only proposed does not come any more.
-    for (const [id, isFinal] of this.missing) if (!isFinal) this.missing.delete(id)
+    for (const [id, stage] of this.missing) if (stage !== 'final') this.missing.delete(id)
     for (const id of batches) {
       const batch = this.open.get(id)
       this.done.set(id, view)
       this.open.delete(id)
-      if (batch === undefined) this.missing.set(id, true)
+      if (batch === undefined) this.missing.set(id, 'final')
       else this.final.set(id, batch)
     }
     for (const [id, at] of this.done) {
@@ -288,6 +331,17 @@ export class Batches implements Omit<Content, 'change'> {
   remember(recent: ReadonlyMap<string, number>): void {
     for (const [id, view] of recent) this.done.set(id, view)
   }
+}
+
+/** The first batch of each sender, then the second of each, and so on, so that no sender can crowd the others out of a block. */
+function sendersInTurn(batches: readonly Batch[]): readonly Batch[] {
+  const counts = new Map<number, number>()
+  const ranked = batches.map((batch) => {
+    const rank = counts.get(batch.from) ?? 0
+    counts.set(batch.from, rank + 1)
+    return { batch, rank }
+  })
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ batch }) => batch)
 }
 
 /** Whether a block of a view may have a batch. One that may come later than others remember it could come twice. */

@@ -23,6 +23,8 @@ const headBytes = 16
 const restMs = 50
 /** What a member that was away is sent at once. */
 const answerBytes = 4 << 20
+/** The receiver ends the link if a chain has more than 4,096 blocks. */
+const answerBlocks = 2_048
 
 /** A final block as it stands in the log. */
 export interface StoredBlock extends Proven {
@@ -218,8 +220,9 @@ export class FinalLog {
       batches.push(own)
       for (const one of own) bytes += one.length
       if (stored.certificate !== undefined) whole = blocks.length
+      const isFull = bytes > answerBytes || blocks.length >= answerBlocks
       // Nobody can follow into the next epoch before this one is over for them.
-      if ((bytes > answerBytes && whole > 0) || stored.block.change !== undefined) break
+      if ((isFull && whole > 0) || stored.block.change !== undefined) break
       at = nextIndexOf(stored.block)
     }
     const end = blocks.findLastIndex(({ certificate }) => certificate !== undefined)

@@ -51,7 +51,7 @@ export class Inbox {
         },
         wanted: (ids) => questions.wantedBatches(from, ids),
         gone: (index) => jump.gone(from, index),
-        past: (index) => questions.past.wanted(from, index),
+        past: (index) => questions.wantedPast(from, index),
         state: (frame) => states.hear(from, frame),
         read: (frame) => reads.hear(from, frame, nowMs()),
         evidence: (proof) => lies.hear(from, proof),

@@ -69,9 +69,19 @@ export class OwnBatches {
     return this.send({ entry: this.builder.finish(0, 0), proposed, reads, madeAtMs }, view)
   }
 
+  /** A batch that voters may refuse. Nobody waits for its outcome, and it is not sent again. */
+  conditional(entry: Uint8Array, view: number): Batch {
+    return { ...this.batchOf(entry, view), isConditional: true }
+  }
+
+  private batchOf(entry: Uint8Array, view: number): Batch {
+    const { crypto, random, selfId } = this.options
+    return makeBatch(entry, view + viewsAllowed, random.u32(), selfId, crypto)
+  }
+
   private send(own: Own, view: number): Batch {
-    const { clock, crypto, random, selfId } = this.options
-    const batch = makeBatch(own.entry, view + viewsAllowed, random.u32(), selfId, crypto)
+    const { clock } = this.options
+    const batch = this.batchOf(own.entry, view)
     this.underWay.set(batch.id, { ...own, batch, toldAtMs: clock.monotonicMs() })
     return batch
   }

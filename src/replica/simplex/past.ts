@@ -40,10 +40,11 @@ export class Past {
     post.past(to, nextIndex)
   }
 
-  /** Somebody wants the blocks before an index. */
-  wanted(from: number, index: number): void {
+  /** Somebody wants the blocks before an index. Returns those that were sent. */
+  wanted(from: number, index: number): readonly Block[] {
     const blocks = this.options.finalLog.blocksBefore(index)
     if (blocks.length > 0) this.options.post.add(from, { type: 'chain', blocks, certificate: undefined })
+    return blocks
   }
 
   /** Takes blocks that a peer has sent. Returns whether they are those that were asked for. */

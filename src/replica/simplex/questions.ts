@@ -1,7 +1,8 @@
-/** Asking others for what is missing here, a different one each time, and answering them. */
+/** Asking others for what is missing here, a different one each time, and answering them within a quota. */
 import { latin1 } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
-import type { FinalBlock, Simplex } from '../../../consensus/simplex/index.ts'
+import type { Block, FinalBlock, Simplex } from '../../../consensus/simplex/index.ts'
+import { AnswerQuota } from './answer-quota.ts'
 import { viewsAllowed } from './batches.ts'
 import type { Batches } from './batches.ts'
 import type { Electorate } from './electorate.ts'
@@ -12,6 +13,9 @@ import type { Post } from './post.ts'
 const askAgainMs = 50
 /** A proposal often comes before a batch that it names, which has another way. */
 const underWayMs = 20
+/** About what a block takes in the log with its certificate, and what the id of each batch adds. */
+const blockBytes = 512
+const idBytes = 32
 /** Stands for no block. */
 const noHash = latin1(new Uint8Array(32))
 
@@ -21,11 +25,13 @@ export interface QuestionsOptions {
   readonly post: Post
   readonly batches: Batches
   readonly finalLog: FinalLog
+  readonly answerBytesPerSecond?: number | undefined
 }
 
 export class Questions {
   readonly past: Past
   private readonly options: QuestionsOptions
+  private readonly quota: AnswerQuota
   private asked = 0
   private askedAtMs = -Infinity
   private missingSinceMs: number | undefined
@@ -33,6 +39,7 @@ export class Questions {
   constructor(options: QuestionsOptions) {
     this.options = options
     this.past = new Past(options)
+    this.quota = new AnswerQuota(options.clock, options.answerBytesPerSecond)
   }
 
   /**
@@ -59,10 +66,14 @@ export class Questions {
   /** Somebody lacks a block, or all from an index on. */
   wanted(core: Simplex | undefined, from: number, hash: string, index: number): void {
     const { batches, finalLog, post } = this.options
+    if (!this.quota.allows(from)) return
     // Whoever has just taken a state, too, does not know what was ordered before. Others do.
     if (hash === noHash && (core?.view ?? 0) <= batches.blindUntil) return
     const history = finalLog.historyFrom(index, hash === noHash ? viewsAllowed : 0)
     const block = core?.chain.get(hash)
+    // Reading the log is work even if nothing of it is sent.
+    this.charge(from, history?.blocks ?? [], history?.batches)
+    if (block !== undefined) this.charge(from, [block])
     if (history !== undefined && (hash === noHash || (history.blocks.at(-1)?.index ?? 0) >= index)) {
       const { blocks, certificate, tail } = history
       post.behind(from, { type: 'chain', blocks: [...blocks, ...tail], certificate })
@@ -76,7 +87,21 @@ export class Questions {
     const { batches, post } = this.options
     for (const id of ids) {
       const batch = batches.get(id)
-      if (batch !== undefined) post.batch(from, batch.bytes)
+      if (batch === undefined || !this.quota.allows(from)) continue
+      this.charge(from, [], [batch.bytes])
+      post.batch(from, batch.bytes)
     }
+  }
+
+  /** Somebody lacks the blocks before an index. */
+  wantedPast(from: number, index: number): void {
+    if (this.quota.allows(from)) this.charge(from, this.past.wanted(from, index))
+  }
+
+  private charge(peer: number, blocks: readonly Block[], batches: readonly Uint8Array[] = []): void {
+    let bytes = 0
+    for (const block of blocks) bytes += blockBytes + idBytes * block.batches.length
+    for (const batch of batches) bytes += batch.length
+    this.quota.charge(peer, bytes)
   }
 }

@@ -106,11 +106,12 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.activations = new Activations({
       standing: options.standing,
       peers,
-      proposals,
+      configuration: () => this.configuration,
+      submit: (entry) => this.core && this.submit(this.core, [this.own.conditional(entry, this.core.view)]),
       clock: ports.clock,
       check: options.check,
     })
-    this.batches = new Batches(ports.crypto, (command) => this.activations.mayOrder(command), {
+    this.batches = new Batches(ports.crypto, (command) => this.activations.judge(command), {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
     })
@@ -137,7 +138,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     })
     const others = (): readonly number[] => this.electorate.others
     this.post = new Post({ others, peers, core: () => this.core })
-    this.questions = new Questions({ clock: ports.clock, electorate, post: this.post, batches, finalLog })
+    this.questions = new Questions({ clock: ports.clock, electorate, post: this.post, batches, finalLog, answerBytesPerSecond: options.sizes.answerBytesPerSecond })
     this.jump = new Jump({
       ...this.signatures.ports,
       voters: (epoch) => this.electorate.epochs.votersOf(epoch),
@@ -240,6 +241,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       saved: (effects) => this.saved(effects),
       failed: (error) => events.failed(error),
     })
+    ports.observer?.noted?.(remembered.notes)
     this.batches.remember(remembered.recent)
     for (const bytes of remembered.batches) this.batches.restore(bytes)
     // What the log has on disk and the state lacks. A damaged state may have been replaced meanwhile.
@@ -289,7 +291,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.reach.look()
     this.states.tick()
     this.lies.tell(this.electorate.others)
-    this.activations.tick(this.configuration)
+    this.activations.tick()
     this.questions.ask(this.committer.lacking, this.jump.landedAt)
     this.post.flush()
   }
@@ -334,6 +336,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     const { core } = this
     if (core === undefined || this.isStopped) return
     for (const effects of all) {
+      this.options.ports.observer?.noted?.(effects.notes)
       for (const { message, to } of effects.held) this.post.add(to, message)
       core.saved(effects, this.nowMs())
     }
