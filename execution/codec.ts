@@ -44,7 +44,14 @@ export { cutReads, withReads } from './format/cut-reads.ts'
 export type { CutRead, RangeAnswer } from './format/cut-reads.ts'
 export { decodeEvents, writeEvent } from './format/event-codec.ts'
 export type { DecodedEvent, DecodedRevision } from './format/event-codec.ts'
-export { EntryBuilder, entryHeaderBytes, forEachCommandOf, readEntryHeader, stampEntry } from './format/entry.ts'
+export {
+  EntryBuilder,
+  entryHeaderBytes,
+  forEachCommandOf,
+  isWithinEntryLimits,
+  readEntryHeader,
+  stampEntry,
+} from './format/entry.ts'
 export type { EntryHeader } from './format/entry.ts'
 export {
   decodeCompactResult,

@@ -62,7 +62,8 @@ export {
   emptyProgramSet,
   lacking,
   namesOf,
-  newIn, nextActivation,
+  newIn,
+  nextActivation,
   writeProgramSet,
 } from './format/program-set.ts'
 export type { ProgramSet, ProgramVersion } from './format/program-set.ts'

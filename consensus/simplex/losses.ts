@@ -52,7 +52,11 @@ export class Losses {
     const { chain } = this
     const notes: Note[] = []
     let hash = newest
-    for (let block = chain.get(hash); block !== undefined && block.view > chain.delivered.view; block = chain.get(hash)) {
+    for (
+      let block = chain.get(hash);
+      block !== undefined && block.view > chain.delivered.view;
+      block = chain.get(hash)
+    ) {
       const round = this.ballots.of(block.view)
       if (round.noted !== hash && !this.content.lacks(block.batches)) {
         const vote = round.certified?.votes[0] ?? placeholderVote(block, hash)

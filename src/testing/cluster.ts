@@ -16,6 +16,7 @@ import type { Files } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import type { PartitionMode } from '../../net/index.ts'
 import type { Node } from '../node/index.ts'
+import { addBftCheckers } from './checkers/bft/standard.ts'
 import { Checkers } from './checkers/checker.ts'
 import { addStandardCheckers } from './checkers/standard.ts'
 import { History } from './checkers/history.ts'
@@ -27,9 +28,10 @@ import { Violations } from './checkers/violations.ts'
 import type { ClusterClient, ClusterOptions } from './cluster-options.ts'
 import type { Damage } from './disk/damage.ts'
 import type { KvDamage } from './disk/faulty-kv.ts'
+import { Adversary } from './liars/adversary.ts'
 import { Member, addressOf } from './member.ts'
 import type { MemberEntry, MemberWorld } from './member.ts'
-import { defaultSkew, memberWorld, recentMsOf } from './member-world.ts'
+import { defaultElectionTimeoutMs, defaultSkew, memberWorld, recentMsOf } from './member-world.ts'
 import { VirtualProcess } from './process.ts'
 import type { Life } from './process.ts'
 import { SeededRandom } from './random.ts'
@@ -79,6 +81,8 @@ export class Cluster {
   /** The nodes that are to be part of the cluster at this moment, without those that lie. */
   names: readonly string[]
   readonly liars: readonly string[]
+  /** Steers routes and restarts for the liars. */
+  readonly adversary: Adversary
   readonly consensus: 'raft' | 'bft'
   readonly violations: Violations = new Violations()
   readonly checkers: Checkers = new Checkers(this.violations)
@@ -105,6 +109,7 @@ export class Cluster {
     const { delayMs = defaultDelayMs, liars = {}, skew = defaultSkew } = options
     this.liars = Object.keys(liars)
     this.consensus = options.consensus ?? 'raft'
+    this.adversary = new Adversary(this, options.electionTimeoutMs ?? defaultElectionTimeoutMs)
     this.tls = options.tls
     this.random = new SeededRandom(options.seed)
     this.trace = new Trace(options.keepEvents)
@@ -112,6 +117,13 @@ export class Cluster {
     this.time = new VirtualTime(this.random.split('order'), this.trace)
     const run = { consensus: this.consensus, skew, recentMs: recentMsOf(options), nowMs: () => this.time.nowMs }
     this.watched = addStandardCheckers(this.checkers, { ...run, violations: this.violations })
+    // Members of release 0.2.0 don't keep these promises.
+    if (this.consensus === 'bft' && options.older === undefined)
+      addBftCheckers(this.checkers, {
+        nowMs: run.nowMs,
+        isHonest: (name) => this.names.includes(name),
+        answerBytesPerSecond: options.sizes?.answerBytesPerSecond,
+      })
     this.checkers.add(new CoveragePicture(this.coverage))
     this.checkers.add(new ServicePicture(this.coverage))
     const { log } = this.watched.sync

@@ -271,9 +271,10 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
       logRetainEntries: random.pick([4, 12, 60]),
       logRetainBytes: 64 << 10,
       logSegmentBytes: random.pick([2 << 10, 8 << 10]),
-      // Simulated clients are seldom quick enough for views with a crew.
+      // For members of release 0.2.0, which would seldom name a sticky leader at the pace of simulated clients.
       quickBlocks: random.pick([1, 1, 2, 5]),
       manyCommands: random.pick([1, 2, 64]),
+      answerBytesPerSecond: 256 << 10,
     },
     devices: 0,
     instances: 0,

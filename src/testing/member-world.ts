@@ -40,7 +40,7 @@ const endings = {
 } as const satisfies Record<string, CoverageRow>
 
 export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWorld {
-  const { time, network, checkers, coverage, violations } = cluster
+  const { adversary, time, network, checkers, coverage, violations } = cluster
   return {
     time,
     network,
@@ -58,11 +58,11 @@ export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWo
     skew: options.skew ?? defaultSkew,
     logger: (name) => nodeLogger(name, () => time.nowMs, coverage, options.log),
     observer: (name) => (options.liars?.[name] === undefined ? checkers.observer(name) : undefined),
-    ear: (name) => earFor((vote) => checkers.voted(name, vote)),
+    ear: (name) => earFor(name, checkers),
     liar(member, random) {
       const name = options.liars?.[member.name]
       const lied = (): void => coverage.hit(`liar: ${name as LieName}`)
-      return name && new Liar({ random, lied, status: () => member.node?.status() }, lies[name])
+      return name && new Liar({ adversary, random, lied, status: () => member.node?.status() }, lies[name])
     },
     draws: (member, life, random) => drawPorts(cluster, member, life, random),
     said: (name, said) => checkers.said(name, said),

@@ -110,6 +110,8 @@ export class Member {
   engineFaults: ModuleKnobs['engineFaults'] | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
+  /** The highest flag that the node offers when it is started next; undefined for all. */
+  flagsUpTo: number | undefined
   private readonly world: MemberWorld
   private entry: MemberEntry
   private readonly random: SeededRandom
@@ -227,6 +229,10 @@ export class Member {
   /** The release of the next life, and the flags that it may offer. */
   private release(life: number): { readonly open: typeof openNode; readonly flags: { readonly flagsUpTo?: number } } {
     const { older, time } = this.world
+    if (this.flagsUpTo !== undefined) {
+      this.isHeldBack = true
+      return { open: openNode, flags: { flagsUpTo: this.flagsUpTo } }
+    }
     this.isHeldBack = older !== undefined && time.nowMs < older.untilMs
     if (older === undefined || !this.isHeldBack) return { open: openNode, flags: {} }
     const isOlder = this.random.split(`release ${life}`).chance(0.5)

@@ -29,6 +29,7 @@ import { ModuleWork } from './modules/work.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from './random.ts'
 import type { CoverageList } from './reached/coverage.ts'
+import type { LieName } from './reached/rows.ts'
 import { watchRejections } from './real-turn.ts'
 import { checkRestored } from './restored.ts'
 import { certificateTtlMs, limitsOf, sizesOf, withoutGuests } from './settings-of-knobs.ts'
@@ -101,13 +102,27 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const knobs = { ...drawKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
   if (given.consensus === 'bft') Object.assign(knobs, drawLiars(random, given.nodes), given, onlyOnRaft)
   // Where sessions are few, so many more clients would take each other's all the time.
-  return knobs.sessions < fewSessions ? withoutGuests(knobs) : knobs
+  if (knobs.sessions < fewSessions) return withoutGuests(knobs)
+  return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
+}
+
+/** Whether a liar switches flags on early. Then one member lacks the flag of streams for a while. */
+function hasActivator({ liars }: Knobs): boolean {
+  return Object.values(liars).includes('activator')
+}
+
+/** Members of release 0.2.0 can't withstand some lies. Beside them, such a liar tries to keep the lead instead. */
+function withMilderLies(knobs: Knobs): Knobs {
+  const fatal: readonly LieName[] = ['forger', 'time shifter', 'activator']
+  const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
+  return { ...knobs, liars: Object.fromEntries(liars) }
 }
 
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
-  const knobs = knobsOf(seed, options.knobs)
+  const drawn = knobsOf(seed, options.knobs)
+  const knobs = options.older === undefined ? drawn : withMilderLies(drawn)
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
   const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutGuests(knobs) : knobs, options)
   return run.whole()
@@ -241,6 +256,7 @@ class Run {
     const { world, workload, history, knobs } = this
     const [first] = world.names
     if (knobs.firstCrash !== undefined && first !== undefined) world.crashAtPoint(first, 1, knobs.firstCrash)
+    if (hasActivator(knobs)) world.adversary.holdBackFlag()
     world.startAll()
     if (knobs.firstCrash !== undefined && first !== undefined) {
       await world.run(this.random.between(50, 500))
@@ -269,7 +285,9 @@ class Run {
     this.moduleWork.start(later)
     void this.operator.begin()
     this.faults.begin(this.planned)
+    if (world.liars.length > 0) world.adversary.begin(knobs.faultsMs)
     await world.run(knobs.faultsMs)
+    world.adversary.end()
   }
 
   /** Heals the network and the disks. Then all operations must end: first with a bare majority of nodes, then with all nodes. */

@@ -40,6 +40,8 @@ export interface Tongue {
   says(link: Link, frame: readonly Uint8Array[]): readonly Uint8Array[] | undefined
   /** A frame has come. */
   hears(frame: Uint8Array): void
+  /** The process ends a link because of an error. */
+  closes?(link: Link, error: NitroError): void
 }
 
 /** What stands between a process and its links. */
@@ -189,6 +191,7 @@ class Socket implements Link {
   }
 
   close(error?: NitroError): void {
+    if (error !== undefined) this.traits.tongue?.closes?.(this.link, error)
     this.closed = true
     this.link.close(error)
   }

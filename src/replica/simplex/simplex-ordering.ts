@@ -138,7 +138,14 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     })
     const others = (): readonly number[] => this.electorate.others
     this.post = new Post({ others, peers, core: () => this.core })
-    this.questions = new Questions({ clock: ports.clock, electorate, post: this.post, batches, finalLog, answerBytesPerSecond: options.sizes.answerBytesPerSecond })
+    this.questions = new Questions({
+      clock: ports.clock,
+      electorate,
+      post: this.post,
+      batches,
+      finalLog,
+      answerBytesPerSecond: options.sizes.answerBytesPerSecond,
+    })
     this.jump = new Jump({
       ...this.signatures.ports,
       voters: (epoch) => this.electorate.epochs.votersOf(epoch),

@@ -10,6 +10,7 @@ import type { Vote } from '../../../consensus/simplex/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ObservedMember, ReplicaObserver } from '../../replica/index.ts'
 import type { LogBatch } from '../../storage/index.ts'
+import type { BftAction } from './bft/action.ts'
 import type { Fact } from './facts.ts'
 import type { History, Operation } from './history.ts'
 import type { Passed } from '../trust/middle.ts'
@@ -30,6 +31,12 @@ export const properties = [
   'stable leader',
   'batches come once',
   'members sign once',
+  'final blocks are durable',
+  'members lead in turn',
+  'blocks are shared',
+  'entries keep their limits',
+  'answers keep their quota',
+  'honest links stay',
   'flags wait for all',
   'first keys count',
   'permissions hold',
@@ -132,6 +139,8 @@ export interface Observations {
   applied(node: string, entry: Entry, machine: Machine): void
   /** A node of a BFT cluster sends a vote of its own. */
   voted(node: string, vote: Vote): void
+  /** An honest member of a BFT cluster does something else that checkers look at. */
+  acted(node: string, action: BftAction): void
   /** A node's process has ended: it was stopped, killed, or lost power. */
   down(node: string): void
   /** A node could not be opened, or ended by itself, because its log or identity is damaged or lost. `code` is the error's code. */
@@ -176,6 +185,7 @@ export class Checkers {
     loaded: [],
     applied: [],
     voted: [],
+    acted: [],
     down: [],
     failed: [],
     damaged: [],
@@ -230,6 +240,7 @@ export class Checkers {
       leads: (term) => {
         for (const each of leads) each(node, term)
       },
+      noted: (notes) => this.acted(node, { kind: 'noted', notes }),
       loaded: (machine) => {
         for (const each of loaded) each(node, machine)
       },
@@ -242,6 +253,11 @@ export class Checkers {
   /** Reports a vote that a node of a BFT cluster sends. */
   voted(node: string, vote: Vote): void {
     for (const each of this.listeners.voted) each(node, vote)
+  }
+
+  /** Reports an action of an honest member of a BFT cluster. */
+  acted(node: string, action: BftAction): void {
+    for (const each of this.listeners.acted) each(node, action)
   }
 
   /** Reports that a node's process has ended. */

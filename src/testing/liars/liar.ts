@@ -2,7 +2,7 @@
  * A member of a BFT cluster that lies. It is a real one: nothing in the product knows of it. But what it says about the order of commands
  * passes through here, where it is changed, kept back or made anew, and signed with the member's own key.
  */
-import { ByteReader, ByteWriter, fromHex, latin1 } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, concatBytes, fromHex, fromLatin1, latin1 } from '../../../base/index.ts'
 import type { KeyPair, Keys } from '../../../base/index.ts'
 import { encodeBlock, readMessage, voteText, writeMessage } from '../../../consensus/simplex/index.ts'
 import type { Block, Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
@@ -12,6 +12,7 @@ import { nodeCrypto } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { SeededRandom } from '../random.ts'
 import type { Tongue } from '../socket.ts'
+import type { Adversary } from './adversary.ts'
 import { simulatedKeys } from './keys.ts'
 
 /** How a liar lies. What is left out is honest. */
@@ -31,9 +32,13 @@ export interface Lie {
 }
 
 /** The first byte of what members tell each other about the order. */
-export const posts = { messages: 0, batch: 1, state: 8 } as const
+export const posts = { messages: 0, batch: 1, wanted: 2, state: 8 } as const
+
+/** For so many views a liar's batches can be ordered. */
+export const viewsAhead = 20
 
 export interface LiarOptions {
+  readonly adversary: Adversary
   readonly random: SeededRandom
   /** Facts of the member, once it runs. */
   readonly status: () => NodeStatus | undefined
@@ -42,6 +47,7 @@ export interface LiarOptions {
 }
 
 export class Liar implements Tongue {
+  readonly adversary: Adversary
   readonly random: SeededRandom
   /** The member's keys, of which this liar gets a copy. */
   readonly keys: Keys
@@ -54,6 +60,7 @@ export class Liar implements Tongue {
 
   constructor(options: LiarOptions, lie: (liar: Liar) => Lie) {
     this.options = options
+    this.adversary = options.adversary
     this.random = options.random
     this.keys = {
       ...simulatedKeys,
@@ -88,18 +95,27 @@ export class Liar implements Tongue {
 
   /** This member's proposal with another block. */
   proposed(proposal: Proposal, block: Block, proof = proposal.proof): Proposal {
-    const hash = latin1(nodeCrypto.sha256(encodeBlock(block)))
+    const hash = hashOf(block)
     return { block, proof, vote: this.signed({ ...proposal.vote, hash }) }
   }
 
-  tell(to: string, message: Message): void {
+  tell(to: string, ...messages: readonly Message[]): void {
     this.options.lied()
-    this.links.get(to)?.send(this.frameOf([message]))
+    this.links.get(to)?.send(this.frameOf(messages))
   }
 
   give(to: string, batch: Uint8Array): void {
     this.options.lied()
-    this.links.get(to)?.send(Uint8Array.of(this.version, frameKinds.bft, posts.batch, ...batch))
+    this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, frameKinds.bft, posts.batch), batch]))
+  }
+
+  /** Asks a peer for batches. */
+  request(to: string, ids: readonly string[]): void {
+    const writer = new ByteWriter(1024)
+    for (const byte of [this.version, frameKinds.bft, posts.wanted]) writer.u8(byte)
+    writer.uint(ids.length)
+    for (const id of ids) writer.raw(fromLatin1(id))
+    this.links.get(to)?.send(writer.take())
   }
 
   private frameOf(messages: readonly Message[]): Uint8Array {
@@ -147,7 +163,23 @@ export class Liar implements Tongue {
   }
 }
 
-function hostOf({ remote }: Link): string {
+export function idOf(batch: Uint8Array): string {
+  return latin1(nodeCrypto.sha256(batch))
+}
+
+export function hashOf(block: Block): string {
+  return idOf(encodeBlock(block))
+}
+
+export function batchOf(entry: Uint8Array, view: number, { random }: Liar): Uint8Array {
+  const writer = new ByteWriter(16 + entry.length)
+  writer.u64(view + viewsAhead)
+  writer.u64(random.u32())
+  writer.raw(entry)
+  return writer.take()
+}
+
+export function hostOf({ remote }: Link): string {
   return remote.slice(0, remote.indexOf(':'))
 }
 

@@ -1,17 +1,20 @@
 /** The ways to lie. The names are those of the coverage table. */
-import { ByteWriter, below, latin1 } from '../../../base/index.ts'
+import { below, latin1 } from '../../../base/index.ts'
 import { nextIndexOf } from '../../../consensus/simplex/index.ts'
 import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../../../consensus/simplex/index.ts'
 import { EntryBuilder } from '../../../execution/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { LieName } from '../reached/rows.ts'
 import { falseSnapshots } from './false-states.ts'
+import { forger } from './forger.ts'
+import { activator, overloader } from './hostile-batches.ts'
+import { batchOf, viewsAhead } from './liar.ts'
 import type { Lie, Liar } from './liar.ts'
+import { timeShifter } from './time-shifter.ts'
 import { usurper } from './usurper.ts'
 
 const voteKinds: readonly VoteKind[] = ['notarize', 'nullify', 'finalize']
 const kept = 200
-const viewsAhead = 20
 /** So many of the last batches may still be ordered. */
 const recent = 30
 
@@ -206,14 +209,6 @@ const flooder = (liar: Liar): Lie => ({
   },
 })
 
-function batchOf(entry: Uint8Array, view: number, { random }: Liar): Uint8Array {
-  const writer = new ByteWriter(16 + entry.length)
-  writer.u64(view + viewsAhead)
-  writer.u64(random.u32())
-  writer.raw(entry)
-  return writer.take()
-}
-
 export const lies: Readonly<Record<LieName, (liar: Liar) => Lie>> = {
   silent,
   twins,
@@ -227,4 +222,8 @@ export const lies: Readonly<Record<LieName, (liar: Liar) => Lie>> = {
   flooder,
   usurper,
   'false snapshots': falseSnapshots,
+  forger,
+  'time shifter': timeShifter,
+  overloader,
+  activator,
 }

@@ -134,6 +134,10 @@ export const lieNames = [
   'flooder',
   'usurper',
   'false snapshots',
+  'forger',
+  'time shifter',
+  'overloader',
+  'activator',
 ] as const
 
 export type LieName = (typeof lieNames)[number]

@@ -73,6 +73,9 @@ const founders: Partial<Knobs> = {
   electionTimeoutMs: 500,
 }
 
+/** The only faults that matter are those that the liar steers. */
+const steered: Partial<Knobs> = { ...founders, formFirst: true, weights: only({ 'wall clock jump': 1 }) }
+
 /** All climates by name. */
 export const climates = {
   /** Four members, of whom one lies in most runs. */
@@ -113,6 +116,16 @@ export const climates = {
     delayMs: [1, 3],
     weights: only({ 'wall clock jump': 1 }),
   },
+  /** One member forges a certificate, holds messages back and restarts others. */
+  forgery: { ...steered, liars: { n4: 'forger' }, faultsMs: 25_000, electionTimeoutMs: 300 },
+  /** One member steers delays and clocks, and clients have leases. */
+  'shifted time': { ...steered, liars: { n4: 'time shifter' }, faultsMs: 20_000, stateClients: 3, skew: 0.005 },
+  /** One member sends and requests too much. */
+  overload: { ...steered, liars: { n4: 'overloader' }, everyMs: 100, faultsMs: 5_000 },
+  /** One member is upgraded late, and another one switches its missing flag on. */
+  'early flags': { ...steered, liars: { n4: 'activator' } },
+  /** One member sends its blocks to some members only. */
+  withheld: { ...steered, liars: { n4: 'withholder' } },
   /** Logs are short and views quick, so members that were down need a state, and one member sends false ones. */
   'false states': {
     ...founders,

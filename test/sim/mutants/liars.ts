@@ -93,8 +93,8 @@ export const liars: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/simplex/batches.ts',
-        find: 'if (this.done.has(id) || this.open.has(id)) return false\n',
-        replace: 'if (this.open.has(id)) return false\n',
+        find: 'if (this.done.has(id) || this.open.has(id)) {\n',
+        replace: 'if (this.open.has(id)) {\n',
       },
       {
         file: 'src/replica/simplex/batches.ts',
@@ -123,5 +123,148 @@ export const liars: readonly Mutant[] = [
       },
     ],
     breaks: ['linearizable'],
+  },
+  {
+    name: 'unverified-proof-noted',
+    why: 'certificates that were never verified are noted, and believed after a restart',
+    climate: 'forgery',
+    patches: [
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: '{ block, proof: verified, vote }',
+        replace: 'proposal',
+      },
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: 'of proof) this.verifyAndAccept(certificate)',
+        replace: 'of proof) this.certified(certificate)',
+      },
+    ],
+    breaks: ['state machine safety'],
+  },
+  {
+    name: 'clocks-of-certificates',
+    why: 'clocks are compared within certificates, so late proposals set them back and log time jumps later',
+    climate: 'shifted time',
+    patches: [
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: 'this.clocks.compare(vote, nowMs)',
+        replace: 'void vote',
+      },
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: '    round.certify(certificate)\n',
+        replace:
+          "    round.certify(certificate)\n    const own = kind === 'nullify' ? undefined : round.own[kind]\n    if (own) this.options.ports.middle(medianOf(certificate.votes, 'clock'), own.clock)\n",
+      },
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: 'faultyOf, voteIn }',
+        replace: 'faultyOf, medianOf, voteIn }',
+      },
+      {
+        file: 'src/replica/simplex/vote-clock.ts',
+        find: 'aheadMsMax = 250',
+        replace: 'aheadMsMax = 100',
+      },
+    ],
+    breaks: ['lease bound'],
+  },
+  {
+    name: 'batch-without-limits',
+    why: 'voters approve a batch with any number of commands, which all members must then execute',
+    climate: 'overload',
+    patches: [
+      {
+        file: 'src/replica/simplex/batches.ts',
+        find: "    if (!isWithinEntryLimits(commands, entry.length)) return 'wait'\n",
+        replace: '',
+      },
+    ],
+    breaks: ['entries keep their limits'],
+  },
+  {
+    name: 'oldest-batches-first',
+    why: 'leaders take batches as they came, so one sender can fill their blocks',
+    climate: 'overload',
+    patches: [
+      {
+        file: 'src/replica/simplex/batches.ts',
+        find: 'sendersInTurn(this.candidates(view, taken))',
+        replace: 'this.candidates(view, taken)',
+      },
+    ],
+    breaks: ['blocks are shared'],
+  },
+  {
+    name: 'answers-without-quota',
+    why: 'a short request makes a member send any amount of batches',
+    climate: 'overload',
+    patches: [
+      {
+        file: 'src/replica/simplex/questions.ts',
+        find: '    this.quota.charge(peer, bytes)\n',
+        replace: '',
+      },
+    ],
+    breaks: ['answers keep their quota'],
+  },
+  {
+    name: 'activation-by-own-offer',
+    why: 'a member votes for any flag that it has itself, which halts a member that is not upgraded',
+    climate: 'early flags',
+    patches: [
+      {
+        file: 'src/replica/simplex/activations.ts',
+        find: 'offersOf(configuration(), standing, peers)',
+        replace: '[standing.machine.activation.offer]',
+      },
+    ],
+    breaks: ['flags wait for all'],
+  },
+  {
+    name: 'lagging-voter-ends-link',
+    why: 'a voter blames the sender of a batch that fails only by its own state or hellos',
+    climate: 'early flags',
+    patches: [
+      {
+        file: 'src/replica/simplex/batches.ts',
+        find: "if (verdict === 'never')",
+        replace: "if (verdict === 'never' || verdict === 'wait')",
+      },
+    ],
+    breaks: ['honest links stay'],
+  },
+  {
+    name: 'finalize-without-block',
+    why: 'a member votes to finalize a block that it lacks, so a single honest disk may hold a final block',
+    climate: 'withheld',
+    patches: [
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: '    if (!this.losses.isComplete(certificate.hash)) return\n',
+        replace: '',
+      },
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: '    this.effects.notes.push(...this.losses.notesUpTo(certificate.hash))\n',
+        replace: '',
+      },
+    ],
+    breaks: ['final blocks are durable'],
+  },
+  {
+    name: 'heirs-named',
+    why: 'the leader of a quick view keeps the lead, so other members lose their turns',
+    climate: 'liars',
+    patches: [
+      {
+        file: 'consensus/simplex/simplex.ts',
+        find: '...times, batches, change }',
+        replace: '...times, batches, change, heir: times.logTime - tip.logTime <= 50 ? self : undefined }',
+      },
+    ],
+    breaks: ['members lead in turn'],
   },
 ]

@@ -1,0 +1,25 @@
+/** The checkers of what a hostile member of a BFT cluster can cost the honest ones. */
+import type { Checkers } from '../checker.ts'
+import { AnswersInQuota } from './answers-in-quota.ts'
+import { BlocksShared } from './blocks-shared.ts'
+import { EntryLimits } from './entry-limits.ts'
+import { FinalIsDurable } from './final-is-durable.ts'
+import { HonestLinks } from './honest-links.ts'
+import { LeadInTurn } from './lead-in-turn.ts'
+
+interface BftRun {
+  readonly nowMs: () => number
+  readonly isHonest: (name: string) => boolean
+  /** The quota is checked only in runs that set one. */
+  readonly answerBytesPerSecond: number | undefined
+}
+
+export function addBftCheckers(checkers: Checkers, { answerBytesPerSecond = Infinity, isHonest, nowMs }: BftRun): void {
+  const report = checkers.reportOf.bind(checkers)
+  checkers.add(new FinalIsDurable(report('final blocks are durable')))
+  checkers.add(new LeadInTurn(report('members lead in turn')))
+  checkers.add(new BlocksShared(report('blocks are shared')))
+  checkers.add(new EntryLimits(report('entries keep their limits')))
+  checkers.add(new AnswersInQuota(nowMs, answerBytesPerSecond, report('answers keep their quota')))
+  checkers.add(new HonestLinks(isHonest, report('honest links stay')))
+}

@@ -1,0 +1,158 @@
+/**
+ * A liar that hides a certificate without votes in the proof of a good block, and tries to fork the log with it:
+ *
+ * 1. Its block becomes final at a few members, the witnesses, whose messages are held back. The victims need the liar for every quorum.
+ * 2. A later view is nullified, and only then do the victims get its notarization, which they don't note.
+ * 3. A proof has a forged notarization of that view for a rival of the final block. It is no news, so nobody verifies it.
+ * 4. The victims restart, and the liar proposes a child of the rival.
+ */
+import { medianOf, nextIndexOf, quorumOf, voteIn } from '../../../consensus/simplex/index.ts'
+import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../../../consensus/simplex/index.ts'
+import { hashOf } from './liar.ts'
+import type { Lie, Liar } from './liar.ts'
+
+/** After so many views a member has written its notes, because its reserved views are used up. */
+const viewsUntilNoted = 5
+const attemptMsMax = 25_000
+
+export function forger(liar: Liar): Lie {
+  let attempt: ForkAttempt | undefined
+  return {
+    says(message) {
+      if (attempt?.isRunning === true) return []
+      if (message.type !== 'proposal' || !liar.isOwn(message.proposal.vote)) return [message]
+      const { proposal } = message
+      if (liar.adversary.isActive && proposal.block.batches.length > 0 && liar.random.chance(0.1)) {
+        attempt = new ForkAttempt(liar, proposal)
+        attempt.begin()
+        return []
+      }
+      // Between attempts its proofs are padded, too.
+      const forged = proposal.proof.slice(0, 1).map((certificate) => ({ ...certificate, votes: [] }))
+      return [{ type: 'proposal', proposal: { ...proposal, proof: [...forged, ...proposal.proof] } }]
+    },
+    hears(message) {
+      const vote = voteIn(message)
+      if (attempt?.isRunning === true && vote !== undefined && !liar.isOwn(vote)) attempt.hear(vote)
+    },
+  }
+}
+
+class ForkAttempt {
+  private readonly liar: Liar
+  /** The proposal that becomes final at the witnesses. */
+  private readonly first: Proposal
+  private readonly victims: readonly string[]
+  private readonly witnesses: readonly string[]
+  /** The victims' votes by kind and view, then by signer. */
+  private readonly votes = new Map<string, Map<number, Vote>>()
+  private readonly children = new Set<string>()
+  private planted: { readonly rival: Block; readonly inView: number } | undefined
+  private view: number
+  private hasRestarted = false
+  private isOver = false
+
+  constructor(liar: Liar, first: Proposal) {
+    this.liar = liar
+    this.first = first
+    this.view = first.block.view
+    const honest = liar.adversary.honestAfter(first.vote.signer)
+    this.victims = honest.slice(0, quorumOf(liar.adversary.memberCount) - 1)
+    this.witnesses = honest.slice(this.victims.length)
+  }
+
+  get isRunning(): boolean {
+    return !this.isOver && this.liar.adversary.isActive
+  }
+
+  begin(): void {
+    const { first, liar, victims, witnesses } = this
+    liar.adversary.block(witnesses, victims)
+    liar.adversary.after(attemptMsMax, () => {
+      this.isOver = true
+      liar.adversary.heal(witnesses, victims)
+    })
+    for (const to of liar.peers) liar.tell(to, { type: 'proposal', proposal: first })
+  }
+
+  hear(vote: Vote): void {
+    const { epoch, hash, kind, signer, view } = vote
+    if (epoch !== this.first.block.epoch || view < this.first.block.view) return
+    const key = `${kind} ${view}`
+    this.votes.set(key, (this.votes.get(key) ?? new Map<number, Vote>()).set(signer, vote))
+    if (kind === 'nullify' || this.children.has(hash)) this.tell({ type: 'vote', vote: this.liar.signed(vote) })
+    const nullified = kind === 'nullify' ? this.certificateOf(kind, view) : undefined
+    if (nullified === undefined) return
+    this.tell({ type: 'certificate', certificate: nullified })
+    if (view >= this.view) this.enter(view + 1)
+  }
+
+  private enter(view: number): void {
+    const { first, liar, planted } = this
+    this.view = view
+    const isOwnTurn = (view - first.block.view) % liar.adversary.memberCount === 0
+    if (planted === undefined) {
+      if (isOwnTurn) this.plant()
+    } else if (this.hasRestarted && isOwnTurn) {
+      const proposal = this.childOf(planted.rival)
+      this.children.add(proposal.vote.hash)
+      this.tell({ type: 'proposal', proposal }, { type: 'chain', blocks: [planted.rival], certificate: undefined })
+    } else if (!this.hasRestarted && view > planted.inView + viewsUntilNoted) {
+      this.hasRestarted = true
+      for (const name of this.victims) liar.adversary.restart(name)
+    } else {
+      this.tell(this.nullification())
+    }
+  }
+
+  /** Makes the victims note a proposal with the forged certificate, and ends the view before they can vote to finalize it. */
+  private plant(): void {
+    const { block } = this.first
+    const [genuine] = this.certificatesAfter('notarize', block.view)
+    if (genuine === undefined) return this.tell(this.nullification())
+    const rival = { ...block, view: genuine.view, batches: [] }
+    const carrier = this.childOf(block)
+    const proof = [{ ...genuine, hash: hashOf(rival), votes: [] }, ...carrier.proof]
+    this.planted = { rival, inView: this.view }
+    this.tell(
+      { type: 'certificate', certificate: genuine },
+      { type: 'proposal', proposal: { ...carrier, proof } },
+      this.nullification(),
+    )
+  }
+
+  /** An empty block for the present view. */
+  private childOf(parent: Block): Proposal {
+    const { first, liar, view } = this
+    const proof = this.certificatesAfter('nullify', parent.view)
+    const votes = proof.at(-1)?.votes ?? []
+    const logTime = Math.max(parent.logTime, medianOf(votes, 'clock'))
+    const wallTime = Math.max(parent.wallTime, medianOf(votes, 'wall'))
+    const place = { view, parentView: parent.view, parentHash: hashOf(parent), index: nextIndexOf(parent) }
+    const vote = { ...first.vote, view, clock: logTime }
+    return liar.proposed({ ...first, vote }, { ...parent, ...place, logTime, wallTime, batches: [] }, proof)
+  }
+
+  private nullification(): Message {
+    return { type: 'vote', vote: this.liar.signed({ ...this.first.vote, kind: 'nullify', view: this.view, hash: '' }) }
+  }
+
+  private certificatesAfter(kind: VoteKind, view: number): readonly Certificate[] {
+    const views = Array.from({ length: this.view - view - 1 }, (_, at) => view + 1 + at)
+    return views.flatMap((one) => this.certificateOf(kind, one) ?? [])
+  }
+
+  /** The genuine certificate that the victims' votes make together with the liar's, if there are enough. */
+  private certificateOf(kind: VoteKind, view: number): Certificate | undefined {
+    const heard = [...(this.votes.get(`${kind} ${view}`)?.values() ?? [])]
+    const [one] = heard
+    if (one === undefined) return undefined
+    const votes = [...heard.filter(({ hash }) => hash === one.hash), this.liar.signed(one)]
+    if (votes.length < quorumOf(this.liar.adversary.memberCount)) return undefined
+    return { kind, epoch: one.epoch, view, hash: one.hash, votes }
+  }
+
+  private tell(...messages: readonly Message[]): void {
+    for (const to of this.victims) this.liar.tell(to, ...messages)
+  }
+}

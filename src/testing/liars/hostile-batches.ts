@@ -1,0 +1,68 @@
+/** Liars that attack with batches of their own making. */
+import { ByteWriter, flagNumbers } from '../../../base/index.ts'
+import { EntryBuilder, encodeCommand, maxEntryCommands, writeProgramSet } from '../../../execution/index.ts'
+import { batchesPerBlock } from '../../replica/simplex/index.ts'
+import { batchOf, idOf } from './liar.ts'
+import type { Lie, Liar } from './liar.ts'
+
+class UnlimitedEntryBuilder extends EntryBuilder {
+  override fits(): boolean {
+    return true
+  }
+}
+
+/** An entry with `count` copies of a command. */
+function entryOf(count: number, program: string, method: string, args: Uint8Array): Uint8Array {
+  const command = new ByteWriter(64)
+  encodeCommand(command, { program, method, args })
+  const builder = new UnlimitedEntryBuilder()
+  for (let left = count; left > 0; left--) builder.add(command.view())
+  return builder.finish(0, 0)
+}
+
+/** Attacks at the first vote of a view, with pauses in between. */
+function periodically({ adversary }: Liar, pauseMs: number, attack: (view: number) => void): Lie {
+  let view = 0
+  let nextMs = 0
+  return {
+    hears(message) {
+      if (message.type !== 'vote' || message.vote.view <= view) return
+      view = message.vote.view
+      if (adversary.nowMs < nextMs) return
+      nextMs = adversary.nowMs + pauseMs
+      attack(view)
+    },
+  }
+}
+
+/** Switches the newest flag on, whether or not all members have it. */
+export function activator(liar: Liar): Lie {
+  const args = new ByteWriter(16)
+  writeProgramSet(args, { programs: [], flags: [flagNumbers.streams] })
+  const entry = entryOf(1, 'system', 'activate', args.take())
+  return periodically(liar, 1_000, (view) => {
+    const batch = batchOf(entry, view, liar)
+    for (const to of liar.peers) liar.give(to, batch)
+  })
+}
+
+/** Sends a batch with too many commands, fills blocks with batches of its own, and requests one large batch over and over. */
+export function overloader(liar: Liar): Lie {
+  const empty = new EntryBuilder().finish(0, 0)
+  const tooMany = entryOf(maxEntryCommands + 1, 'none', 'run', new Uint8Array(0))
+  const large = entryOf(1, 'none', 'run', new Uint8Array(16 << 10))
+  return periodically(liar, 2_000, (view) => {
+    if (!liar.adversary.isActive || liar.peers.length === 0) return
+    const bait = batchOf(large, view, liar)
+    const batches = [bait, batchOf(tooMany, view, liar)]
+    for (const to of liar.peers) {
+      for (const batch of batches) liar.give(to, batch)
+      // Each member gets other ones, so they fill the next block of every leader.
+      for (let left = batchesPerBlock; left > 0; left--) liar.give(to, batchOf(empty, view, liar))
+    }
+    liar.request(
+      liar.random.pick(liar.peers),
+      Array.from({ length: 256 }, () => idOf(bait)),
+    )
+  })
+}

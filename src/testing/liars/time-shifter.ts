@@ -1,0 +1,37 @@
+/**
+ * A liar that tries to pull honest clocks apart, and then to make log time jump. It tells the next leader of a time far ahead, and all
+ * others of time zero. One of these gets its proposals late, so that this member's votes look as if its clock were ahead. After a while the
+ * liar tells everybody of the time far ahead, which makes the highest honest clock the median.
+ */
+import { voteIn } from '../../../consensus/simplex/index.ts'
+import type { Message } from '../../../consensus/simplex/index.ts'
+import type { Lie, Liar } from './liar.ts'
+
+const farAhead = 2 ** 50
+const jumpMs = 1_500
+/** The share of the members' timeout by which proposals are late. */
+const lateShare = 0.75
+
+export function timeShifter(liar: Liar): Lie {
+  const { adversary, random } = liar
+  const pullMs = random.between(6_000, 16_000)
+  let order: readonly string[] = []
+  return {
+    says(message, to) {
+      const honest = voteIn(message)
+      if (honest === undefined || !liar.isOwn(honest) || !adversary.isActive) return [message]
+      if (order.length < 2) adversary.favourLiars()
+      if (order.length < 2 || message.type === 'proposal') order = adversary.honestAfter(honest.signer)
+      const isJumping = adversary.nowMs % (pullMs + jumpMs) > pullMs
+      const isAhead = isJumping || (to === order[0] && message.type === 'vote')
+      const vote = liar.signed({ ...honest, clock: isAhead ? farAhead : 0 })
+      if (message.type !== 'proposal') return [{ type: 'vote', vote }]
+      // Without a proof the next leader votes against the block, which then needs the late member's vote.
+      const proof = !isJumping && to === order[0] ? [] : message.proposal.proof
+      const told: Message = { type: 'proposal', proposal: { ...message.proposal, proof, vote } }
+      if (isJumping || to !== order.at(-1)) return [told]
+      adversary.after(lateShare * adversary.timeoutMs, () => liar.tell(to, told))
+      return []
+    },
+  }
+}
