@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { EntryBuilder } from '../../execution/index.ts'
+import { EntryBuilder, maxEntryBytes, maxEntryCommands } from '../../execution/index.ts'
 import { Batches, makeBatch, viewsAllowed } from '../../src/replica/simplex/batches.ts'
-import type { Batch } from '../../src/replica/simplex/batches.ts'
+import type { Batch, Verdict } from '../../src/replica/simplex/batches.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 
 const empty = new EntryBuilder().finish(0, 0)
@@ -14,7 +14,7 @@ const largeOf = (salt: number): Batch => {
   return makeBatch(builder.finish(0, 0), 30, salt, 1, nodeCrypto)
 }
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at)
-const admitAll = (): boolean => true
+const admitAll = (): Verdict => 'yes'
 const timing = { everyMs: undefined, now: () => 0 }
 const blockOf = (view: number, ...batches: string[]) => {
   return {
@@ -127,4 +127,67 @@ test('a block waits for the batches of those before it, which perhaps nobody has
   }
   batches.hear(before.bytes, 8)
   expect(batches.judge(blockOf(5, own.id), new Set([before.id]))).toBe('yes')
+})
+
+function batchWith(commands: number, bytesEach = 1): Batch {
+  const builder = new EntryBuilder()
+  builder.fits = () => true
+  for (let left = commands; left > 0; left--) builder.add(new Uint8Array(bytesEach))
+  return makeBatch(builder.finish(0, 0), 30, 0, 1, nodeCrypto)
+}
+
+test.each([
+  [maxEntryCommands, 1, 'yes'],
+  [maxEntryCommands + 1, 1, 'wait'],
+  [2, maxEntryBytes / 2 - 4, 'yes'],
+  [2, maxEntryBytes / 2 - 3, 'wait'],
+])('a batch must keep the limits of an entry: %i commands of %i bytes get %s', (commands, bytesEach, expected) => {
+  const batches = new Batches(nodeCrypto, admitAll, timing)
+  const { bytes, id } = batchWith(commands, bytesEach)
+  batches.hear(bytes, 7)
+  expect(batches.judge(blockOf(5, id), new Set())).toBe(expected)
+})
+
+test('a leader takes the batches of senders in turn', () => {
+  const batches = new Batches(nodeCrypto, admitAll, timing)
+  for (const salt of range(64)) batches.hear(batchOf(salt).bytes, 7)
+  for (const salt of [100, 101]) batches.hear(batchOf(salt).bytes, 8)
+  expect(batches.next(5, new Set()).slice(0, 5)).toEqual([0, 100, 1, 101, 2].map((salt) => batchOf(salt).id))
+})
+
+test('a voter that lags drops a batch, and fetches it again', () => {
+  let verdict: Verdict = 'wait'
+  const batches = new Batches(nodeCrypto, () => verdict, timing)
+  const { bytes, id } = batchWith(1)
+  expect(batches.judge(blockOf(5, id), new Set())).toBe('wait')
+  expect(batches.hear(bytes, 7)).toBe(false)
+  expect(batches.missing.has(id)).toBe(true)
+  verdict = 'yes'
+  batches.hear(bytes, 7)
+  expect(batches.judge(blockOf(5, id), new Set())).toBe('yes')
+})
+
+test('a voter builds on a certified block whose batch it would not have approved', () => {
+  const batches = new Batches(nodeCrypto, () => 'wait', timing)
+  const { bytes, id } = batchWith(1)
+  expect(batches.judge(blockOf(6), new Set([id]))).toBe('wait')
+  batches.hear(bytes, 7)
+  expect(batches.judge(blockOf(6), new Set([id]))).toBe('yes')
+})
+
+test('a command that no honest member sends ends the link', () => {
+  const batches = new Batches(nodeCrypto, () => 'never', timing)
+  expect(() => batches.hear(batchWith(1).bytes, 7)).toThrow('may not be in the log')
+})
+
+test('a batch that voters may refuse stays out of most blocks with other batches, and is checked again', () => {
+  let verdict: Verdict = 'conditional'
+  const batches = new Batches(nodeCrypto, () => verdict, timing)
+  const sizes = () => [4, 5, 6].map((view) => batches.next(view, new Set()).length)
+  batches.hear(batchWith(1).bytes, 7)
+  expect(sizes()).toEqual([1, 1, 1])
+  batches.add(batchOf(1))
+  expect(sizes()).toEqual([1, 1, 2])
+  verdict = 'wait'
+  expect(sizes()).toEqual([1, 1, 1])
 })

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest'
+import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Entry } from '../../consensus/index.ts'
-import { FinalLog } from '../../src/replica/simplex/final-log.ts'
+import { readMessage, writeMessage } from '../../consensus/simplex/index.ts'
+import { FinalLog, entriesOf } from '../../src/replica/simplex/final-log.ts'
 import type { DurableLog } from '../../src/storage/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
@@ -25,4 +27,22 @@ test('what follows a state that came from a peer is written when the log has beg
   const expected = ['entry 1', 'begins behind 10', 'entry 11'].flatMap((what) => [what, `done: ${what}`])
   expect(steps).toEqual(expected)
   expect(failures).toEqual([])
+})
+
+test('a member that lags by thousands of small blocks gets a chain that it can read', () => {
+  const hash = 'h'.repeat(32)
+  const entries = (index: number) => {
+    const place = { epoch: 0, view: index, parentView: index - 1, parentHash: hash, index }
+    const block = { ...place, logTime: 0, wallTime: 0, batches: [], change: undefined }
+    return entriesOf(
+      { block, hash, certificate: { kind: 'finalize', epoch: 0, view: index, hash, votes: [] }, tail: [] },
+      [],
+    )
+  }
+  const log = { firstIndex: () => 1, lastIndex: () => 5_000, entries } as unknown as DurableLog
+  const finalLog = new FinalLog(log, new VirtualTime(), { written: () => undefined, failed: () => undefined })
+  const { blocks = [], certificate } = finalLog.historyFrom(1) ?? {}
+  const writer = new ByteWriter()
+  writeMessage(writer, { type: 'chain', blocks, certificate })
+  expect(readMessage(new ByteReader(writer.take()))).toMatchObject({ certificate: { view: blocks.length } })
 })

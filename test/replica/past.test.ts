@@ -12,7 +12,7 @@ const [ordered, fresh] = [batchOf(1), batchOf(2)]
 const hashOf = ({ batches, view }: Block): string => `${view}${batches.join()}`
 const blockOf = (view: number, parentHash: string, ...batches: string[]) =>
   ({ view, parentView: view - 1, parentHash, batches }) as unknown as Block
-const newBatches = () => new Batches(nodeCrypto, () => true, { everyMs: undefined, now: () => 0 })
+const newBatches = () => new Batches(nodeCrypto, () => 'yes', { everyMs: undefined, now: () => 0 })
 
 /** Blocks of the views from `first` to 50, of which that of view 45 has a batch. */
 function chainFrom(first: number, parentHash = 'earlier'): Block[] {

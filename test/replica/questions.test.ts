@@ -7,6 +7,7 @@ import type { QuestionsOptions } from '../../src/replica/simplex/questions.ts'
 test('who has just taken a state tells nobody else what comes behind one, as it does not know what was ordered before', () => {
   const told: unknown[] = []
   const options = {
+    clock: { monotonicMs: () => 0 },
     batches: { blindUntil: 50 },
     finalLog: { historyFrom: () => undefined, firstBlock: 27 },
     post: { gone: (to: number, index: number) => told.push([to, index]) },
@@ -18,4 +19,27 @@ test('who has just taken a state tells nobody else what comes behind one, as it 
   expect(told).toEqual([])
   questions.wanted(coreAt(51), 3, behindState, 28)
   expect(told).toEqual([[3, 27]])
+})
+
+test.each<[string, (questions: Questions, from: number) => void]>([
+  ['batches', (questions, from) => questions.wantedBatches(from, ['id'])],
+  ['the log', (questions, from) => questions.wanted(undefined, from, 'hash', 1)],
+  ['past blocks', (questions, from) => questions.wantedPast(from, 2)],
+])('each peer has a quota of bytes a second for %s', (_what, ask) => {
+  let nowMs = 0
+  const answered: number[] = []
+  const answer = (to: number) => answered.push(to)
+  const blocks = [{ index: 1, batches: [] }]
+  const questions = new Questions({
+    answerBytesPerSecond: 1_024,
+    clock: { monotonicMs: () => nowMs },
+    batches: { get: () => ({ bytes: new Uint8Array(512) }) },
+    finalLog: { historyFrom: () => ({ blocks, tail: [], batches: [] }), blocksBefore: () => blocks },
+    post: { add: answer, batch: answer, behind: answer },
+  } as unknown as QuestionsOptions)
+  for (const from of [3, 3, 3, 3, 4]) ask(questions, from)
+  expect(answered.splice(0)).toEqual([3, 3, 4])
+  nowMs = 60_000
+  for (const from of [3, 3, 3]) ask(questions, from)
+  expect(answered).toEqual([3, 3])
 })

@@ -1,5 +1,6 @@
 /** Clusters of which some members lie. `npm run sim -- --consensus bft` has many more runs. */
 import { expect, test } from 'vitest'
+import { flagNumbers } from '../../base/index.ts'
 import { cluster, simulate } from '../../src/testing/index.ts'
 import { knobsOf } from '../../src/testing/simulation.ts'
 import { standardPrograms } from '../../src/testing/workload/standard.ts'
@@ -24,3 +25,23 @@ test('one member of four may sign two blocks in each of its views', { timeout: 6
   expect(violations).toEqual([])
   expect(coverage['liar: twins']).toBeGreaterThan(0)
 })
+
+test(
+  'a flag stays off until the last member is upgraded, although a liar activates it',
+  { timeout: 60_000 },
+  async () => {
+    const four = cluster(4, { seed: 1, consensus: 'bft', liars: { n4: 'activator' }, programs: standardPrograms })
+    const flags = new Set<number>()
+    four.checkers.add({
+      applied: (_node, _entry, machine) => machine.activation.active.flags.forEach((flag) => flags.add(flag)),
+    })
+    four.adversary.holdBackFlag()
+    four.startAll()
+    four.adversary.begin(8_000)
+    await four.run(3_900)
+    expect(four.coverage.list()['liar: activator']).toBeGreaterThan(0)
+    expect(flags).not.toContain(flagNumbers.streams)
+    expect(await four.until(() => flags.has(flagNumbers.streams) && four.converged(), 15_000)).toBe(true)
+    expect(four.violations.found).toEqual([])
+  },
+)

@@ -3,7 +3,13 @@ import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, latin1 } from '../../base/index.ts'
 import { encodeBlock, excludeEachOther, voteText, writeMessage } from '../../consensus/simplex/index.ts'
 import type { Block, Message, Proposal, Vote, VoteKind } from '../../consensus/simplex/index.ts'
-import { EntryBuilder } from '../../execution/index.ts'
+import {
+  EntryBuilder,
+  decodeCommand,
+  entryHeaderBytes,
+  maxEntryCommands,
+  readEntryHeader,
+} from '../../execution/index.ts'
 import type { Link } from '../../net/index.ts'
 import { simulatedKeys } from '../../src/testing/liars/keys.ts'
 import { Liar, messagesIn, posts } from '../../src/testing/liars/liar.ts'
@@ -35,6 +41,14 @@ function blockOf(view: number, parent?: Block): Block {
 /** A liar that is member 1, with links to three others. */
 class Scene {
   lies = 0
+  readonly postponed: (() => void)[] = []
+  readonly adversary = {
+    isActive: true,
+    nowMs: 0,
+    honestAfter: () => peers,
+    favourLiars: () => undefined,
+    after: (_delayMs: number, run: () => void) => this.postponed.push(run),
+  }
   /** What has left, by who got it. */
   readonly told = new Map<string, Message[]>(peers.map((name) => [name, []]))
   readonly given = new Map<string, Uint8Array[]>(peers.map((name) => [name, []]))
@@ -43,7 +57,10 @@ class Scene {
 
   constructor(name: LieName) {
     const status = (): never => ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1 }) as never
-    this.liar = new Liar({ random: new SeededRandom(name), status, lied: () => this.lies++ }, lies[name])
+    this.liar = new Liar(
+      { adversary: this.adversary as never, random: new SeededRandom(name), status, lied: () => this.lies++ },
+      lies[name],
+    )
     this.liar.keys.pair(new Uint8Array(32).fill(1))
     this.links = peers.map(
       (peer) => ({ remote: `${peer}:1`, send: (frame: Uint8Array) => this.left(peer, frame) }) as Link,
@@ -202,6 +219,35 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
     for (const signer of [2, 3]) scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, hash, signer) })
     expect(scene.blocks.at(-1)).toMatchObject({ view: 6, parentHash: hash, heir: 1, batches: [] })
     expect(scene.votes.every(isSigned)).toBe(true)
+  },
+  forger(scene) {
+    scene.adversary.isActive = false
+    const genuine = { kind: 'nullify', epoch: 0, view: 4, hash: '', votes: [scene.vote('nullify', 4)] } as const
+    scene.say({ type: 'proposal', proposal: { ...scene.proposal(blockOf(5)), proof: [genuine] } })
+    expect(scene.all[0]).toMatchObject({ proposal: { proof: [{ view: 4, votes: [] }, genuine] } })
+  },
+  'time shifter'(scene) {
+    scene.say({ type: 'vote', vote: scene.vote('notarize', 4) })
+    expect(scene.votes.map(({ clock }) => clock)).toEqual([2 ** 50, 0, 0])
+    scene.say({ type: 'proposal', proposal: scene.proposal(blockOf(5)) })
+    expect(scene.blocks).toHaveLength(2)
+    for (const run of scene.postponed) run()
+    expect(scene.blocks).toHaveLength(3)
+    expect(scene.votes.every(isSigned)).toBe(true)
+  },
+  overloader(scene) {
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
+    const given = scene.given.get('n2') ?? []
+    expect(given.length).toBeGreaterThan(64)
+    expect(readEntryHeader(given[1].subarray(16)).count).toBeGreaterThan(maxEntryCommands)
+  },
+  activator(scene) {
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
+    const [given] = scene.given.get('n2') ?? []
+    expect(decodeCommand(given.subarray(16 + entryHeaderBytes + 4))).toMatchObject({
+      program: 'system',
+      method: 'activate',
+    })
   },
   'false snapshots'(scene) {
     const honest = new ByteWriter()

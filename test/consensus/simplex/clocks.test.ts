@@ -1,47 +1,57 @@
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { Clocks } from '../../../consensus/simplex/clocks.ts'
-import type { Block, Certificate, VoteKind } from '../../../consensus/simplex/types.ts'
+import type { Vote, VoteKind } from '../../../consensus/simplex/types.ts'
+import { LogClock } from '../../../src/replica/raft/log-clock.ts'
+import { voteClock } from '../../../src/replica/simplex/vote-clock.ts'
 
-const blockOf = (view: number, logTime: number): Block => {
-  const place = { epoch: 0, view, parentView: 1, parentHash: 'p', index: 2, logTime, wallTime: 0 }
-  return { ...place, batches: ['b'], change: undefined }
-}
-const certificateOf = (kind: VoteKind, view: number, clocks: readonly number[]): Certificate => {
-  const subject = { kind, epoch: 0, view, hash: kind === 'nullify' ? '' : 'h' }
-  const votes = clocks.map((clock, at) => ({
-    ...subject,
-    clock,
-    wall: 0,
-    signer: at + 1,
-    signature: new Uint8Array(64),
-  }))
-  return { ...subject, votes }
+/** Member 1, whose clock shows 10,000 ms. */
+function scene(faulty = 1) {
+  let nowMs = 0
+  const time = { monotonicMs: () => nowMs, wallMs: () => 0 }
+  const own = new LogClock(time, Infinity)
+  nowMs = 10_000
+  const clocks = new Clocks(voteClock(own, time), faulty)
+  const hear = (signer: number, clock: number, kind: VoteKind = 'notarize', view = 5) =>
+    clocks.compare({ signer, clock, kind, view } as Vote, nowMs)
+  return { own, hear, pass: (ms: number) => (nowMs += ms) }
 }
 
-/** Member 1 of four, whose clock is 1,200 ms ahead. */
-function scene() {
-  let nowMs = 10_000
-  const middle = vi.fn<(clock: number, own: number) => void>()
-  const clocks = new Clocks({ middle, times: () => ({ clock: nowMs + 1_200, wall: 0 }) }, 1)
-  return { clocks, middle, pass: (ms: number) => (nowMs += ms) }
-}
-
-test('a member that refuses a block for its time learns that its own clock is ahead, however long others wait', () => {
-  const { clocks, middle, pass } = scene()
-  expect(clocks.refuses(blockOf(5, 10_000))).toBe(true)
-  const own = 11_200
-  pass(3_000)
-  const certificate = certificateOf('nullify', 5, [own, 13_000, 12_990])
-  clocks.compare(certificate, certificate.votes[0])
-  expect(middle).toHaveBeenCalledExactlyOnceWith(12_990, 14_200)
+test('a clock that is ahead goes back to within 250 ms of the others, even if a member is silent', () => {
+  const { own, hear } = scene()
+  hear(2, 8_800, 'nullify')
+  hear(3, 8_790, 'nullify')
+  expect(own.now()).toBe(9_050)
 })
 
-test('votes against a view tell nothing else of clocks: they are given one after the other', () => {
-  const { clocks, middle } = scene()
-  const late = certificateOf('nullify', 5, [11_200, 8_000, 8_000])
-  clocks.compare(late, late.votes[0])
-  expect(middle).not.toHaveBeenCalled()
-  const together = certificateOf('notarize', 6, [11_200, 10_000, 9_990])
-  clocks.compare(together, together.votes[0])
-  expect(middle).toHaveBeenCalledExactlyOnceWith(10_000, 11_200)
+test('a liar cannot set a clock back, however late it lets this member vote', () => {
+  const { own, hear, pass } = scene()
+  hear(2, 10_000)
+  pass(900)
+  hear(4, 0)
+  expect(own.now()).toBe(10_900)
+})
+
+test('two liars of seven members cannot keep two honest clocks ahead of the other three', () => {
+  const { own, hear } = scene(2)
+  for (const liar of [6, 7]) hear(liar, 2 ** 50)
+  hear(2, 10_000)
+  for (const id of [3, 4, 5]) hear(id, 5_000)
+  expect(own.now()).toBe(5_250)
+})
+
+test('votes that were retransmitted or have waited for a disk set no clock back', () => {
+  const { own, hear, pass } = scene()
+  for (const id of [2, 3]) hear(id, 10_000)
+  pass(800)
+  for (const id of [2, 3]) hear(id, 10_000)
+  for (const id of [2, 3]) hear(id, 10_000, 'finalize', 6)
+  expect(own.now()).toBe(10_800)
+})
+
+test('the clock of a member that has fallen silent stops counting', () => {
+  const { own, hear, pass } = scene()
+  hear(2, 1_000)
+  pass(1_001)
+  hear(4, 0)
+  expect(own.now()).toBe(11_001)
 })

@@ -45,7 +45,6 @@ function memberOf(self: number, batches: readonly string[], notes: readonly Note
         next: () => batches,
         judge: () => 'yes',
         lacks: () => false,
-        senderOf: () => 0,
         ordered: () => undefined,
       },
     },

@@ -58,3 +58,9 @@ test('with its vote for a block, a member notes those before it that it has not 
   expect(viewsOf(proposalOf(7, 'seven', 6, 'six'))).toEqual([5, 6, 7])
   expect(viewsOf(proposalOf(8, 'eight', 6, 'six'))).toEqual([8])
 })
+
+test('a certified block is noted although this member has voted for its twin', () => {
+  const { losses } = scene()
+  losses.notesFor({ block: blockOf(5, 4, 'base'), proof: [], vote: voteOf('notarize', 5, 'twin', 1) })
+  expect(losses.notesUpTo('five')).toMatchObject([{ proposal: { vote: { hash: 'five' } } }])
+})

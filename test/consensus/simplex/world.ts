@@ -71,10 +71,6 @@ class Batches implements Content {
     return !batches.every((id) => this.known.has(id))
   }
 
-  senderOf([id]: readonly string[]): number {
-    return id === undefined ? 0 : 1 + (id.charCodeAt(0) % 4)
-  }
-
   ordered({ batches }: Block): void {
     for (const id of batches) {
       if (this.done.has(id)) throw new Error('a batch is in the log twice')
@@ -115,8 +111,6 @@ export class World {
   private readonly climate: Climate
   private readonly random: Random
   private readonly count: number
-  /** With every other seed, most views have a crew. */
-  private readonly quickBlocks: number | undefined
   private readonly signed = new Set<string>()
   private readonly events: { readonly atMs: number; readonly number: number; readonly run: Run }[] = []
   private planned = 0
@@ -128,7 +122,6 @@ export class World {
   constructor(seed: number, climate: Climate) {
     this.climate = climate
     this.random = seededRandom(seed)
-    this.quickBlocks = seed % 2 === 0 ? 1 : undefined
     this.count = climate.members ?? 4
     this.calmFromMs = climate.calmFromMs ?? 2_000
     this.sets = [Array.from({ length: this.count }, (_, at) => at + 1), ...(climate.epochs ?? [])]
@@ -232,7 +225,7 @@ export class World {
     const { content } = member
     content.epoch = from.epoch
     member.simplex = new Simplex(
-      { self: id, members, base: from, delayMs, quickBlocks: this.quickBlocks, ports, content },
+      { self: id, members, base: from, delayMs, ports, content },
       member.disk.map(decodeNote),
       this.nowMs,
     )

@@ -1,8 +1,7 @@
-/** While one member's clients write in quick succession, only a quorum works on their blocks. */
+/** While one member's clients write in quick succession, all members keep their turns and stay up to date. */
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Node } from '../../src/node/index.ts'
-import { Links } from '../../src/replica/members/links.ts'
-import { Epochs } from '../../src/replica/simplex/epochs.ts'
+import { Batches } from '../../src/replica/simplex/batches.ts'
 import { World } from './world.ts'
 
 const names = ['a', 'b', 'c', 'd']
@@ -25,13 +24,11 @@ async function cluster() {
 
 afterEach(() => void vi.restoreAllMocks())
 
-test('a put then takes fewer than 11 frames and 11 signatures to verify', async () => {
+test('no block names the next leader', async () => {
   const { puts, close } = await cluster()
-  await puts(8)
-  const [frames, verified] = [vi.spyOn(Links.prototype, 'sendParts'), vi.spyOn(Epochs.prototype, 'hasSigned')]
+  const ordered = vi.spyOn(Batches.prototype, 'ordered')
   await puts(28)
-  expect(frames.mock.calls.length / 28).toBeLessThan(11)
-  expect(verified.mock.calls.length / 28).toBeLessThan(11)
+  expect(new Set(ordered.mock.calls.map(([block]) => block.heir))).toEqual(new Set([undefined]))
   await close()
 })
 
@@ -46,7 +43,7 @@ test('the others have the last write soon after, whichever view it was in', asyn
   await close()
 })
 
-test('a linearizable read at another member does not wait for votes that are held back', async () => {
+test('a linearizable read at another member is answered at once', async () => {
   const { nodes, puts, world, close } = await cluster()
   for (const [at, reader] of [...nodes.slice(1), ...nodes.slice(1)].entries()) {
     await puts(9 + at)
@@ -57,7 +54,7 @@ test('a linearizable read at another member does not wait for votes that are hel
   await close()
 })
 
-test('the spare steps in for a member of the crew that is cut off', async () => {
+test('a member that is cut off delays only its own turns', async () => {
   const { nodes, puts, world, close } = await cluster()
   const tookMs: number[] = []
   for (let count = 9; count <= 12; count++) {
@@ -70,6 +67,6 @@ test('the spare steps in for a member of the crew that is cut off', async () => 
     await world.pass(2_000)
   }
   // Where it is the leader, the view is given up, which takes longer.
-  expect(tookMs.filter((ms) => ms >= 20 && ms < 60).length).toBeGreaterThanOrEqual(2)
+  expect(tookMs.filter((ms) => ms < 20).length).toBeGreaterThanOrEqual(2)
   await close()
 })

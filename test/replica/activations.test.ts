@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest'
+import { ByteWriter, NitroError } from '../../base/index.ts'
+import { checkCommand, encodeCommand } from '../../execution/index.ts'
+import { encodeOffer } from '../../src/replica/members/offers.ts'
+import { Activations } from '../../src/replica/simplex/activations.ts'
+import type { ActivationsOptions } from '../../src/replica/simplex/activations.ts'
+
+/** The verdict on an activation of a flag, by a lone member that offers flags 2 and 5, of which 2 is on. */
+function verdictOn(flag: number, more = {}, check: ActivationsOptions['check'] = checkCommand) {
+  const activation = { active: { programs: [], flags: [2] }, offer: { programs: [], flags: [2, 5] } }
+  const options = { check, standing: { machine: { activation } }, configuration: () => ({ members: [] }) }
+  const writer = new ByteWriter()
+  encodeCommand(writer, {
+    program: 'system',
+    method: 'activate',
+    args: encodeOffer({ programs: [], flags: [flag] }),
+    ...more,
+  })
+  return new Activations(options as unknown as ActivationsOptions).judge(writer.take())
+}
+
+test('an activation waits unless all its flags are offered', () => {
+  expect([2, 5, 6].map((flag) => verdictOn(flag))).toEqual(['conditional', 'conditional', 'wait'])
+})
+
+test('an activation that no honest member makes is refused for good', () => {
+  expect([verdictOn(5, { caller: 'owner' }), verdictOn(5, { args: Uint8Array.of(9) })]).toEqual(['never', 'never'])
+})
+
+test.each(['Unavailable', 'UnknownProgram'] as const)('a command waits if the own state refuses it with %s', (code) => {
+  const check = () => {
+    throw new NitroError(code, 'its flag is off')
+  }
+  expect(verdictOn(5, { program: 'bank' }, check)).toBe('wait')
+})
