@@ -13,9 +13,9 @@ import type { Post } from './post.ts'
 const askAgainMs = 50
 /** A proposal often comes before a batch that it names, which has another way. */
 const underWayMs = 20
-/** About what a block takes in the log with its certificate, and what the id of each batch adds. */
-const blockBytes = 512
-const idBytes = 32
+/** The bytes that are charged for a block with its certificate, and for the id of each of its batches. */
+const priceOfBlock = 512
+const priceOfId = 32
 /** Stands for no block. */
 const noHash = latin1(new Uint8Array(32))
 
@@ -100,7 +100,7 @@ export class Questions {
 
   private charge(peer: number, blocks: readonly Block[], batches: readonly Uint8Array[] = []): void {
     let bytes = 0
-    for (const block of blocks) bytes += blockBytes + idBytes * block.batches.length
+    for (const block of blocks) bytes += priceOfBlock + priceOfId * block.batches.length
     for (const batch of batches) bytes += batch.length
     this.quota.charge(peer, bytes)
   }
