@@ -81,6 +81,16 @@ describe('a version', () => {
 })
 
 describe('a deploy', () => {
+  test('is awaited until an entry reaches its time, whatever the clock of the member says', () => {
+    const box = new ModulesBox()
+    box.run(deploy('counter', first))
+    const args = encodeValue({ name: 'counter', version: 1 })
+    const answers = ['awaits', 'list'].map((method) =>
+      outcomeOf(box.machine.query('nitro modules', method, args, 60_000)),
+    )
+    expect(answers).toEqual([{ isAwaited: true }, { programs: [] }])
+  })
+
   test('is UnknownProgram before flag 8', () => {
     const box = new ModulesBox({ flags: flagsUpTo(7) })
     expect([box.install('counter', first), box.ask('nitro modules', 'list')]).toEqual([
