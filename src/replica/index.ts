@@ -18,7 +18,7 @@ export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'
 export { isMemberName } from './ports/options.ts'
 export { type Consensus, protocols } from './ports/protocols.ts'
-export { decodeOffer, isLacking } from './members/offers.ts'
+export { decodeOffer, offersOf } from './members/offers.ts'
 export {
   placeFor,
   planAdd,

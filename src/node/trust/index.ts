@@ -4,7 +4,7 @@ import { trustFlag } from '../../../execution/index.ts'
 import { securityOf } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 import type { Engine } from '../../api/index.ts'
-import { isLacking } from '../../replica/index.ts'
+import { offersOf } from '../../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../../replica/index.ts'
 import { Authority, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
@@ -81,7 +81,11 @@ export class NodeTrust {
     const machine = group?.machine
     if (group === undefined || machine === undefined) return 'waiting for the state'
     if (machine.trust.authority === undefined) {
-      const isExpected = encryption.beginsEncrypted && !isLacking(trustFlag, group.configuration, group, group.peers)
+      if (!encryption.beginsEncrypted) return ''
+      // No authority can be founded while a member is down or holds the flag back, but a majority can serve its own processes.
+      const offers = offersOf(group.configuration, group, group.peers)
+      const isExpected =
+        machine.activation.flagOn(trustFlag) || offers?.every(({ flags }) => flags.includes(trustFlag)) === true
       return isExpected ? "waiting for the cluster's certificate authority" : ''
     }
     const mustEncrypt = encryption.accepts() === 'never'
