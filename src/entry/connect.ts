@@ -1,5 +1,5 @@
 /** `connect` as programs of Node use it: with an identity file or an invite, which may also come from the environment. */
-import { NitroError, OptionRules, systemClock } from '../../base/index.ts'
+import { NitroError, OptionRules, checkList, checkObject, systemClock } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../client/index.ts'
 import type { Client, ConnectOptions } from '../client/index.ts'
@@ -52,6 +52,9 @@ export interface EntryOptions<List extends readonly Program[] = readonly Program
 export async function connect<const List extends readonly Program[] = readonly []>(
   options?: ConnectOptions<List> | EntryOptions<List>,
 ): Promise<Client<List>> {
+  // An address or a list of addresses in place of the options must not lead to the cluster of the environment.
+  if (options) checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
+  if (Array.isArray(options)) checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
   entryRules.check(options, 'connect')
   const { identity: given, invite, trust, ...rest } = Object(options) as EntryOptions<List>
   if (rest.device !== undefined && given === undefined) {
