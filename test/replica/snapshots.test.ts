@@ -11,12 +11,12 @@ import type { Frame } from './snapshot-ends.ts'
 describe('a snapshot for a follower', () => {
   test('that needs what the follower lacks is not taken, and is the end of it', async () => {
     const time = new HandTime()
-    const [from, to] = [await End.make(1, time, 0, 1, [9]), await End.make(2, time, 0)]
+    const [from, to] = [await End.make(1, time, 0, 1, [99]), await End.make(2, time, 0)]
     from.snapshots.start(2)
     await exchange([from, to])
     expect(from.finished).toEqual(['2 not taken'])
     expect(to.received).toEqual([])
-    expect(to.unable).toMatchObject([{ code: 'UnsupportedVersion', details: { missing: 'flag 9' } }])
+    expect(to.unable).toMatchObject([{ code: 'UnsupportedVersion', details: { missing: 'flag 99' } }])
   })
 
   test('arrives whole, is offered to the core with its message, and both ends hear of it once', async () => {

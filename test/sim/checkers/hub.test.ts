@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest'
+import { addBftCheckers } from '../../../src/testing/checkers/bft/standard.ts'
 import { Checkers, properties } from '../../../src/testing/checkers/checker.ts'
 import { addStandardCheckers } from '../../../src/testing/checkers/standard.ts'
 import { DocumentLog } from '../../../src/testing/checkers/documents/log.ts'
@@ -45,6 +46,7 @@ test('each promise about nodes and clients has a checker', () => {
   const hears = [vi.spyOn(SyncLog.prototype, 'add'), vi.spyOn(DocumentLog.prototype, 'add')]
   const run = { nowMs: () => 0, recentMs: 400, skew: 0, violations: new Violations() }
   for (const consensus of ['raft', 'bft'] as const) addStandardCheckers(checkers, { consensus, ...run })
+  addBftCheckers(checkers, { nowMs: run.nowMs, isHonest: () => true, answerBytesPerSecond: undefined })
   // Those of draws are functions, which are known by what they may report.
   const reports = vi.spyOn(checkers, 'reportOf')
   addDrawCheckers(checkers)
