@@ -65,8 +65,8 @@ export class GroupMember implements Assignment {
     while (!signal.aborted) {
       let grant: Grant | undefined
       try {
-        const { ttl, label } = options
-        grant = await acquirer.acquire({ resource, mode: 'shared', capacity: 0 }, { ttl, label, signal })
+        const { ttl, label, timeoutMs } = options
+        grant = await acquirer.acquire({ resource, mode: 'shared', capacity: 0 }, { ttl, label, timeoutMs, signal })
         if (grant !== undefined) await this.keepUp(grant)
       } catch (error) {
         if (signal.aborted) break
@@ -155,8 +155,11 @@ class ItemKeeper {
     const resource = groupResource(options.group, this.item, options.namespace)
     while (!signal.aborted) {
       try {
-        const { ttl, label } = options
-        this.grant = await acquirer.acquire({ resource, mode: 'exclusive', capacity: 1 }, { ttl, label, signal })
+        const { ttl, label, timeoutMs } = options
+        this.grant = await acquirer.acquire(
+          { resource, mode: 'exclusive', capacity: 1 },
+          { ttl, label, timeoutMs, signal },
+        )
         if (this.grant !== undefined) await this.workUnder(this.grant)
       } catch (error) {
         if (signal.aborted) break

@@ -86,7 +86,7 @@ export class ClusterClock {
     const grant = await acquirer.acquire({ resource: probe, mode: 'shared', capacity: 0 }, options)
     const receivedMs = clock.monotonicMs()
     try {
-      const { holders } = await acquirer.inspect(probe, { signal: options.signal })
+      const { holders } = await acquirer.inspect(probe, { signal: options.signal, timeoutMs: options.timeoutMs })
       const held = holders.find(({ token }) => token === grant?.token)
       if (held === undefined) throw new NitroError('LockLost', "the session ended while the cluster's time was read")
       return { stampMs: held.sinceMs, sentMs, receivedMs }

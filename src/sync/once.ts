@@ -83,7 +83,8 @@ export class ScheduledJob implements OnceJob {
     const wanted = { resource, mode: 'exclusive', capacity: 1 } as const
     while (!signal.aborted) {
       try {
-        const grant = await this.acquirer.acquire(wanted, { ttl: options.ttl, label: options.label, signal })
+        const { ttl, label, timeoutMs } = options
+        const grant = await this.acquirer.acquire(wanted, { ttl, label, timeoutMs, signal })
         this.grant = grant
         if (grant !== undefined) await this.serve(grant, schedule)
       } catch (error) {
@@ -101,8 +102,9 @@ export class ScheduledJob implements OnceJob {
   /** Runs the job at its times until the grant is lost or the job is stopped. */
   private async serve(grant: Grant, schedule: Schedule): Promise<void> {
     const { resource, options } = this.facts
-    const clock = new ClusterClock(this.acquirer, resource, { ttl: options.ttl, signal: this.stopping.signal })
-    let noted = await this.cell.read()
+    const { ttl, timeoutMs } = options
+    const clock = new ClusterClock(this.acquirer, resource, { ttl, timeoutMs, signal: this.stopping.signal })
+    let noted = await this.cell.read({ timeoutMs })
     if (noted === undefined) noted = await this.note(grant, noted, Math.floor(await clock.nowMs()))
     while (noted !== undefined) {
       const due = await this.untilDue(grant, schedule, clock, timeOf(noted))
@@ -153,7 +155,8 @@ export class ScheduledJob implements OnceJob {
   private async note(grant: Grant, was: SyncCell | undefined, timeMs: number): Promise<SyncCell | undefined> {
     const writer = new ByteWriter(16)
     writer.uint(timeMs)
-    const { done, cell } = await this.cell.set(was, writer.take(), { token: grant.token })
+    const { timeoutMs } = this.facts.options
+    const { done, cell } = await this.cell.set(was, writer.take(), { token: grant.token, timeoutMs })
     return done ? cell : undefined
   }
 

@@ -20,14 +20,15 @@ export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes', ...r
 
 const holder = { ttlMs: 'number', label: 'string', ...nameRules.types, ttl: 'number' } as const
 const background = { unsupported: [{ names: ['maxHold'], advice: 'the work must limit its own time' }] }
+const queueing = { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' }] }
 
 export const plainUnlockRules = new OptionRules<PlainUnlockOptions>({ token: 'number' })
 export const acquireRules = new OptionRules<AcquireOptions>(
   { waitMs: 'number', maxHoldMs: 'number', ...holder, wait: 'number', maxHold: 'number', session: 'any' },
-  { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' }] },
+  queueing,
 )
-export const leaderRules = new OptionRules<LeaderOptions>({ value: 'bytes', ...acquireRules.types })
-export const semaphoreRules = new OptionRules<SemaphoreOptions>({ permits: 'number', ...acquireRules.types })
+export const leaderRules = new OptionRules<LeaderOptions>({ value: 'bytes', ...acquireRules.types }, queueing)
+export const semaphoreRules = new OptionRules<SemaphoreOptions>({ permits: 'number', ...acquireRules.types }, queueing)
 export const enterRules = new OptionRules<DoubleBarrierOptions & AcquireOptions>({
   count: 'number',
   ...acquireRules.types,

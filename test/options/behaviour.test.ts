@@ -202,3 +202,21 @@ test('null, false and the index of map() are no options', () =>
       .commit()
     expect((await store.range()).count).toBe(1)
   }))
+
+test.each([
+  ['once', { name: 'job', everyMs: 1_000 }],
+  ['assign', { group: 'workers', items: ['a'] }],
+])('%s reports a request that takes longer than timeoutMs', (method, options) =>
+  withClient(async ({ sync }) => {
+    const { promise, resolve } = Promise.withResolvers()
+    const member = sync[method]({ ...options, timeoutMs: 0.001, onError: resolve }, () => resolve({ code: 'none' }))
+    expect(await promise).toMatchObject({ code: 'Timeout' })
+    await member[Symbol.asyncDispose]()
+  }),
+)
+
+test.each(['leader', 'semaphore'])('%s refuses ifAvailable instead of waiting', (method) =>
+  withClient(async ({ sync }) => {
+    await expect(sync[method]('s', { permits: 1, ifAvailable: true })).rejects.toThrow('waitMs: 0')
+  }),
+)
