@@ -136,7 +136,7 @@ export interface ClientSettings {
 
 const connectRules = new OptionRules<ConnectOptions>({
   endpoints: 'any',
-  programs: 'object',
+  programs: 'any',
   user: 'string',
   password: 'string',
   token: 'string',

@@ -39,14 +39,14 @@ export async function putIfRevision(
   name: BytesLike,
   value: BytesLike,
   modRevision: number,
-  { lease, ...options }: ConditionalOptions = {},
+  { lease, signal, timeoutMs }: ConditionalOptions = {},
 ): Promise<ConditionalResult> {
   const txn = store
     .txn()
     .if(key(name).mod.eq(requireNumber(modRevision, 'modRevision')))
     .then(put(name, value, { lease }))
     .else(get(name))
-  const result = await txn.commit(options)
+  const result = await txn.commit({ signal, timeoutMs })
   const { revision } = result
   return result.succeeded ? { succeeded: true, revision } : { succeeded: false, revision, entry: result.results[0] }
 }

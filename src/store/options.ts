@@ -80,6 +80,18 @@ const selectors: readonly UnsupportedOptions[] = [
   },
   { names: ['keys', 'range'], type: 'object', advice: 'keys are selected by key, by prefix, or by start and end' },
   { names: ['offset', 'skip'], advice: 'begin at a key with start' },
+  {
+    names: ['gt', 'after'],
+    type: 'bytes',
+    unless: (options) => 'start' in options,
+    advice: "did you mean start? It includes its key, so give key + '\\0' to begin after one",
+  },
+  {
+    names: ['lte'],
+    type: 'bytes',
+    unless: (options) => 'end' in options,
+    advice: "did you mean end? It excludes its key, so give key + '\\0' to end with one",
+  },
   manyKeys,
 ]
 const filters: UnsupportedOptions = {
@@ -107,7 +119,12 @@ export const conditionalRules = new OptionRules<ConditionalOptions>(
 )
 export const putRules = new OptionRules<WriteOptions>({ ...conditionalRules.types, ...putOpRules.types }, writing)
 export const updateRules = new OptionRules<UpdateOptions>({ ...conditionalRules.types, attempts: 'number' }, writing)
-export const commitRules = new OptionRules<RequestOptions>(request, writing)
+/** An object that also has a deadline, a signal or a lease may be shared with a lock or a put. */
+const commitExpiry: UnsupportedOptions = {
+  ...expiry,
+  unless: (options) => 'timeoutMs' in options || 'signal' in options || 'lease' in options,
+}
+export const commitRules = new OptionRules<RequestOptions>(request, { unsupported: [conditions, guards, commitExpiry] })
 export const getRules = new OptionRules<GetOptions>({ revision: 'number', ...read }, { unsupported: [manyKeys] })
 export const historyRules = new OptionRules<HistoryOptions>({ limit: 'number', ...getRules.types })
 export const deleteRules = new OptionRules<DeleteOptions>(

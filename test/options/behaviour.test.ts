@@ -43,6 +43,21 @@ test.each(
   }),
 )
 
+test('a commit refuses a time to live, unless its options are evidently shared', () =>
+  withClient(async ({ store }) => {
+    const commit = (options) => store.txn().then(put('c', 'v')).commit(options)
+    await expect(commit({ ttlMs: 5000 })).rejects.toMatchObject(invalid)
+    expect(await store.get('c')).toBeUndefined()
+    expect((await commit({ ttl: 5000, timeoutMs: 1000 })).succeeded).toBe(true)
+  }))
+
+test('the advice for an exclusive start or an inclusive end selects the same keys', () =>
+  withClient(async ({ store }) => {
+    await expect(store.range({ gt: 'a/1' })).rejects.toThrow("give key + '\\0' to begin after")
+    await expect(store.range({ lte: 'a/2' })).rejects.toThrow("give key + '\\0' to end with")
+    expect((await store.range({ start: 'a/1\0', end: 'a/2\0' })).count).toBe(1)
+  }))
+
 test('a key or an entry selects one key, and an empty range selects all', () =>
   withClient(async ({ store }) => {
     const entry = await store.get('a/1')
