@@ -5,13 +5,13 @@
 import { RefusedValue, plainBytes } from '../../../base/index.ts'
 import type { ErrorDetails } from '../../../base/index.ts'
 import { hasParts, mapParts, plainLevel } from './plain-data.ts'
-import { checkWellFormed, unsendable } from './refusals.ts'
+import { checkWellFormed, tooDeep, unsendable } from './refusals.ts'
 
 const format = 'a detail of an error'
 
 /** Never throws. Details that are not an object become the field `value`. */
 export function sendableDetails(details: unknown): ErrorDetails {
-  const sendable = convert(details, 0)
+  const sendable = convert(details, [])
   return (hasParts(sendable) && !Array.isArray(sendable) ? sendable : { value: sendable ?? null }) as ErrorDetails
 }
 
@@ -20,8 +20,10 @@ export function notSent(reason: string): string {
   return `[not sent: ${reason}]`
 }
 
-function convert(value: unknown, depth: number): unknown {
+function convert(value: unknown, ancestors: readonly unknown[]): unknown {
+  const depth = ancestors.length
   try {
+    if (ancestors.includes(value)) throw tooDeep(format)
     const level = plainLevel(value, format, depth)
     if (typeof level === 'string') checkWellFormed(level, format)
     if (level === Infinity || level === -Infinity) throw unsendable(String(level), format)
@@ -29,7 +31,8 @@ function convert(value: unknown, depth: number): unknown {
     if (level instanceof Uint8Array) return plainBytes(level)
     if (!hasParts(level)) return Number.isNaN(level) ? null : level
     for (const name of Object.keys(level)) checkWellFormed(name, format)
-    return mapParts(level, (part) => convert(part, depth + 1))
+    const enclosing = [...ancestors, value]
+    return mapParts(level, (part) => convert(part, enclosing))
   } catch (thrown) {
     if (thrown instanceof RefusedValue) return notSent(thrown.message)
     // A cycle replaces its whole top-level field, since following each of its branches to the limit takes exponential time.
