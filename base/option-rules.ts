@@ -224,7 +224,8 @@ function stemOf(name: string): string {
 const opaqueTags =
   /^(?:\w*Array|ArrayBuffer|Promise|Map|Set|Date|RegExp|String|Number|URL|URLSearchParams|AbortSignal)$/
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+/** Whether a value is an object that has its content in its fields, unlike a promise or a `Map`. */
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false
   return value.constructor === Object || !opaqueTags.test(tagOf(value))
 }

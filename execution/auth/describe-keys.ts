@@ -2,7 +2,7 @@
 import { fromLatin1, prefixEnd, quoted } from '../../base/index.ts'
 import { documentNames } from '../format/document-key.ts'
 import { programPermissionKey, reservedPermissionKey, streamOfPermissionKey } from '../format/permission-key.ts'
-import { firstUserKey } from '../format/reserved.ts'
+import { firstUserKey, isProductKey } from '../format/reserved.ts'
 
 /** Describes the keys from `start` to before `end`, which are latin1. */
 export function describeKeys(start: string, end: string | undefined): string {
@@ -16,6 +16,9 @@ export function describeKeys(start: string, end: string | undefined): string {
   const stream = streamOfPermissionKey(start)
   if (stream !== undefined && isSingle) return `the stream ${shown(stream)}`
   if (stream !== undefined && end === prefixEnd(start)) return `the streams with the prefix ${shown(stream)}`
+  const [, namespace, kind, name] =
+    (isProductKey(start) && /^([^/]+)\/(records|settings)\/([^/]+)\//.exec(start.slice(2))) || []
+  if (kind !== undefined) return `the ${kind} ${shown(`${namespace}/${name}`)}`
   return describeRange('key', start, end)
 }
 

@@ -1,5 +1,7 @@
 /** Finds the command with which root can allow a refused request. */
+import { latin1 } from '../../base/index.ts'
 import type { ErrorDetails } from '../../base/index.ts'
+import { isProductKey } from '../../execution/index.ts'
 import { shellLine } from '../server/index.ts'
 import { textOf } from './bytes-text.ts'
 
@@ -9,6 +11,12 @@ const byPrefix: ReadonlySet<string | undefined> = new Set(['range', 'export', 'l
 /** The advice for a `PermissionDenied` about a key. It names the key only if the user typed it, so it reveals no other keys. */
 export function permissionHint(args: readonly string[], { user, access, key }: ErrorDetails): string | undefined {
   if (typeof user !== 'string' || typeof access !== 'string') return undefined
+  const namespace = key instanceof Uint8Array ? namespaceOf(latin1(key)) : undefined
+  if (namespace !== undefined) {
+    const makeRole = shellLine(['service', 'namespace', 'add', namespace])
+    const grantRole = shellLine(['user', 'grant-role', user, `${namespace}/developer`])
+    return `root can allow it: nitrostate ${grantRole}, after nitrostate ${makeRole} if that role is missing`
+  }
   const isDocument = args[0] === 'doc'
   const text = isDocument ? documentOf(args) : key instanceof Uint8Array ? textOf(key) : undefined
   const isTyped = text !== undefined && args.includes(text)
@@ -16,6 +24,13 @@ export function permissionHint(args: readonly string[], { user, access, key }: E
   const range = isRange ? ['--prefix'] : []
   const grant = ['role', 'grant-permission', 'ROLE', access, isTyped ? text : 'KEY', ...range]
   return `root can allow it: nitrostate ${shellLine(grant)} && nitrostate ${shellLine(['user', 'grant-role', user, 'ROLE'])}`
+}
+
+/** The namespace of a stream, record or setting. Their keys begin with a zero byte, which nobody can type in a shell. */
+function namespaceOf(key: string): string | undefined {
+  return isProductKey(key)
+    ? /^(?!nitro\/)([a-z][a-z\d-]*)\/(?:streams|records|settings)\//.exec(key.slice(2))?.[1]
+    : undefined
 }
 
 /** The key or prefix in a command line like `doc watch notes/7`. A document is under the same permissions as the key of its name. */

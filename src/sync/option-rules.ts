@@ -19,7 +19,12 @@ import type {
 export const nameRules = new OptionRules<NameOptions>({ namespace: 'bytes', ...requestRules.types })
 
 const holder = { ttlMs: 'number', label: 'string', ...nameRules.types, ttl: 'number' } as const
-const background = { unsupported: [{ names: ['maxHold'], advice: 'the work must limit its own time' }] }
+const background = {
+  unsupported: [
+    { names: ['maxHold'], advice: 'the work must limit its own time' },
+    { names: ['session'], advice: 'it outlives its sessions, so end it with signal' },
+  ],
+}
 const queueing = { unsupported: [{ names: ['ifAvailable'], advice: 'use tryLock, or waitMs: 0' }] }
 
 export const plainUnlockRules = new OptionRules<PlainUnlockOptions>({ token: 'number' })

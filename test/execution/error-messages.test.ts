@@ -36,5 +36,7 @@ test('the receiver escapes and bounds the message of a node', () => {
 test('reserved keys are described as the documents and streams that they stand for', () => {
   expect(describeKeys(...documentBounds('notes'))).toBe('the document "notes"')
   expect(describeKeys(...documentsBounds('notes/'))).toBe('the documents with the prefix "notes/"')
+  expect(describeKeys('\0nshop/records/users/ra', '\0nshop/records/users/ra\0')).toBe('the records "shop/users"')
+  expect(describeKeys('\0nshop/settings/app/', '\0nshop/settings/app0')).toBe('the settings "shop/app"')
   expect(describeKeys('\0nshop/streams/', '\0nshop/streams0')).toBe('the streams with the prefix "shop/"')
 })

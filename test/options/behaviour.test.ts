@@ -58,6 +58,25 @@ test('the advice for an exclusive start or an inclusive end selects the same key
     expect((await store.range({ start: 'a/1\0', end: 'a/2\0' })).count).toBe(1)
   }))
 
+test.each([Promise.resolve({ n: 9 }), new Map([['n', 9]]), new URLSearchParams('n=9')])(
+  'find refuses %o as where',
+  (where) =>
+    withClient(async (_, { app }) => {
+      const first = async () => {
+        const found = app.records('r', { indexes: ['n'] }).find({ where })
+        return found[Symbol.asyncIterator]().next()
+      }
+      await expect(first()).rejects.toThrow('where must be an object')
+    }),
+)
+
+test('jobs and assignments refuse a session, which would not end them', () =>
+  withClient(async (client) => {
+    const session = await client.session()
+    expect(() => client.sync.once({ name: 'j', everyMs: 1000, session }, () => {})).toThrow('end it with signal')
+    expect(() => client.sync.assign({ group: 'g', items: ['i'], session }, () => {})).toThrow('end it with signal')
+  }))
+
 test('a key or an entry selects one key, and an empty range selects all', () =>
   withClient(async ({ store }) => {
     const entry = await store.get('a/1')

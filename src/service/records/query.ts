@@ -6,6 +6,7 @@ import {
   fromHex,
   fromLatin1,
   hex,
+  isRecord,
   latin1,
   text,
   utf8,
@@ -57,7 +58,9 @@ export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: re
   checkObject(given, 'the last argument of find()', '{ where, order }')
   findRules.check(given, 'find()')
   const { where = {}, order, reverse = false, prefix = '', after, limit = Infinity } = given
-  checkObject(where, 'where', "{ email: 'ada@example.org' }")
+  // A promise or a Map has no fields, so it would select every record.
+  if (!isRecord(where))
+    throw new NitroError('InvalidArgument', "where must be an object such as { email: 'ada@example.org' }")
   for (const [field, value] of Object.entries(where)) {
     checkIndexed('where', field, indexes)
     if (!isComparable(value)) throw wrongOption(`where.${field}`, value, 'a text, number, date, boolean, bytes or null')
