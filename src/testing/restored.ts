@@ -20,6 +20,8 @@ import { limitsOf, sizesOf } from './settings-of-knobs.ts'
 import { standardPrograms } from './workload/standard.ts'
 
 const formMs = 10_000
+/** Encrypted members wait so long for the old secret before they found a new authority, and are ready only then. */
+const newAuthorityMs = 10_000
 const backup = 'backup'
 
 /** Restores a snapshot and checks it. Errors are added to the violations of the run. */
@@ -65,7 +67,8 @@ export async function checkRestored(
     report(`the snapshot is of revision ${revision}, not of ${saved.revisionMin} to ${saved.revisionMax}`)
   }
   world.startAll()
-  if (!(await world.until(() => world.converged(), formMs))) {
+  const readyMs = formMs + (world.tls === undefined ? 0 : newAuthorityMs)
+  if (!(await world.until(() => world.converged(), readyMs))) {
     run.violations.add('progress', 'the restored cluster does not form')
     return
   }
