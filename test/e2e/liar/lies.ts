@@ -30,7 +30,7 @@ export const lies: Readonly<Record<string, readonly Patch[] | undefined>> = {
   [answersFalsely]: [
     {
       file: 'src/node/client-results.js',
-      find: 'this.batch.addAnswer(tag, answer);',
+      find: "this.batch.addAnswer(tag, this.sendsMessages || typeof answer === 'number' ? answer : withoutMessage(answer));",
       replace:
         "const isLong = typeof answer !== 'number' && answer.length > 16;\n" +
         '        const lie = isLong ? answer.with(-1, answer.at(-1) ^ 1) : answer;\n' +
