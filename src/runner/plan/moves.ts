@@ -80,8 +80,9 @@ function onEach({ roster, target, hosts }: MoveFacts): Moves {
   const current = new Map<string, Member>()
   const remove: KnownInstance[] = roster.lost.filter(({ placed }) => !isSameForm(placed, target))
   for (const member of leastMissedFirst(roster.current).toReversed()) {
-    if (current.has(member.host)) remove.push(member)
-    else current.set(member.host, member)
+    if (!current.has(member.host)) current.set(member.host, member)
+    // A new planner takes a lost host for one that is only away, and must decide about its instances as the planner before did.
+    else if (member.seat.presence === 'present') remove.push(member)
   }
   const suited = hosts.all.filter((seat) => seat.presence === 'present' && suits(seat, target))
   const isServed = ({ name }: Seat): boolean => current.get(name)?.state === 'ready'

@@ -112,6 +112,18 @@ test('no ready instance is ended while fewer than wanted are left, unless it is 
   })
 })
 
+const twoOnLostHost: Event[] = [
+  ['leave', 'a'],
+  ['want', 'shop', { release: 1, running: true }],
+  ['report'],
+  ['want', 'shop', { instances: 4 }],
+  ['report'],
+  ['want', 'shop', { on: { zone: 'moon' } }],
+  ['leave', 'b'],
+  ['wait', 15000],
+  ['want', 'shop', { instances: 'each host' }],
+]
+
 test('a planner that is elected changes nothing of what the one before has left', () => {
   fc.assert(
     fc.property(events, (all) => {
@@ -121,7 +133,7 @@ test('a planner that is elected changes nothing of what the one before has left'
       world.plan()
       expect(world.instances()).toEqual(before)
     }),
-    { numRuns },
+    { numRuns, examples: [[twoOnLostHost]] },
   )
 })
 
