@@ -242,7 +242,8 @@ test.each([
   ['assign', { group: 'workers', items: ['a'] }],
 ])('%s reports a request that takes longer than timeoutMs', (method, options) =>
   withClient(async ({ sync }) => {
-    const { promise, resolve } = Promise.withResolvers()
+    let resolve
+    const promise = new Promise((done) => (resolve = done))
     const member = sync[method]({ ...options, timeoutMs: 0.001, onError: resolve }, () => resolve({ code: 'none' }))
     expect(await promise).toMatchObject({ code: 'Timeout' })
     await member[Symbol.asyncDispose]()
