@@ -60,7 +60,7 @@ export default defineConfig({
     coverage: {
       provider: 'v8',
       include: ['base/**/*.ts', 'consensus/**/*.ts', 'crdt/**/*.ts', 'execution/**/*.ts', 'net/**/*.ts', 'src/**/*.ts'],
-      exclude: ['src/cli/**', 'src/dashboard/**', '**/index.ts'],
+      exclude: ['src/cli/**', 'src/platform/dashboard/**', '**/index.ts'],
       reporter: ['text-summary', 'json-summary', 'html'],
       thresholds: {
         lines: 85,

@@ -18,7 +18,7 @@ const page = await buildPage(process.cwd())
 tell('the client in a web page, gzipped', page.sizeOf(page.first))
 tell('what its first document adds', page.sizeOf(page.withDocument))
 
-const served = 'dist/src/dashboard/public'
+const served = 'dist/src/platform/dashboard/public'
 const scripts = readdirSync(served).filter((name) => name.endsWith('.js'))
 if (scripts.length === 0) throw new Error(`${served} has no script`)
 tell(

@@ -12,7 +12,7 @@ import { bundleTool, compileBenchmarks } from './tools.ts'
 const targets = new Map<string, () => Promise<void> | void>([
   ['package', buildPackage],
   ['bench', compileBenchmarks],
-  ['sim', () => bundleTool('sim', 'test/sim/run/main.ts', { 'nitrostate/mesh': './src/mesh/everywhere.ts' })],
+  ['sim', () => bundleTool('sim', 'test/sim/run/main.ts', { 'nitrostate/mesh': './src/platform/mesh/everywhere.ts' })],
   ['model', () => bundleTool('model', 'test/model/run.ts')],
 ])
 

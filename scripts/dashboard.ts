@@ -3,8 +3,8 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { build } from 'esbuild'
 import type { Metafile } from 'esbuild'
 
-const source = 'src/dashboard'
-export const dashboardFolder = 'dist/src/dashboard'
+const source = 'src/platform/dashboard'
+export const dashboardFolder = 'dist/src/platform/dashboard'
 
 /** Also writes esbuild's account of what the bundle contains to `metafilePath`. */
 export async function bundleDashboard(metafilePath: string): Promise<void> {

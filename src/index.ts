@@ -6,8 +6,8 @@
  * and `programs`. The functions make conditions and operations for transactions.
  */
 export * from './everywhere.ts'
-export { connect } from './entry/index.ts'
-export type { EntryOptions } from './entry/index.ts'
+export { connect } from './client/environment/index.ts'
+export type { EntryOptions } from './client/environment/index.ts'
 export type { Client, ClientIdentity, ConnectOptions, DeviceKey, DeviceKeys, Identity } from './client/index.ts'
 export { anonymous, openNode, ownerOf, restoreSnapshot } from './node/index.ts'
 export type { DirectoryOwner, Node, NodeFor, NodeOptions } from './node/index.ts'

@@ -13,11 +13,11 @@ function emptyProject(): string {
     cpSync(join(root, name), join(project, name), { recursive: true })
   }
   symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'))
-  for (const folder of ['base', 'consensus', 'crdt', 'execution', 'net', 'src/cli', 'src/dashboard/style']) {
+  for (const folder of ['base', 'consensus', 'crdt', 'execution', 'net', 'src/cli', 'src/platform/dashboard/style']) {
     mkdirSync(join(project, folder), { recursive: true })
   }
   for (const name of ['main.tsx', 'style/app.css', 'index.html', 'icon.svg']) {
-    writeFileSync(join(project, 'src/dashboard', name), '')
+    writeFileSync(join(project, 'src/platform/dashboard', name), '')
   }
   return project
 }

@@ -34,30 +34,32 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
     // The last two stand in the program that runs a thread from sources.
     'net/gossip types:node:http types:node:net node:worker_threads node:module node:url',
-  'src/gateway/grpc': 'base net/http2 types:node:stream',
-  'src/gateway/etcd': 'base src/waiting types:execution net types:net/http2 src/api src/gateway/grpc protobufjs node:',
-  'src/entry': 'base types:execution src/api src/identity src/client',
-  'src/mesh': 'base src/waiting net net/gossip src/api types:src/client src/entry',
-  'src/service':
-    'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/entry src/gateway/grpc ' +
+  'net/grpc': 'base net/http2 types:node:stream',
+  'src/platform/gateway/etcd': 'base src/waiting types:execution net types:net/http2 src/api net/grpc protobufjs node:',
+  'src/client/environment': 'base types:execution src/api src/identity src/client',
+  'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment',
+  'src/platform/service':
+    'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
     'protobufjs node:',
-  'src/runner': 'base src/waiting net src/api src/store src/sync src/client src/entry src/service prom-client node:',
-  'src/gateway/http': 'base src/waiting net src/api src/client src/service src/runner node:',
-  'src/gateway/yjs': 'base src/waiting types:execution net src/api types:src/client src/gateway/http ws yjs node:',
-  'src/dashboard':
-    'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/service src/runner preact',
+  'src/platform/runner':
+    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service prom-client node:',
+  'src/platform/gateway/http': 'base src/waiting net src/api src/client src/platform/service src/platform/runner node:',
+  'src/platform/gateway/yjs':
+    'base src/waiting types:execution net src/api types:src/client src/platform/gateway/http ws yjs node:',
+  'src/platform/dashboard':
+    'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/platform/service src/platform/runner preact',
   'src/server':
-    'base src/waiting execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/gateway/etcd ' +
+    'base src/waiting execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/platform/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
-    'src/replica src/node src/server src/service src/runner src/mesh',
+    'src/replica src/node src/server src/platform/service src/platform/runner src/platform/mesh',
   'src/cli':
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
-    'src/replica src/node src/entry src/server src/service src/runner src/gateway/http src/testing ' +
-    'src/mesh src/gateway/yjs yjs ' +
+    'src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
+    'src/platform/mesh src/platform/gateway/yjs yjs ' +
     'commander picocolors string-width node:',
-  src: 'base src/api src/store src/sync src/client src/node src/entry execution',
+  src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
   examples: 'nitrostate node: vitest fastify esbuild',
   scripts: 'esbuild node:',
 }
@@ -91,17 +93,17 @@ const besides = new Set([
   'src/documents/device/memory.ts',
   'src/documents/fold-task.ts',
   'src/documents/observe.ts',
-  'src/gateway/http/listening.ts',
-  'src/mesh/web.ts',
+  'src/platform/gateway/http/listening.ts',
+  'src/platform/mesh/web.ts',
   'src/node/trust/operator.ts',
   'src/replica/modules/index.ts',
   'src/replica/simplex/index.ts',
-  'src/runner/asking.ts',
-  'src/runner/deploy/index.ts',
-  'src/runner/sources/index.ts',
+  'src/platform/runner/asking.ts',
+  'src/platform/runner/deploy/index.ts',
+  'src/platform/runner/sources/index.ts',
   'src/server/daemon.ts',
-  'src/service/gateway.ts',
-  'src/service/tools.ts',
+  'src/platform/service/gateway.ts',
+  'src/platform/service/tools.ts',
   'src/storage/device.ts',
   'src/store/deployments.ts',
   'src/store/updates.ts',
@@ -115,10 +117,10 @@ const wings: Readonly<Record<string, string>> = {
   execution:
     'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs tables machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents draws modules group',
-  'src/runner': 'state plan deploy sources host relay prepare system',
-  'src/dashboard': 'parts session data access services overview frame',
-  'src/gateway/http': 'known sites dashboard',
-  'src/gateway/etcd': 'schema rpc json node services',
+  'src/platform/runner': 'state plan deploy sources host relay prepare system',
+  'src/platform/dashboard': 'parts session data access services overview frame',
+  'src/platform/gateway/http': 'known sites dashboard',
+  'src/platform/gateway/etcd': 'schema rpc json node services',
 }
 
 interface Import {
@@ -128,12 +130,12 @@ interface Import {
   readonly typesOnly: boolean
 }
 
-/** `base`, `src/wire`, ... ; `src` for files right in src. */
+/** The innermost folder around a file that has a row in `allowed`. A new folder in `src` needs a row of its own. */
 function folderOf(path: string): string {
-  const [first = '', second = '', third = ''] = path.split('/')
-  if (first === 'src' && second === 'gateway') return `src/gateway/${third}`
-  if (first === 'net' && ['http2', 'gossip'].includes(second)) return `net/${second}`
-  return first === 'src' && !second.endsWith('.ts') ? `src/${second}` : first
+  for (let folder = dirname(path); folder.includes('/'); folder = dirname(folder)) {
+    if (folder in allowed || dirname(folder) === 'src') return folder
+  }
+  return path.split('/')[0] ?? ''
 }
 
 function importsOf(source: Source): Import[] {
@@ -240,7 +242,7 @@ describe('imports', () => {
 })
 
 describe('the engine and its guests', () => {
-  const guests = /^src\/(?:service|runner|gateway|dashboard|mesh)\//
+  const guests = /^src\/platform\//
   /** What puts both together. */
   const hosts = /^src\/(?:server|cli|testing)\//
   const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
@@ -263,7 +265,7 @@ describe('the engine and its guests', () => {
     const taken = links().filter(
       ({ from, to, typesOnly }) => guests.test(from) && insides.test(to) && !typesOnly && !to.endsWith('codec.ts'),
     )
-    expect(taken.map(({ from, to }) => [from, to])).toEqual([['src/service/state.ts', 'src/node/index.ts']])
+    expect(taken.map(({ from, to }) => [from, to])).toEqual([['src/platform/service/state.ts', 'src/node/index.ts']])
   })
 })
 
@@ -276,7 +278,7 @@ function heldIn(output: Outputs[string] | undefined): string[] {
 
 describe('the platform of services', () => {
   test('loads a node only when an app opens one', async () => {
-    const entry = 'src/service/index.ts'
+    const entry = 'src/platform/service/index.ts'
     const { metafile } = await build({
       absWorkingDir: root,
       entryPoints: [entry],
@@ -293,7 +295,7 @@ describe('the platform of services', () => {
     for (const path of loaded) {
       for (const one of metafile.inputs[path]?.imports ?? []) if (one.kind === 'import-statement') loaded.add(one.path)
     }
-    expect(loaded).toContain('src/service/state.ts')
+    expect(loaded).toContain('src/platform/service/state.ts')
     expect([...loaded].filter((path) => /^src\/(?:node|replica|storage)\//.test(path))).toEqual([])
   })
 })

@@ -3,7 +3,7 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const unwanted = {
-  guests: /^dist\/src\/(?:service|runner|gateway|dashboard|server|cli|testing)\//,
+  guests: /^dist\/src\/(?:platform|server|cli|testing)\//,
   certificates:
     /^dist\/(?:net\/sockets\/(?:tls|handshake-turns)|src\/identity\/issuing)\.js$|node_modules\/(?:@peculiar|jose)\//,
   bft: /^dist\/(?:consensus|src\/replica)\/simplex\//,

@@ -1,5 +1,5 @@
 /** A stream of a gRPC connection that stays open in both directions, for keep-alives and watches. */
-import { Deframer, frameOf } from '../../src/gateway/grpc/framing.ts'
+import { Deframer, frameOf } from '../../net/grpc/framing.ts'
 
 /** What a stream tells its owner. */
 export interface StreamListener {

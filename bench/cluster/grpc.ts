@@ -7,7 +7,7 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import { NitroError } from '../../base/index.ts'
-import { frameOf, messageHeadBytes } from '../../src/gateway/grpc/framing.ts'
+import { frameOf, messageHeadBytes } from '../../net/grpc/framing.ts'
 import { GrpcStream } from './grpc-stream.ts'
 import type { StreamListener } from './grpc-stream.ts'
 import {

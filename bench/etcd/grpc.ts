@@ -2,7 +2,7 @@
  * The load over etcd's gRPC API. It is the same code for etcd and for our servers: it knows an address, not who listens there. Requests are
  * encoded for each call; answers are decoded where something in them is needed, and once before each load, to see that they are right.
  */
-import { codecOf } from '../../src/gateway/etcd/schema/messages.ts'
+import { codecOf } from '../../src/platform/gateway/etcd/schema/messages.ts'
 import { connectGrpc, openConnections } from '../cluster/etcd.ts'
 import { GrpcConnection, messageOf } from '../cluster/grpc.ts'
 import type { GrpcStream } from '../cluster/grpc-stream.ts'

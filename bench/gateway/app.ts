@@ -1,5 +1,5 @@
 /** The app that is called: `app.js NODE PORT`. */
-import { createApp } from '../../src/service/index.ts'
+import { createApp } from '../../src/platform/service/index.ts'
 
 const [node = '', port] = process.argv.slice(2)
 await createApp({ name: 'greeter', cluster: [node], listen: Number(port) })

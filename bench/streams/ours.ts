@@ -1,5 +1,5 @@
 /** Our streams, as apps use them. */
-import { createApp } from '../../src/service/index.ts'
+import { createApp } from '../../src/platform/service/index.ts'
 import { openClients, startNitrostate } from '../cluster/nitrostate.ts'
 import { eventually } from '../cluster/process.ts'
 import type { Servers, System } from './system.ts'

@@ -1,7 +1,7 @@
 /** Calls of an app to its own service, which go the whole way but the network. */
 import { z } from 'zod'
-import { createApp, defaults } from '../../src/service/index.ts'
-import type { App, ConfigSource } from '../../src/service/index.ts'
+import { createApp, defaults } from '../../src/platform/service/index.ts'
+import type { App, ConfigSource } from '../../src/platform/service/index.ts'
 import type { Measure, Subject } from '../harness/measure.ts'
 
 const name = 'abcdefghij'.repeat(10)

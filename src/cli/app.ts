@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { silentLogger } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
-import type { App } from '../service/index.ts'
+import type { App } from '../platform/service/index.ts'
 import type { CliContext } from './context.ts'
 import { namespaceOf } from './namespace.ts'
 import { withClient, type SharedOptions } from './shared.ts'
@@ -16,7 +16,7 @@ export interface Guest extends SharedOptions {
 
 /** Connects, runs `run`, and closes app and connection in any case. */
 export async function withApp<T>(context: CliContext, command: Command, run: (guest: Guest) => Promise<T>): Promise<T> {
-  const { createApp } = await import('../service/index.ts')
+  const { createApp } = await import('../platform/service/index.ts')
   return withClient(context, command, async (client, shared) => {
     const namespace = namespaceOf(context, command)
     const { clock, scheduler, random } = context

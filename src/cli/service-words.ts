@@ -4,8 +4,8 @@
  */
 import { Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
-import { wantedKey } from '../runner/codec.ts'
-import { serviceName, servicePrefix } from '../service/tools.ts'
+import { wantedKey } from '../platform/runner/codec.ts'
+import { serviceName, servicePrefix } from '../platform/service/tools.ts'
 import type { CliContext } from './context.ts'
 import { exitCodeFor, exitCodes } from './exit-codes.ts'
 import { isHabit } from './habits.ts'

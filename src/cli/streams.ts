@@ -1,7 +1,7 @@
 /** What `service stream` does to the streams of a namespace. Events are read as bytes, so one that no app could read is shown, too. */
 import { NitroError, isNitroError, text } from '../../base/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
-import { decodeMsgpack, groupName, json, streamName } from '../service/tools.ts'
+import { decodeMsgpack, groupName, json, streamName } from '../platform/service/tools.ts'
 import type { Guest } from './app.ts'
 import { bytesMember } from './bytes-text.ts'
 import type { Row } from './output.ts'

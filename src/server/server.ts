@@ -1,7 +1,7 @@
 /** The daemon: one node, its HTTP routes, its logs, and a clean shutdown. */
 import { type Logger, NitroError, type Scheduler, messageOf, systemClock, systemScheduler } from '../../base/index.ts'
 import type { NodeStatus } from '../api/index.ts'
-import { type EtcdNode, etcdGateway, etcdVersion } from '../gateway/etcd/index.ts'
+import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etcd/index.ts'
 import { openNode, type Node, type NodeOptions } from '../node/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
 import { warnIfElsewhere } from './elsewhere.ts'

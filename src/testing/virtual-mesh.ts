@@ -1,7 +1,7 @@
 /** Members of a mesh under virtual time, for tests of protocols. */
 import { OptionRules, checkObject } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
-import type { Mesh, MeshOptions } from '../mesh/index.ts'
+import type { Mesh, MeshOptions } from '../platform/mesh/index.ts'
 import { VirtualProcess } from './process.ts'
 import { SeededRandom } from './random.ts'
 import { Trace } from './trace.ts'
@@ -37,7 +37,7 @@ export function virtualMesh(options: { readonly seed?: number | string } = {}): 
     kill,
     async open(host, given) {
       if (given) checkObject(given, 'the second argument of open()', '{ protocols }')
-      const { openMesh } = await import('../mesh/index.ts')
+      const { openMesh } = await import('../platform/mesh/index.ts')
       if (hosts.has(host)) kill(host)
       const member = new VirtualProcess(host, time)
       const join = [...hosts.set(host, member).keys()].slice(0, 3).map((one) => `${one}:1`)

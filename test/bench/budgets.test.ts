@@ -123,11 +123,11 @@ test('every limit is in one group, under a name of its own', () => {
 })
 
 test('files of guests are found among those that were loaded, and a recording without the engine is refused', () => {
-  const urls = ['node:fs', 'file:///p/dist/src/node/node.js', 'file:///p/dist/src/gateway/etcd/kv.js']
+  const urls = ['node:fs', 'file:///p/dist/src/node/node.js', 'file:///p/dist/src/platform/gateway/etcd/kv.js']
   urls.push('/p/node_modules/@peculiar/asn1-x509/index.js', 'file:///p/dist/src/replica/simplex-code.js')
   urls.push('file:///p/dist/net/sockets/tls.js')
   expect(unwantedOf(urls, '/p')).toMatchObject({
-    guests: ['dist/src/gateway/etcd/kv.js'],
+    guests: ['dist/src/platform/gateway/etcd/kv.js'],
     certificates: ['node_modules/@peculiar/asn1-x509/index.js', 'dist/net/sockets/tls.js'],
     bft: [],
   })

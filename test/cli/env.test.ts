@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { bytesOf, wantedKey } from '../../src/runner/codec.ts'
+import { bytesOf, wantedKey } from '../../src/platform/runner/codec.ts'
 import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
 import { FakeStore } from './fake-store.ts'
 

@@ -1,7 +1,7 @@
 /** Commands over meshes, on a network in memory under virtual time. */
 import { beforeEach, expect, test } from 'vitest'
 import { runCli } from '../../src/cli/index.ts'
-import type { Mesh } from '../../src/mesh/index.ts'
+import type { Mesh } from '../../src/platform/mesh/index.ts'
 import { Shed } from '../mesh/shed.ts'
 import { type BoxOptions, type Outcome, box } from './box.ts'
 

@@ -11,8 +11,8 @@ import {
   releaseKey,
   reportKey,
   wantedKey,
-} from '../../src/runner/codec.ts'
-import { createApp } from '../../src/service/index.ts'
+} from '../../src/platform/runner/codec.ts'
+import { createApp } from '../../src/platform/service/index.ts'
 import { folderWith } from '../runner/folders.ts'
 import { runBoxed, type Outcome } from './box.ts'
 

@@ -1,7 +1,7 @@
 /** `service config` and `service stream`, on a real node in memory. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { createApp, type App } from '../../src/service/index.ts'
+import { createApp, type App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
 import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
 

@@ -5,7 +5,7 @@ import { Measure, bytesOf, exactTime, millisecondsOf, shortSize } from '../../sr
 import { verbs } from '../../src/cli/mistakes.ts'
 import { withOptionsBehind } from '../../src/cli/path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { namespacesPrefix, runsInKey, wantedKey } from '../../src/runner/codec.ts'
+import { namespacesPrefix, runsInKey, wantedKey } from '../../src/platform/runner/codec.ts'
 import { runBoxed, type Outcome } from './box.ts'
 import { actions, commands, root } from './tree.ts'
 

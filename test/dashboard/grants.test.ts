@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest'
 import type { Access, AuthRole } from '../../src/api/index.ts'
-import { callOf, commandOf, keysOf, permissionText, reasonsFor, scopeOf } from '../../src/dashboard/access/grants.ts'
-import type { Question, Scope } from '../../src/dashboard/access/grants.ts'
+import {
+  callOf,
+  commandOf,
+  keysOf,
+  permissionText,
+  reasonsFor,
+  scopeOf,
+} from '../../src/platform/dashboard/access/grants.ts'
+import type { Question, Scope } from '../../src/platform/dashboard/access/grants.ts'
 
 test.each<[Scope, string, string]>([
   [{ kind: 'prefix', key: 'shop/' }, 'read keys that begin with shop/', 'shop/ --prefix'],

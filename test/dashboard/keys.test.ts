@@ -3,11 +3,18 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import type { Access, Permission, Store } from '../../src/api/index.ts'
 import { fill } from '../../src/cli/txn/document.ts'
-import { commandFor, commit, transactionOf, wordsOf } from '../../src/dashboard/data/changes.ts'
-import { allowedSpans, homeOf, keyOf, keyText, readablePrefixes, spanOf } from '../../src/dashboard/data/keys.ts'
-import { readListing, readPreviews } from '../../src/dashboard/data/listing.ts'
-import type { Row } from '../../src/dashboard/data/listing.ts'
-import { rightsOf } from '../../src/dashboard/session/rights.ts'
+import { commandFor, commit, transactionOf, wordsOf } from '../../src/platform/dashboard/data/changes.ts'
+import {
+  allowedSpans,
+  homeOf,
+  keyOf,
+  keyText,
+  readablePrefixes,
+  spanOf,
+} from '../../src/platform/dashboard/data/keys.ts'
+import { readListing, readPreviews } from '../../src/platform/dashboard/data/listing.ts'
+import type { Row } from '../../src/platform/dashboard/data/listing.ts'
+import { rightsOf } from '../../src/platform/dashboard/session/rights.ts'
 import { openNode } from '../../src/index.ts'
 
 const keyFrom = (parts: readonly string[], maxLength: number): fc.Arbitrary<string> =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import type { Link, Transport } from '../../net/index.ts'
-import { askingFirst } from '../../src/dashboard/session/transport.ts'
+import { askingFirst } from '../../src/platform/dashboard/session/transport.ts'
 
 test('while the gateway is away only one WebSocket fails, and while it is there nobody asks', async () => {
   const link = {} as Link

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
-import { around, diffLines, textSpliceOf } from '../../src/dashboard/data/diff.ts'
-import { assign, fieldsOf, isEditable } from '../../src/dashboard/data/fields.ts'
-import type { DocField } from '../../src/dashboard/data/fields.ts'
-import { bytesIn, draftOf, dump, indented } from '../../src/dashboard/data/values.ts'
+import { around, diffLines, textSpliceOf } from '../../src/platform/dashboard/data/diff.ts'
+import { assign, fieldsOf, isEditable } from '../../src/platform/dashboard/data/fields.ts'
+import type { DocField } from '../../src/platform/dashboard/data/fields.ts'
+import { bytesIn, draftOf, dump, indented } from '../../src/platform/dashboard/data/values.ts'
 
 describe('values', () => {
   test('a draft that nobody touches gives the same bytes, and holds nothing that a text area would change', () => {

@@ -5,8 +5,8 @@ import type { NitroError } from '../../base/index.ts'
 import { clientHello, connectSession } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
-import { defineGossip, openMesh } from '../../src/mesh/index.ts'
-import type { Mesh, MeshOptions } from '../../src/mesh/index.ts'
+import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
+import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
 import { Shed } from './shed.ts'
 
 async function formed(size: number, options: (at: number) => Partial<MeshOptions> = () => ({})) {

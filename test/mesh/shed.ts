@@ -13,8 +13,8 @@ import type {
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
 import { Upkeep } from '../../src/documents/device/upkeep.ts'
 import { Documents } from '../../src/documents/index.ts'
-import { openMesh } from '../../src/mesh/index.ts'
-import type { Mesh, MeshOptions } from '../../src/mesh/index.ts'
+import { openMesh } from '../../src/platform/mesh/index.ts'
+import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
 import { FakeLog } from '../documents/fake-log.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 

@@ -8,9 +8,9 @@ import type { AddressInfo } from 'node:net'
 import { systemScheduler as scheduler } from '../../base/index.ts'
 import type { NitroError } from '../../base/index.ts'
 import { wsTransport } from '../../net/node.ts'
-import { openMesh } from '../../src/mesh/index.ts'
+import { openMesh } from '../../src/platform/mesh/index.ts'
 import { openNode } from '../../src/node/index.ts'
-import { createApp, topic } from '../../src/service/index.ts'
+import { createApp, topic } from '../../src/platform/service/index.ts'
 
 const host = '127.0.0.1'
 const [socketPath] = process.argv.slice(2)

@@ -14,5 +14,5 @@ test('whoever embeds a plain node loads no code for encryption, issuing certific
   expect(loaded.filter((url) => wrong.test(url))).toEqual([])
   expect(loaded.filter((url) => /\/execution\/wasm\/|\/replica\/modules\/(?!member-)/.test(url))).toEqual([])
   expect(loaded.filter((url) => /\/(?:consensus|replica)\/simplex\/|\/@noble\/curves\//.test(url))).toEqual([])
-  expect(loaded.filter((url) => /\/src\/(?:service|runner|gateway|dashboard|mesh)\//.test(url))).toEqual([])
+  expect(loaded.filter((url) => /\/src\/platform\//.test(url))).toEqual([])
 })

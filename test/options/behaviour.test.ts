@@ -1,7 +1,7 @@
 /** What options select and expire, and which objects programs may go on passing as options. */
 import { expect, test } from 'vitest'
 import { del, get, keys, openNode, put } from '../../src/index.ts'
-import { service } from '../../src/service/index.ts'
+import { service } from '../../src/platform/service/index.ts'
 import { Scene } from '../service/streams/scene.ts'
 
 /** Runs a test with a client of a virtual cluster that holds the keys a/1, a/2 and b. */

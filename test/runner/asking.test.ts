@@ -1,9 +1,9 @@
 /** Questions to runners, which are apps on a virtual cluster here, with logs that the test holds. */
 import { expect, test } from 'vitest'
-import { answersOf, askedEndpoints } from '../../src/runner/answering.ts'
-import { askLogs, askStats, bytesOf, hostsPrefix } from '../../src/runner/index.ts'
-import type { LogLine, LogsQuestion } from '../../src/runner/index.ts'
-import { service } from '../../src/service/index.ts'
+import { answersOf, askedEndpoints } from '../../src/platform/runner/answering.ts'
+import { askLogs, askStats, bytesOf, hostsPrefix } from '../../src/platform/runner/index.ts'
+import type { LogLine, LogsQuestion } from '../../src/platform/runner/index.ts'
+import { service } from '../../src/platform/service/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { pause } from '../../src/waiting/index.ts'
 

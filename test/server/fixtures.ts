@@ -1,7 +1,7 @@
 /** A node that does nothing but answer, and a process that only records. */
 import { type NitroError, type Scheduler } from '../../base/index.ts'
 import type { Engine, NodeAuth, NodePosition, NodeStatus } from '../../src/api/index.ts'
-import type { EtcdNodeFor } from '../../src/gateway/etcd/index.ts'
+import type { EtcdNodeFor } from '../../src/platform/gateway/etcd/index.ts'
 import type { ServerHost } from '../../src/server/index.ts'
 import type { ServedNode } from '../../src/server/server.ts'
 

@@ -1,6 +1,6 @@
 /** A node with the routes of a server, on a free port of this machine. */
 import { silentLogger, systemClock, systemScheduler } from '../../base/index.ts'
-import { etcdGateway, etcdVersion } from '../../src/gateway/etcd/index.ts'
+import { etcdGateway, etcdVersion } from '../../src/platform/gateway/etcd/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { http2Routes, httpRoutes } from '../../src/server/http.ts'

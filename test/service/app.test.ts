@@ -3,10 +3,10 @@ import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { NitroError, silentLogger, utf8 } from '../../base/index.ts'
 import { openNode } from '../../src/index.ts'
-import { servicesPrefix } from '../../src/service/codec.ts'
-import { hostsIn } from '../../src/service/listening.ts'
-import { ServiceError, createApp, env, file, fixed, stored } from '../../src/service/index.ts'
-import type { App, AppOptions, Config, Plugin } from '../../src/service/index.ts'
+import { servicesPrefix } from '../../src/platform/service/codec.ts'
+import { hostsIn } from '../../src/platform/service/listening.ts'
+import { ServiceError, createApp, env, file, fixed, stored } from '../../src/platform/service/index.ts'
+import type { App, AppOptions, Config, Plugin } from '../../src/platform/service/index.ts'
 
 /** A process without an environment, whose signals the test sends. */
 class TestHost {

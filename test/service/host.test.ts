@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { systemHost } from '../../src/service/host.ts'
+import { systemHost } from '../../src/platform/service/host.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError, silentLogger } from '../../base/index.ts'
 import type { LogFields, Logger, Scheduler } from '../../base/index.ts'
-import { untilReached } from '../../src/service/state.ts'
+import { untilReached } from '../../src/platform/service/state.ts'
 
 const away = new NitroError('Unavailable', 'no endpoint can be reached', { retryable: true })
 const refusal = new NitroError('AuthFailed', 'who are you')

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
-import { ServiceError, createApp, service, type App } from '../../src/service/index.ts'
+import { ServiceError, createApp, service, type App } from '../../src/platform/service/index.ts'
 
 const cycle: Record<string, unknown> = {}
 Object.assign(cycle, { left: cycle, right: cycle })

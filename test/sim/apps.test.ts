@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { App, Context } from '../../src/service/index.ts'
+import type { App, Context } from '../../src/platform/service/index.ts'
 import { cluster, firstDifference } from '../../src/testing/index.ts'
 import type { AppProcess, Cluster } from '../../src/testing/index.ts'
 

@@ -8,8 +8,8 @@ import {
   reportedAt,
   runsInKey,
   wantedKey,
-} from '../../src/runner/index.ts'
-import type { Release, Report, Wanted } from '../../src/runner/index.ts'
+} from '../../src/platform/runner/index.ts'
+import type { Release, Report, Wanted } from '../../src/platform/runner/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { RunnerMachine } from '../../src/testing/workload/runners/machine.ts'
 import { wanted } from '../runner/plan/values.ts'

@@ -1,5 +1,5 @@
 /** Our services, between apps as `createApp` makes them. */
-import { createApp, fixed } from '../../../src/service/index.ts'
+import { createApp, fixed } from '../../../src/platform/service/index.ts'
 import type { Peer } from '../peer.ts'
 
 const host = '127.0.0.1'

@@ -1,6 +1,6 @@
 /** The identities of runner and gateway, for which a member invites them as the cluster's owner. */
 import { equalBytes, isNitroError } from '../../../base/index.ts'
-import { keepIdentity } from '../../entry/index.ts'
+import { keepIdentity } from '../../client/environment/index.ts'
 import { readIdentityFile } from '../../identity/index.ts'
 import { ownerOf } from '../../node/index.ts'
 import type { CliContext } from '../context.ts'

@@ -1,9 +1,9 @@
 /** One call of the command line: it asks the service what the endpoint takes, makes the input, and prints the answers. */
 import type { Command } from 'commander'
 import { NitroError, isNitroError, nearestName, text, utf8 } from '../../../base/index.ts'
-import { readRelease, readWanted, releaseKey, wantedKey } from '../../runner/codec.ts'
-import type { Description, EndpointDescription, ServiceError } from '../../service/index.ts'
-import { endpointName, serviceName } from '../../service/tools.ts'
+import { readRelease, readWanted, releaseKey, wantedKey } from '../../platform/runner/codec.ts'
+import type { Description, EndpointDescription, ServiceError } from '../../platform/service/index.ts'
+import { endpointName, serviceName } from '../../platform/service/tools.ts'
 import { untilInterrupted, type Guest } from '../app.ts'
 import { note, type CliContext } from '../context.ts'
 import { type ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'

@@ -1,8 +1,8 @@
 /** The words after an endpoint as its input: `--name Jane --address.city Bern --tag a --tag b`. Texts get their types as in a form. */
 import { NitroError, nearestName } from '../../../base/index.ts'
-import type { JsonSchema } from '../../service/index.ts'
-import { valueOfFields } from '../../service/tools.ts'
-import { fieldsOf, isSwitch, shapeOf, type Shape } from '../../service/codec.ts'
+import type { JsonSchema } from '../../platform/service/index.ts'
+import { valueOfFields } from '../../platform/service/tools.ts'
+import { fieldsOf, isSwitch, shapeOf, type Shape } from '../../platform/service/codec.ts'
 
 /** What the words say. */
 export interface Flags {

@@ -1,7 +1,7 @@
 /** The help page of an endpoint. */
-import type { EndpointDescription } from '../../service/index.ts'
+import type { EndpointDescription } from '../../platform/service/index.ts'
 import { escapeText } from '../bytes-text.ts'
-import { fieldsOf, isSwitch, shapeOf, type Field, type Shape } from '../../service/codec.ts'
+import { fieldsOf, isSwitch, shapeOf, type Field, type Shape } from '../../platform/service/codec.ts'
 
 /** `line` is what a person types to call it. */
 export function endpointHelp(

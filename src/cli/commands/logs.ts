@@ -1,9 +1,9 @@
 /** `nitrostate logs NAME` */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
-import { wantedKey } from '../../runner/codec.ts'
-import type { LogLine, LogsQuestion } from '../../runner/codec.ts'
-import type { OfHost, Silence } from '../../runner/index.ts'
+import { wantedKey } from '../../platform/runner/codec.ts'
+import type { LogLine, LogsQuestion } from '../../platform/runner/codec.ts'
+import type { OfHost, Silence } from '../../platform/runner/index.ts'
 import { untilInterrupted } from '../app.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -74,7 +74,7 @@ function moment(value: string, nowMs: number): number {
 
 function printLogs(context: CliContext, command: Command, question: LogsQuestion): Promise<void> {
   return withSite(context, command, async ({ client, output, timeoutMs }) => {
-    const { askLogs } = await import('../../runner/index.ts')
+    const { askLogs } = await import('../../platform/runner/index.ts')
     const { clock, scheduler } = context
     const { namespace, name, follow } = question
     // The logs of a service outlive it for a while.

@@ -4,7 +4,7 @@ import { NitroError, fromLatin1, latin1, prefixEnd, utf8 } from '../../../base/i
 import { programPermissionKey } from '../../../execution/codec.ts'
 import type { Access, Permission } from '../../api/index.ts'
 import { shellLine } from '../../server/index.ts'
-import { allowCalls, calledBy, forbidCalls, withoutFinding } from '../../service/codec.ts'
+import { allowCalls, calledBy, forbidCalls, withoutFinding } from '../../platform/service/codec.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'

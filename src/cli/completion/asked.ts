@@ -1,10 +1,10 @@
 /** The words that only the cluster or the person's files know. */
 import { Command } from 'commander'
-import { wantedPrefix } from '../../runner/codec.ts'
-import { endpointName, serviceName } from '../../service/tools.ts'
+import { wantedPrefix } from '../../platform/runner/codec.ts'
+import { endpointName, serviceName } from '../../platform/service/tools.ts'
 import { withApp, type Guest } from '../app.ts'
 import { describe } from '../call/calling.ts'
-import { fieldsOf, isSwitch, shapeOf } from '../../service/codec.ts'
+import { fieldsOf, isSwitch, shapeOf } from '../../platform/service/codec.ts'
 import { programsIn } from '../commands/program.ts'
 import type { CliContext } from '../context.ts'
 import { localName, readEnvironments } from '../environments.ts'

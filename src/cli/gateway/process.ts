@@ -1,6 +1,6 @@
 /** The process of a gateway: it connects, listens, logs where, and drains when it is asked to end. */
 import type { Client } from '../../client/index.ts'
-import type { Gateway, GatewayOptions } from '../../gateway/http/index.ts'
+import type { Gateway, GatewayOptions } from '../../platform/gateway/http/index.ts'
 import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { reach } from '../runner/reaching.ts'

@@ -2,8 +2,8 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { NitroError } from '../../../base/index.ts'
-import { startGateway } from '../../gateway/http/index.ts'
-import type { GatewayOptions } from '../../gateway/http/index.ts'
+import { startGateway } from '../../platform/gateway/http/index.ts'
+import type { GatewayOptions } from '../../platform/gateway/http/index.ts'
 import type { CliContext } from '../context.ts'
 import type { Reached } from '../runner/reaching.ts'
 import { runProcess } from './process.ts'
@@ -37,7 +37,10 @@ function dashboardOf(
     listen: dashboardListen ?? '127.0.0.1:8082',
     // A port that nobody has asked for keeps no gateway from starting.
     ifInUse: dashboardListen === undefined && ifInUse === 'fail' ? 'wait' : ifInUse,
-    folder: join(createRequire(import.meta.url).resolve('nitrostate/package.json'), '../dist/src/dashboard/public'),
+    folder: join(
+      createRequire(import.meta.url).resolve('nitrostate/package.json'),
+      '../dist/src/platform/dashboard/public',
+    ),
     isReadOnly: dashboardReadOnly,
     encryption: identity?.encryption,
   }

@@ -9,7 +9,7 @@ import type { ProcessFlags } from './process.ts'
 /** Resolves after a request to end. Throws what keeps the gateway from starting. */
 export async function runYjsGateway(context: CliContext, flags: ProcessFlags): Promise<void> {
   await mustHaveYjs(() => import('yjs'))
-  const { startYjsGateway } = await import('../../gateway/yjs/index.ts')
+  const { startYjsGateway } = await import('../../platform/gateway/yjs/index.ts')
   let cluster: SharedClient | undefined
   try {
     await runProcess(context, flags, (options, reached) => {

@@ -1,7 +1,7 @@
 /** Finds services in other namespaces, for whoever has forgotten `--namespace`. */
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { defaultNamespace, namespacesPrefix, wantedKey, wantedPrefix } from '../../runner/codec.ts'
+import { defaultNamespace, namespacesPrefix, wantedKey, wantedPrefix } from '../../platform/runner/codec.ts'
 
 interface Place {
   readonly client: Client

@@ -1,6 +1,6 @@
 /** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
 import { isNitroError } from '../../../base/index.ts'
-import { mayRunIn, runsInKey, type Wanted } from '../../runner/codec.ts'
+import { mayRunIn, runsInKey, type Wanted } from '../../platform/runner/codec.ts'
 import {
   causeOf,
   conditionOf,
@@ -10,10 +10,10 @@ import {
   readServices,
   readyOf,
   sourceText,
-} from '../../runner/deploy/index.ts'
-import type { ServiceState } from '../../runner/deploy/index.ts'
+} from '../../platform/runner/deploy/index.ts'
+import type { ServiceState } from '../../platform/runner/deploy/index.ts'
 import { shellLine } from '../../server/index.ts'
-import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
+import { decodeEntry, servicesPrefix } from '../../platform/service/codec.ts'
 import { restoredBackup } from '../advice.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'

@@ -1,7 +1,7 @@
 /** Tells how a change comes about, in one line that grows: `release 1: 4 files, 1.4 kB; m1 installs (7 s), starts; 1 of 1 ready`. */
 import { isNitroError } from '../../../base/index.ts'
-import { settled } from '../../runner/deploy/index.ts'
-import type { Deployed, ServiceState } from '../../runner/deploy/index.ts'
+import { settled } from '../../platform/runner/deploy/index.ts'
+import type { Deployed, ServiceState } from '../../platform/runner/deploy/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'

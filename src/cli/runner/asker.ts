@@ -1,8 +1,8 @@
 /** The command line as a caller of the runners. */
 import { silentLogger } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { ownNamespace } from '../../runner/codec.ts'
-import type { Asker } from '../../runner/index.ts'
+import { ownNamespace } from '../../platform/runner/codec.ts'
+import type { Asker } from '../../platform/runner/index.ts'
 import type { CliContext } from '../context.ts'
 
 /** Runs `run` with what `askStats` and `askLogs` need. The client stays open. */
@@ -12,7 +12,7 @@ export async function withRunners<T>(
   timeoutMs: number,
   run: (asker: Asker) => Promise<T>,
 ): Promise<T> {
-  const { createApp } = await import('../../service/index.ts')
+  const { createApp } = await import('../../platform/service/index.ts')
   // Variables of apps in this shell are meant for other programs.
   const host = { environment: {}, logger: silentLogger, readFile: async () => undefined, onEnd: () => () => {} }
   const app = createApp({

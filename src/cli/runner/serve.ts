@@ -1,7 +1,7 @@
 /** The process of a runner, from its flags to its end. */
 import { hostname } from 'node:os'
 import { NitroError } from '../../../base/index.ts'
-import { openMachine, startRunner } from '../../runner/index.ts'
+import { openMachine, startRunner } from '../../platform/runner/index.ts'
 import { Supervisor, homePath, processHost } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { takeSystemd } from '../systemd.ts'

@@ -1,8 +1,8 @@
 /** Indexes: their order, their pages, writers that meet, and indexes that come after the records. */
 import { deepStrictEqual as same, rejects } from 'node:assert'
 import { isNitroError } from '../../../base/index.ts'
-import type { RecordStore, Records } from '../../../src/service/index.ts'
-import type { Change } from '../../../src/service/records/store.ts'
+import type { RecordStore, Records } from '../../../src/platform/service/index.ts'
+import type { Change } from '../../../src/platform/service/records/store.ts'
 import { all, ids } from './scene.ts'
 import type { Loose, RecordCase, RecordScene } from './scene.ts'
 

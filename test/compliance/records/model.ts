@@ -1,6 +1,6 @@
 /** Random writes and queries, beside a list that is filtered and sorted in the plainest way. */
 import { deepStrictEqual as same } from 'node:assert'
-import type { RecordQuery } from '../../../src/service/index.ts'
+import type { RecordQuery } from '../../../src/platform/service/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { rising } from './indexes.ts'
 import { all } from './scene.ts'

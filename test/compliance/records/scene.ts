@@ -1,8 +1,8 @@
 /** Apps that share one place of records, under a time that the case moves. */
 import { silentLogger, systemRandom } from '../../../base/index.ts'
 import type { Clock, Logger } from '../../../base/index.ts'
-import type { App, RecordStore } from '../../../src/service/index.ts'
-import { Tables } from '../../../src/service/records/records.ts'
+import type { App, RecordStore } from '../../../src/platform/service/index.ts'
+import { Tables } from '../../../src/platform/service/records/records.ts'
 
 export type RecordsApp = Pick<App, 'records' | 'close'>
 

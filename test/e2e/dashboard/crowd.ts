@@ -2,7 +2,7 @@
 import { memory, reactions } from '../../../bench/budgets/limits.ts'
 import type { Store } from '../../../src/api/index.ts'
 import { put } from '../../../src/client/index.ts'
-import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/runner/codec.ts'
+import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/platform/runner/codec.ts'
 import { expect, measured } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { link, tabTo } from './acting.ts'

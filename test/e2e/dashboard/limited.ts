@@ -1,5 +1,5 @@
 /** Who may do little is offered little: a user who may read only `shop/`, and everybody at a read-only dashboard. */
-import { bytesOf, wantedKey } from '../../../src/runner/codec.ts'
+import { bytesOf, wantedKey } from '../../../src/platform/runner/codec.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, furnish, openAs } from './acting.ts'

@@ -1,6 +1,6 @@
 /** The ways into a dashboard whose cluster has permissions in force, and out of it. */
 import { join } from 'node:path'
-import { allowCalls } from '../../../src/service/codec.ts'
+import { allowCalls } from '../../../src/platform/service/codec.ts'
 import { startIssuer } from '../../support/issuer.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'

@@ -1,9 +1,9 @@
 /** Junk where the page expects order, and processes that die under it. */
 import { silentLogger } from '../../../base/index.ts'
-import * as keys from '../../../src/runner/codec.ts'
-import { servicesPrefix } from '../../../src/service/codec.ts'
-import { createApp, service } from '../../../src/service/index.ts'
-import type { Schema } from '../../../src/service/index.ts'
+import * as keys from '../../../src/platform/runner/codec.ts'
+import { servicesPrefix } from '../../../src/platform/service/codec.ts'
+import { createApp, service } from '../../../src/platform/service/index.ts'
+import type { Schema } from '../../../src/platform/service/index.ts'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Daemon } from '../run/daemon.ts'

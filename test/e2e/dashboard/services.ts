@@ -1,9 +1,9 @@
 /** The page Services: trying an endpoint, changing a service, and a namespace that is full. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/runner/codec.ts'
-import { readService } from '../../../src/runner/deploy/index.ts'
-import { encodeEntry, servicePrefix } from '../../../src/service/discovery/entry.ts'
+import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/platform/runner/codec.ts'
+import { readService } from '../../../src/platform/runner/deploy/index.ts'
+import { encodeEntry, servicePrefix } from '../../../src/platform/service/discovery/entry.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { helloworld, markup } from './programs.ts'

@@ -11,7 +11,7 @@ import type { Stage } from './stage.ts'
 
 export async function sizes(report: Report, stage: Stage): Promise<void> {
   report.section('sizes')
-  const built = 'dist/src/dashboard'
+  const built = 'dist/src/platform/dashboard'
   const files = (folder: string): string[] =>
     readdirSync(join(root, built, folder)).map((name) => `${built}/${folder}/${name}`)
 
@@ -39,7 +39,7 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
     const packed = listed
       .map(({ path }) => path)
       .filter((path) => /^dist\/.*dashboard\//.test(path) && !path.includes('/gateway/'))
-    const others = packed.filter((path) => !/^dist\/src\/dashboard\/(?:public|licenses)\//.test(path))
+    const others = packed.filter((path) => !/^dist\/src\/platform\/dashboard\/(?:public|licenses)\//.test(path))
     expect(
       others.length === 0 && [...files('public'), ...files('licenses')].every((path) => packed.includes(path)),
       packed.join('\n'),

@@ -3,7 +3,7 @@
  * transaction, an order without a direction, negative revisions.
  */
 import fc from 'fast-check'
-import type { MessageName } from '../../../src/gateway/etcd/schema/index.ts'
+import type { MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 
 /** Fields of a message; text stands for bytes, and revisions count from the start of the run: 2 is the one it began at. */
 export type Fields = { readonly [name: string]: Value }

@@ -1,8 +1,8 @@
 /** The gateway of an encrypted cluster: how it gets in, and in whose name it calls. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { connect } from '../../../src/entry/index.ts'
-import { allowCalls, createApp, isNitroError } from '../../../src/service/index.ts'
+import { connect } from '../../../src/client/environment/index.ts'
+import { allowCalls, createApp, isNitroError } from '../../../src/platform/service/index.ts'
 import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { InstanceRecord } from '../../../src/runner/index.ts'
+import type { InstanceRecord } from '../../../src/platform/runner/index.ts'
 import { atExit, expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { plannerElection } from '../../../src/runner/codec.ts'
+import { plannerElection } from '../../../src/platform/runner/codec.ts'
 import { expect, freePorts, measured, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'

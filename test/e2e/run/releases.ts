@@ -1,5 +1,5 @@
 /** Updates that fail and updates that hold, under calls; and what `run` says when nothing can run. */
-import { createApp } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { onStage } from './stage.ts'

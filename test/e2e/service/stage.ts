@@ -1,7 +1,7 @@
 /** Where apps of one part run: their directory, and the cluster that they find by their environment. */
 import { join } from 'node:path'
-import { createApp } from '../../../src/service/index.ts'
-import type { App } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
+import type { App } from '../../../src/platform/service/index.ts'
 import { until } from '../harness/index.ts'
 import type { Cluster } from '../harness/index.ts'
 import { AppProcess } from './app-process.ts'

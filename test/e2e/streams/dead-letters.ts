@@ -1,6 +1,6 @@
 /** Events whose handler throws, or ends its process. */
-import { createApp } from '../../../src/service/index.ts'
-import type { App } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
+import type { App } from '../../../src/platform/service/index.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { onStage } from '../service/stage.ts'

@@ -4,7 +4,7 @@ import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import type { PostgresPool } from '../../../src/service/index.ts'
+import type { PostgresPool } from '../../../src/platform/service/index.ts'
 import { atExit, expect, freePorts, until } from '../harness/index.ts'
 
 const debian = '/usr/lib/postgresql'

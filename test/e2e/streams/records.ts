@@ -1,8 +1,8 @@
 /** The suite of records on three servers and on PostgreSQL, and what only a real database shows. */
 import { deepStrictEqual, rejects } from 'node:assert'
-import { createApp, postgresRecords } from '../../../src/service/index.ts'
-import type { App, PostgresPool } from '../../../src/service/index.ts'
-import { engineRecords } from '../../../src/service/records/engine.ts'
+import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
+import type { App, PostgresPool } from '../../../src/platform/service/index.ts'
+import { engineRecords } from '../../../src/platform/service/records/engine.ts'
 import { RecordScene, recordCases } from '../../compliance/records/index.ts'
 import type { RecordPlace } from '../../compliance/records/index.ts'
 import { ids } from '../../compliance/records/scene.ts'

@@ -1,6 +1,6 @@
 /** What many events cost those who have nothing to do with them: the memory of a node, and the history of watches. */
 import { memory } from '../../../bench/budgets/limits.ts'
-import { createApp } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, measured } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { onStage } from '../service/stage.ts'

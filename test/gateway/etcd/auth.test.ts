@@ -1,6 +1,6 @@
 /** The Auth service, and what every other service refuses while permissions are in force. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Decoded, Encodable, MessageName } from '../../../src/gateway/etcd/schema/index.ts'
+import type { Decoded, Encodable, MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { without } from '../../support/protocol.ts'
 import type { Metadata, Outcome } from './caller.ts'
 import { bytes, openWorld, prefixEndOf } from './world.ts'

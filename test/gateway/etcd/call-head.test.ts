@@ -1,7 +1,7 @@
 /** What headers say of a call, in gRPC and in the JSON form. */
 import { describe, expect, test } from 'vitest'
 import { HeaderField, HeaderList } from '../../../net/http2/header-list.ts'
-import { headOf, jsonHeadOf } from '../../../src/gateway/etcd/rpc/call-head.ts'
+import { headOf, jsonHeadOf } from '../../../src/platform/gateway/etcd/rpc/call-head.ts'
 
 type Headers = Readonly<Record<string, string>>
 

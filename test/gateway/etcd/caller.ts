@@ -2,10 +2,10 @@
 import { connect } from 'node:http2'
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2'
 import type { ConnectionOptions } from 'node:tls'
-import { Deframer, frameOf } from '../../../src/gateway/grpc/framing.ts'
-import { codecOf } from '../../../src/gateway/etcd/schema/messages.ts'
-import { messages } from '../../../src/gateway/etcd/schema/index.ts'
-import type { Decoded, Encodable, MessageName } from '../../../src/gateway/etcd/schema/index.ts'
+import { Deframer, frameOf } from '../../../net/grpc/framing.ts'
+import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
+import { messages } from '../../../src/platform/gateway/etcd/schema/index.ts'
+import type { Decoded, Encodable, MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 
 /** How a call ended. */
 export interface Outcome {

@@ -1,8 +1,8 @@
 /** Clients of etcd that show certificates of an authority which the operator trusts. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { replaceFile, silentLogger, systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
-import { etcdGateway } from '../../../src/gateway/etcd/index.ts'
-import type { EtcdGateway } from '../../../src/gateway/etcd/index.ts'
+import { etcdGateway } from '../../../src/platform/gateway/etcd/index.ts'
+import type { EtcdGateway } from '../../../src/platform/gateway/etcd/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { MemoryFiles, nodeCrypto } from '../../../src/storage/index.ts'

@@ -2,11 +2,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compareBytes } from '../../../base/index.ts'
-import { fragmentsOf } from '../../../src/gateway/etcd/services/fragments.ts'
-import { Deframer, frameOf } from '../../../src/gateway/grpc/framing.ts'
-import { JsonSplitter } from '../../../src/gateway/etcd/json/json-splitter.ts'
-import { prefixRange } from '../../../src/gateway/etcd/node/key-range.ts'
-import { encodeRpcMessage } from '../../../src/gateway/grpc/rpc-error.ts'
+import { fragmentsOf } from '../../../src/platform/gateway/etcd/services/fragments.ts'
+import { Deframer, frameOf } from '../../../net/grpc/framing.ts'
+import { JsonSplitter } from '../../../src/platform/gateway/etcd/json/json-splitter.ts'
+import { prefixRange } from '../../../src/platform/gateway/etcd/node/key-range.ts'
+import { encodeRpcMessage } from '../../../net/grpc/rpc-error.ts'
 
 /** Cuts bytes at some places. */
 function cut(bytes: Buffer, places: readonly number[]): Buffer[] {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { JsonSplitter } from '../../../src/gateway/etcd/json/json-splitter.ts'
+import { JsonSplitter } from '../../../src/platform/gateway/etcd/json/json-splitter.ts'
 
 /** The objects and the rest of a text that comes in pieces of so many bytes. */
 function split(text: string, pieceBytes: number, bytesMax = 1_000): { texts: string[]; rest: string } {

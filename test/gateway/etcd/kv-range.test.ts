@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { compareBytes } from '../../../base/index.ts'
-import type { Decoded, Encodable } from '../../../src/gateway/etcd/schema/index.ts'
+import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { bytes, openWorld, prefixEndOf } from './world.ts'
 import type { World } from './world.ts'
 

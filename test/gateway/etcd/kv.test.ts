@@ -1,6 +1,6 @@
 /** The KV service, as clients of etcd know it. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Decoded, Encodable } from '../../../src/gateway/etcd/schema/index.ts'
+import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { Caller } from './caller.ts'
 import type { Outcome } from './caller.ts'
 import { bytes, openWorld, prefixEndOf } from './world.ts'

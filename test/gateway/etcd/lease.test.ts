@@ -1,6 +1,6 @@
 /** The Lease service, as clients of etcd know it. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Decoded } from '../../../src/gateway/etcd/schema/index.ts'
+import type { Decoded } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { bytes, openWorld } from './world.ts'
 import type { World } from './world.ts'
 

@@ -1,10 +1,10 @@
 /** The codecs agree with their tables, with each other and with the JSON form, whatever the message. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { fromJsonText, toJson } from '../../../src/gateway/etcd/schema/json.ts'
-import { codecOf } from '../../../src/gateway/etcd/schema/messages.ts'
-import { enumOf, enums, fieldsOf, messages } from '../../../src/gateway/etcd/schema/index.ts'
-import type { FieldSpec, MessageName } from '../../../src/gateway/etcd/schema/index.ts'
+import { fromJsonText, toJson } from '../../../src/platform/gateway/etcd/schema/json.ts'
+import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
+import { enumOf, enums, fieldsOf, messages } from '../../../src/platform/gateway/etcd/schema/index.ts'
+import type { FieldSpec, MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 
 const names = Object.keys(messages) as MessageName[]
 const depthMax = 3

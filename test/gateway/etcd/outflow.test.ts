@@ -1,7 +1,7 @@
 /** Who is told when: in order, no more than is read, and no longer at once than others can wait. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { SharedTurns } from '../../../base/index.ts'
-import { Outflow } from '../../../src/gateway/etcd/services/outflow.ts'
+import { Outflow } from '../../../src/platform/gateway/etcd/services/outflow.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
 /** Time that passes by hand, and turns that end by hand. */

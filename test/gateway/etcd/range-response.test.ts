@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { ByteWriter } from '../../../base/index.ts'
 import { RangePage } from '../../../execution/codec.ts'
 import type { KvEntry } from '../../../execution/codec.ts'
-import { rangeResponseOf } from '../../../src/gateway/etcd/services/kv-requests.ts'
-import { codecOf } from '../../../src/gateway/etcd/schema/messages.ts'
-import { replyWithPage } from '../../../src/gateway/etcd/schema/range-encoder.ts'
+import { rangeResponseOf } from '../../../src/platform/gateway/etcd/services/kv-requests.ts'
+import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
+import { replyWithPage } from '../../../src/platform/gateway/etcd/schema/range-encoder.ts'
 
 const codec = codecOf('RangeResponse')
 /** Numbers around the borders where their encoding grows by a byte. */

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { related } from '../../../execution/format/txn.ts'
-import { txnOf } from '../../../src/gateway/etcd/services/kv-requests.ts'
-import { codecOf } from '../../../src/gateway/etcd/schema/messages.ts'
-import type { Encodable } from '../../../src/gateway/etcd/schema/index.ts'
+import { txnOf } from '../../../src/platform/gateway/etcd/services/kv-requests.ts'
+import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
+import type { Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { bytes, openWorld, prefixEndOf } from './world.ts'
 import type { World } from './world.ts'
 

@@ -1,6 +1,6 @@
 /** The Watch service, as clients of etcd know it. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Decoded, Encodable } from '../../../src/gateway/etcd/schema/index.ts'
+import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import type { OpenCall } from './caller.ts'
 import { bytes, openWorld, prefixEndOf, watchProgressMs } from './world.ts'
 import type { World } from './world.ts'

@@ -1,8 +1,8 @@
 /** A node in memory with its gateway on an ephemeral port, for gRPC and for JSON. */
 import { silentLogger } from '../../../base/index.ts'
 import type { NodePosition, NodeStatus } from '../../../src/api/index.ts'
-import { etcdGateway } from '../../../src/gateway/etcd/index.ts'
-import type { EtcdGateway, EtcdNode } from '../../../src/gateway/etcd/index.ts'
+import { etcdGateway } from '../../../src/platform/gateway/etcd/index.ts'
+import type { EtcdGateway, EtcdNode } from '../../../src/platform/gateway/etcd/index.ts'
 import { wsTransport } from '../../../net/node.ts'
 import type { Listener } from '../../../net/index.ts'
 import { openNode } from '../../../src/node/index.ts'

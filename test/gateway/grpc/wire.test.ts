@@ -1,9 +1,9 @@
 /** Calls of gRPC on streams of HTTP/2, frame by frame. */
 import { expect, test } from 'vitest'
 import { frameTypes } from '../../../net/http2/frames.ts'
-import { frameOf } from '../../../src/gateway/grpc/framing.ts'
-import { GrpcWire } from '../../../src/gateway/grpc/grpc-wire.ts'
-import { RpcError } from '../../../src/gateway/grpc/index.ts'
+import { frameOf } from '../../../net/grpc/framing.ts'
+import { GrpcWire } from '../../../net/grpc/grpc-wire.ts'
+import { RpcError } from '../../../net/grpc/index.ts'
 import { Peer, asked, data, frame, request, u32 } from '../../net/http2/peer.ts'
 import type { PeerOptions } from '../../net/http2/peer.ts'
 

@@ -7,9 +7,9 @@ import { silentLogger, systemScheduler } from '../../../base/index.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { visitorOf } from '../../../src/gateway/http/dashboard/visitor.ts'
-import type { GatewayOptions } from '../../../src/gateway/http/index.ts'
-import { service } from '../../../src/service/index.ts'
+import { visitorOf } from '../../../src/platform/gateway/http/dashboard/visitor.ts'
+import type { GatewayOptions } from '../../../src/platform/gateway/http/index.ts'
+import { service } from '../../../src/platform/service/index.ts'
 import { GatewayWorld, ask, inDefault, later } from './world.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'dashboard-'))

@@ -1,11 +1,11 @@
 /** A gateway in a cluster that encrypts, where permissions are in force. */
 import { get } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Gateway } from '../../../src/gateway/http/index.ts'
-import { mustBeGuarded } from '../../../src/gateway/http/listening.ts'
-import { relayedHeader } from '../../../src/runner/codec.ts'
-import { allowCalls } from '../../../src/service/codec.ts'
-import type { Context } from '../../../src/service/index.ts'
+import type { Gateway } from '../../../src/platform/gateway/http/index.ts'
+import { mustBeGuarded } from '../../../src/platform/gateway/http/listening.ts'
+import { relayedHeader } from '../../../src/platform/runner/codec.ts'
+import { allowCalls } from '../../../src/platform/service/codec.ts'
+import type { Context } from '../../../src/platform/service/index.ts'
 import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
 import { GatewayWorld, ask, inDefault } from './world.ts'
 

@@ -5,9 +5,9 @@ import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
 import { parseAddress } from '../../../net/index.ts'
-import type { Gateway } from '../../../src/gateway/http/index.ts'
-import { relayedHeader, reportKey } from '../../../src/runner/codec.ts'
-import type { Wanted } from '../../../src/runner/codec.ts'
+import type { Gateway } from '../../../src/platform/gateway/http/index.ts'
+import { relayedHeader, reportKey } from '../../../src/platform/runner/codec.ts'
+import type { Wanted } from '../../../src/platform/runner/codec.ts'
 import { GatewayWorld, ask, inDefault, later } from './world.ts'
 
 const world = new GatewayWorld()

@@ -7,14 +7,21 @@ import type { AddressInfo } from 'node:net'
 import { silentLogger, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/node.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { startGateway } from '../../../src/gateway/http/index.ts'
-import type { Gateway, GatewayOptions } from '../../../src/gateway/http/index.ts'
+import { startGateway } from '../../../src/platform/gateway/http/index.ts'
+import type { Gateway, GatewayOptions } from '../../../src/platform/gateway/http/index.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
-import { bytesOf, hostsPrefix, releaseKey, reportKey, runsInKey, wantedKey } from '../../../src/runner/codec.ts'
-import type { Release, Report, ServicePlace, Wanted } from '../../../src/runner/codec.ts'
-import { relayEndpoint, relayTo } from '../../../src/runner/relay/relay.ts'
-import { createApp, service } from '../../../src/service/index.ts'
-import type { App, AppOptions } from '../../../src/service/index.ts'
+import {
+  bytesOf,
+  hostsPrefix,
+  releaseKey,
+  reportKey,
+  runsInKey,
+  wantedKey,
+} from '../../../src/platform/runner/codec.ts'
+import type { Release, Report, ServicePlace, Wanted } from '../../../src/platform/runner/codec.ts'
+import { relayEndpoint, relayTo } from '../../../src/platform/runner/relay/relay.ts'
+import { createApp, service } from '../../../src/platform/service/index.ts'
+import type { App, AppOptions } from '../../../src/platform/service/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
 export interface Asking {

@@ -2,11 +2,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import * as Y from 'yjs'
 import { systemScheduler } from '../../../base/index.ts'
-import { Copy } from '../../../src/gateway/yjs/copy.ts'
-import { Cursors } from '../../../src/gateway/yjs/cursors.ts'
-import { folded } from '../../../src/gateway/yjs/folding.ts'
-import { encodeCursors, encodeMessage } from '../../../src/gateway/yjs/messages.ts'
-import { checkUpdate } from '../../../src/gateway/yjs/updates.ts'
+import { Copy } from '../../../src/platform/gateway/yjs/copy.ts'
+import { Cursors } from '../../../src/platform/gateway/yjs/cursors.ts'
+import { folded } from '../../../src/platform/gateway/yjs/folding.ts'
+import { encodeCursors, encodeMessage } from '../../../src/platform/gateway/yjs/messages.ts'
+import { checkUpdate } from '../../../src/platform/gateway/yjs/updates.ts'
 import { YjsWorld } from './world.ts'
 
 function updateOf(edit: (doc: Y.Doc) => unknown): Uint8Array {

@@ -4,7 +4,7 @@ import { systemClock } from '../../../base/index.ts'
 import type { Access } from '../../../src/api/index.ts'
 import { clientOfEditors } from '../../../src/cli/gateway/yjs.ts'
 import { connect } from '../../../src/client/index.ts'
-import type { YjsGateway } from '../../../src/gateway/yjs/index.ts'
+import type { YjsGateway } from '../../../src/platform/gateway/yjs/index.ts'
 import { YjsWorld } from './world.ts'
 
 const world = new YjsWorld()

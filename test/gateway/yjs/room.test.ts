@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError, silentLogger, systemScheduler } from '../../../base/index.ts'
-import { encodeCursors } from '../../../src/gateway/yjs/messages.ts'
-import { Room } from '../../../src/gateway/yjs/room.ts'
+import { encodeCursors } from '../../../src/platform/gateway/yjs/messages.ts'
+import { Room } from '../../../src/platform/gateway/yjs/room.ts'
 
 const endOfTurn = () => new Promise((resolve) => systemScheduler.endOfTurn(resolve))
 

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
-import { connect, keepIdentity } from '../../../src/entry/index.ts'
+import { connect, keepIdentity } from '../../../src/client/environment/index.ts'
 import { decodeInvite, encodeInvite } from '../../../src/identity/index.ts'
 import { TrustWorld } from './world.ts'
 

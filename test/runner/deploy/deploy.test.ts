@@ -5,12 +5,12 @@ import { utf8 } from '../../../base/index.ts'
 import type { NodeStatus, Store } from '../../../src/api/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import * as at from '../../../src/runner/codec.ts'
-import type { Progress, ServicePlace } from '../../../src/runner/codec.ts'
-import * as deploying from '../../../src/runner/deploy/index.ts'
-import type { Change, UploadPorts, Deployed } from '../../../src/runner/deploy/index.ts'
-import { dropUnnamed, piecesOf, upload } from '../../../src/runner/deploy/upload.ts'
-import type { Packed } from '../../../src/runner/deploy/upload.ts'
+import * as at from '../../../src/platform/runner/codec.ts'
+import type { Progress, ServicePlace } from '../../../src/platform/runner/codec.ts'
+import * as deploying from '../../../src/platform/runner/deploy/index.ts'
+import type { Change, UploadPorts, Deployed } from '../../../src/platform/runner/deploy/index.ts'
+import { dropUnnamed, piecesOf, upload } from '../../../src/platform/runner/deploy/upload.ts'
+import type { Packed } from '../../../src/platform/runner/deploy/upload.ts'
 import { root } from '../../sources.ts'
 
 let node: Node
@@ -216,7 +216,7 @@ test('a namespace must be there for its services, and stays while it has some', 
 })
 
 test('a web page can hold all of this', async () => {
-  const entryPoints = ['src/runner/deploy/index.ts']
+  const entryPoints = ['src/platform/runner/deploy/index.ts']
   const built = build({
     absWorkingDir: root,
     entryPoints,

@@ -1,9 +1,9 @@
 /** Hosts on a virtual cluster. The test itself writes what the planner would. */
 import { describe, expect, test } from 'vitest'
 import { NitroError, silentLogger, silentMetrics } from '../../../base/index.ts'
-import * as run from '../../../src/runner/index.ts'
-import type { Placed, Preparer, Release, Report } from '../../../src/runner/index.ts'
-import { encodeEntry } from '../../../src/service/discovery/entry.ts'
+import * as run from '../../../src/platform/runner/index.ts'
+import type { Placed, Preparer, Release, Report } from '../../../src/platform/runner/index.ts'
+import { encodeEntry } from '../../../src/platform/service/discovery/entry.ts'
 import { SeededRandom, cluster } from '../../../src/testing/index.ts'
 import { FakeMachine } from './machine.ts'
 import type { FakeProcess } from './machine.ts'

@@ -1,6 +1,6 @@
 /** A machine whose processes do what the test says. It outlives its runners. */
-import { placedKey } from '../../../src/runner/index.ts'
-import type { InstanceRecord, Machine, Mark, Start } from '../../../src/runner/index.ts'
+import { placedKey } from '../../../src/platform/runner/index.ts'
+import type { InstanceRecord, Machine, Mark, Start } from '../../../src/platform/runner/index.ts'
 
 export interface FakeProcess {
   readonly mark: Mark

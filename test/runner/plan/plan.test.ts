@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { reportKey, runsInKey } from '../../../src/runner/codec.ts'
-import type { Host, Wanted } from '../../../src/runner/codec.ts'
+import { reportKey, runsInKey } from '../../../src/platform/runner/codec.ts'
+import type { Host, Wanted } from '../../../src/platform/runner/codec.ts'
 import { reportOf } from './values.ts'
 import { World } from './world.ts'
 

@@ -1,8 +1,8 @@
 /** Whatever people want and hosts do, in whatever order: what each plan keeps, and where all of them end. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Host, Wanted } from '../../../src/runner/codec.ts'
-import type { Step } from '../../../src/runner/plan/situation.ts'
+import type { Host, Wanted } from '../../../src/platform/runner/codec.ts'
+import type { Step } from '../../../src/platform/runner/plan/situation.ts'
 import { World } from './world.ts'
 import type { Instance } from './world.ts'
 

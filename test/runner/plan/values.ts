@@ -1,5 +1,5 @@
 /** Values of the keys, with all that a test does not name filled in. */
-import type { Host, Report, Wanted } from '../../../src/runner/index.ts'
+import type { Host, Report, Wanted } from '../../../src/platform/runner/index.ts'
 
 export const host = (changes: Partial<Host> = {}): Host => ({
   memoryMb: 1_024,

@@ -1,11 +1,11 @@
 /** Keys in memory, a planner that writes them, and hosts that report on them when they are told to. */
 import { utf8 } from '../../../base/index.ts'
 import type { Entry } from '../../../src/api/index.ts'
-import * as run from '../../../src/runner/codec.ts'
-import type { Host, InstancePlace, Placed, Progress, Report, Wanted } from '../../../src/runner/codec.ts'
-import { Picture } from '../../../src/runner/plan/picture.ts'
-import { plan } from '../../../src/runner/plan/plan.ts'
-import type { Plan } from '../../../src/runner/plan/situation.ts'
+import * as run from '../../../src/platform/runner/codec.ts'
+import type { Host, InstancePlace, Placed, Progress, Report, Wanted } from '../../../src/platform/runner/codec.ts'
+import { Picture } from '../../../src/platform/runner/plan/picture.ts'
+import { plan } from '../../../src/platform/runner/plan/plan.ts'
+import type { Plan } from '../../../src/platform/runner/plan/situation.ts'
 import { host, reportOf, wanted } from './values.ts'
 
 export interface Instance extends InstancePlace, Placed {

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { fetchGit } from '../../../src/runner/sources/git.ts'
-import { openCode } from '../../../src/runner/sources/index.ts'
-import { packageOf } from '../../../src/runner/sources/npm.ts'
+import { fetchGit } from '../../../src/platform/runner/sources/git.ts'
+import { openCode } from '../../../src/platform/runner/sources/index.ts'
+import { packageOf } from '../../../src/platform/runner/sources/npm.ts'
 import { folderWith, writeInto } from '../folders.ts'
 
 test('a tag, the first digits of a commit and the default branch are pinned to their commits', async () => {

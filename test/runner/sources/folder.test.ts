@@ -14,11 +14,11 @@ import {
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
-import { listFolder, pack } from '../../../src/runner/sources/folder.ts'
-import { readObject } from '../../../src/runner/sources/manifest.ts'
-import { headerOf, paddingAfter, tarEnd } from '../../../src/runner/sources/tar.ts'
-import type { TarEntry } from '../../../src/runner/sources/tar.ts'
-import { unpack } from '../../../src/runner/sources/unpack.ts'
+import { listFolder, pack } from '../../../src/platform/runner/sources/folder.ts'
+import { readObject } from '../../../src/platform/runner/sources/manifest.ts'
+import { headerOf, paddingAfter, tarEnd } from '../../../src/platform/runner/sources/tar.ts'
+import type { TarEntry } from '../../../src/platform/runner/sources/tar.ts'
+import { unpack } from '../../../src/platform/runner/sources/unpack.ts'
 import { folderWith } from '../folders.ts'
 
 const filesOf = async (folder: string): Promise<string[]> =>

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { silentLogger, systemClock, systemScheduler } from '../../../base/index.ts'
-import { endServices, openMachine } from '../../../src/runner/index.ts'
-import type { InstanceRecord, Start } from '../../../src/runner/index.ts'
-import { processTable, psTable } from '../../../src/runner/system/process-table.ts'
+import { endServices, openMachine } from '../../../src/platform/runner/index.ts'
+import type { InstanceRecord, Start } from '../../../src/platform/runner/index.ts'
+import { processTable, psTable } from '../../../src/platform/runner/system/process-table.ts'
 import { folderWith } from '../folders.ts'
 
 const place = { namespace: 'default', name: 'shop', instance: 1, host: 'm1' }

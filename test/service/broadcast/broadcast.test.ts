@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { silentLogger } from '../../../base/index.ts'
 import { openNode } from '../../../src/index.ts'
 import type { Node } from '../../../src/index.ts'
-import { createApp, topic } from '../../../src/service/index.ts'
-import type { App, AppOptions } from '../../../src/service/index.ts'
+import { createApp, topic } from '../../../src/platform/service/index.ts'
+import type { App, AppOptions } from '../../../src/platform/service/index.ts'
 
 const opened: { close(): Promise<unknown> }[] = []
 const opens = <T extends { close(): Promise<unknown> }>(one: T): T => {

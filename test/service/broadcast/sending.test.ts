@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
-import { sendToAll } from '../../../src/service/broadcast/sending.ts'
-import type { Calling } from '../../../src/service/call/calling.ts'
+import { sendToAll } from '../../../src/platform/service/broadcast/sending.ts'
+import type { Calling } from '../../../src/platform/service/call/calling.ts'
 import { CallWorld, instance } from '../call/world.ts'
 
 const one = { delivered: 1, failed: 0 }

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { within } from '../../../src/service/ambient.ts'
-import type { PassingCall } from '../../../src/service/api.ts'
+import { within } from '../../../src/platform/service/ambient.ts'
+import type { PassingCall } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 
 describe('a call', () => {

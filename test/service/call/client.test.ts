@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Definition, Endpoints, Schema } from '../../../src/service/definition/contract.ts'
+import type { Definition, Endpoints, Schema } from '../../../src/platform/service/definition/contract.ts'
 import { CallWorld } from './world.ts'
 
 const anything: Schema = { '~standard': { version: 1, vendor: 'test', validate: (value) => ({ value }) } }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { CallOptions } from '../../../src/service/api.ts'
+import type { CallOptions } from '../../../src/platform/service/api.ts'
 import { CallWorld, instance } from './world.ts'
 
 /** How many of so many calls, one after the other, each address answers. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import type { ErrorCode, Executed } from '../../../base/index.ts'
-import type { CallOptions } from '../../../src/service/api.ts'
+import type { CallOptions } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 import type { Peer } from './world.ts'
 

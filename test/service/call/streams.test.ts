@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { ambient, within } from '../../../src/service/ambient.ts'
-import type { PassingCall } from '../../../src/service/api.ts'
+import { ambient, within } from '../../../src/platform/service/ambient.ts'
+import type { PassingCall } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 import type { Peer, SeenCall } from './world.ts'
 

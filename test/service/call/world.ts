@@ -1,12 +1,12 @@
 /** Instances without a network, which answer as a test tells them, and the calls of one app to them. */
 import { NitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, ErrorOptions, MetricName, Metrics } from '../../../base/index.ts'
-import type { Calling, CallingOptions } from '../../../src/service/call/calling.ts'
-import { createCalling } from '../../../src/service/call/create.ts'
-import type { Codec } from '../../../src/service/codecs/codec.ts'
-import type { Instance, Instances, Source } from '../../../src/service/discovery/discovery.ts'
-import type { CallHead, Headers } from '../../../src/service/wire/arrival.ts'
-import type { AnswerTaker, Line, Outgoing } from '../../../src/service/wire/line.ts'
+import type { Calling, CallingOptions } from '../../../src/platform/service/call/calling.ts'
+import { createCalling } from '../../../src/platform/service/call/create.ts'
+import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
+import type { Instance, Instances, Source } from '../../../src/platform/service/discovery/discovery.ts'
+import type { CallHead, Headers } from '../../../src/platform/service/wire/arrival.ts'
+import type { AnswerTaker, Line, Outgoing } from '../../../src/platform/service/wire/line.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
 export const json: Codec = {

@@ -7,11 +7,11 @@ import { describe, expect, test } from 'vitest'
 import { decodeValue, type Value } from '../../../base/index.ts'
 import { ownValue } from '../../../crdt/codec/values.ts'
 import { encodeWithin } from '../../../net/gossip/values.ts'
-import type { Codec } from '../../../src/service/codecs/codec.ts'
-import { json } from '../../../src/service/codecs/json.ts'
-import { msgpack } from '../../../src/service/codecs/msgpack.ts'
-import { protobuf } from '../../../src/service/codecs/protobuf.ts'
-import { bytes, text } from '../../../src/service/codecs/raw.ts'
+import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
+import { json } from '../../../src/platform/service/codecs/json.ts'
+import { msgpack } from '../../../src/platform/service/codecs/msgpack.ts'
+import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
+import { bytes, text } from '../../../src/platform/service/codecs/raw.ts'
 
 const place = { service: 'shop', endpoint: 'echo', side: 'input' } as const
 const through = (codec: Codec) => (value: unknown) => codec.decode(codec.encode(value, place), place)

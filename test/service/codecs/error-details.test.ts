@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sendableDetails } from '../../../src/service/codecs/error-details.ts'
+import { sendableDetails } from '../../../src/platform/service/codecs/error-details.ts'
 
 test('a cycle is not followed again for each field that leads into it', () => {
   let reads = 0

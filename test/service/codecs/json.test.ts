@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
-import type { MessagePlace } from '../../../src/service/codecs/codec.ts'
-import { json } from '../../../src/service/codecs/json.ts'
+import type { MessagePlace } from '../../../src/platform/service/codecs/codec.ts'
+import { json } from '../../../src/platform/service/codecs/json.ts'
 
 const input: MessagePlace = { service: 'shop', endpoint: 'buy', side: 'input' }
 const output: MessagePlace = { ...input, side: 'output' }

@@ -2,8 +2,8 @@ import * as fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, test } from 'vitest'
 import { fromHex, NitroError } from '../../../base/index.ts'
-import type { MessagePlace } from '../../../src/service/codecs/codec.ts'
-import { msgpack } from '../../../src/service/codecs/msgpack.ts'
+import type { MessagePlace } from '../../../src/platform/service/codecs/codec.ts'
+import { msgpack } from '../../../src/platform/service/codecs/msgpack.ts'
 import { anyText } from '../support/texts.ts'
 
 const place: MessagePlace = { service: 'shop', endpoint: 'buy', side: 'input' }

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { Codec, MessagePlace } from '../../../src/service/codecs/codec.ts'
-import { codecTable } from '../../../src/service/codecs/table.ts'
+import type { Codec, MessagePlace } from '../../../src/platform/service/codecs/codec.ts'
+import { codecTable } from '../../../src/platform/service/codecs/table.ts'
 import { anyText } from '../support/texts.ts'
 
 const place: MessagePlace = { service: 'shop', endpoint: 'buy', side: 'input' }

@@ -2,8 +2,8 @@ import { mkdtempSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
-import { file } from '../../../src/service/config/file.ts'
-import { systemHost } from '../../../src/service/host.ts'
+import { file } from '../../../src/platform/service/config/file.ts'
+import { systemHost } from '../../../src/platform/service/host.ts'
 import { Scene } from './scene.ts'
 
 /** A text as Windows writes it: with a mark, and in two bytes a character. */

@@ -2,9 +2,9 @@
 import { silentLogger, utf8 } from '../../../base/index.ts'
 import type { LogFields } from '../../../base/index.ts'
 import type { Store } from '../../../src/api/index.ts'
-import type { Config, ConfigOptions } from '../../../src/service/config/api.ts'
-import { Configs } from '../../../src/service/config/config.ts'
-import { env } from '../../../src/service/config/env.ts'
+import type { Config, ConfigOptions } from '../../../src/platform/service/config/api.ts'
+import { Configs } from '../../../src/platform/service/config/config.ts'
+import { env } from '../../../src/platform/service/config/env.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
 export class Scene {

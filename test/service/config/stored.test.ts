@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Node } from '../../../src/node/index.ts'
-import { stored } from '../../../src/service/config/stored.ts'
+import { stored } from '../../../src/platform/service/config/stored.ts'
 import { World } from '../../node/world.ts'
 import { Scene } from './scene.ts'
 

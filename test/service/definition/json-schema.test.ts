@@ -3,9 +3,9 @@ import { type as ark } from 'arktype'
 import * as v from 'valibot'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
-import type { Schema } from '../../../src/service/definition/contract.ts'
-import { jsonSchemaOf } from '../../../src/service/definition/json-schema.ts'
-import { type } from '../../../src/service/definition/service.ts'
+import type { Schema } from '../../../src/platform/service/definition/contract.ts'
+import { jsonSchemaOf } from '../../../src/platform/service/definition/json-schema.ts'
+import { type } from '../../../src/platform/service/definition/service.ts'
 
 const schemas: Readonly<Record<string, Schema>> = {
   zod: z.object({ name: z.string(), age: z.number().optional() }),

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { isNitroError } from '../../../base/index.ts'
-import type { Schema } from '../../../src/service/definition/contract.ts'
-import { ServiceError } from '../../../src/service/definition/service-error.ts'
-import { many, service, type } from '../../../src/service/definition/service.ts'
+import type { Schema } from '../../../src/platform/service/definition/contract.ts'
+import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
+import { many, service, type } from '../../../src/platform/service/definition/service.ts'
 
 const refusedWith = (message: RegExp): unknown =>
   expect.objectContaining({ code: 'InvalidArgument', message: expect.stringMatching(message) as string })

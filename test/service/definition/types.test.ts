@@ -3,9 +3,9 @@ import { type as ark } from 'arktype'
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
-import type { App, CallOptions, Context } from '../../../src/service/api.ts'
-import type { ClientOf, HandlersOf } from '../../../src/service/definition/inference.ts'
-import { many, service, type } from '../../../src/service/definition/service.ts'
+import type { App, CallOptions, Context } from '../../../src/platform/service/api.ts'
+import type { ClientOf, HandlersOf } from '../../../src/platform/service/definition/inference.ts'
+import { many, service, type } from '../../../src/platform/service/definition/service.ts'
 
 const greeter = service('greeter', {
   hello: { input: z.object({ name: z.string() }), output: z.object({ greeting: z.string() }), reads: true },

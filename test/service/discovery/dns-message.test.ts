@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { heardIn } from '../../../src/service/discovery/announcement.ts'
-import { decodeDns, encodeDns } from '../../../src/service/discovery/dns-message.ts'
-import type { DnsMessage } from '../../../src/service/discovery/dns-message.ts'
-import { ipBytes, ipText } from '../../../src/service/discovery/ip.ts'
+import { heardIn } from '../../../src/platform/service/discovery/announcement.ts'
+import { decodeDns, encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
+import type { DnsMessage } from '../../../src/platform/service/discovery/dns-message.ts'
+import { ipBytes, ipText } from '../../../src/platform/service/discovery/ip.ts'
 
 const u16 = fc.integer({ min: 0, max: 0xffff })
 const name = fc.array(fc.string({ minLength: 1, maxLength: 12, unit: 'grapheme' }), { maxLength: 5 })

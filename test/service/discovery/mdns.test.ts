@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { silentLogger, utf8 } from '../../../base/index.ts'
-import type { Instance, Source } from '../../../src/service/discovery/discovery.ts'
-import { encodeDns } from '../../../src/service/discovery/dns-message.ts'
-import { mdns } from '../../../src/service/discovery/mdns.ts'
-import type { MulticastSocket, OpenMulticast, TakePacket } from '../../../src/service/discovery/multicast.ts'
+import type { Instance, Source } from '../../../src/platform/service/discovery/discovery.ts'
+import { encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
+import { mdns } from '../../../src/platform/service/discovery/mdns.ts'
+import type { MulticastSocket, OpenMulticast, TakePacket } from '../../../src/platform/service/discovery/multicast.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
 /** A subnet in memory: every packet reaches everybody, its sender included. */

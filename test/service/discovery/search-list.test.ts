@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { candidatesOf, parseSearchList } from '../../../src/service/discovery/search-list.ts'
+import { candidatesOf, parseSearchList } from '../../../src/platform/service/discovery/search-list.ts'
 
 test.each([
   { file: 'search x y\noptions rotate ndots:5', tried: ['a.b.x', 'a.b.y', 'a.b'] },

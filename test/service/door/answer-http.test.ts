@@ -3,9 +3,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
-import type { EndpointDescription } from '../../../src/service/definition/describe.ts'
-import type { ForwardedAnswer, ForwardedCall } from '../../../src/service/call/forward.ts'
-import { answerHttp } from '../../../src/service/door/answer-http.ts'
+import type { EndpointDescription } from '../../../src/platform/service/definition/describe.ts'
+import type { ForwardedAnswer, ForwardedCall } from '../../../src/platform/service/call/forward.ts'
+import { answerHttp } from '../../../src/platform/service/door/answer-http.ts'
 
 const forwarded: ForwardedCall[] = []
 let describes = 0

@@ -3,12 +3,12 @@ import type { IncomingMessage } from 'node:http'
 import { asNitroError, systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import { wsTransport } from '../../../net/node.ts'
-import type { ServiceLimits } from '../../../src/service/api.ts'
-import type { Codec } from '../../../src/service/codecs/codec.ts'
-import type { EndpointDescription } from '../../../src/service/definition/describe.ts'
-import { httpDoor } from '../../../src/service/door/door.ts'
-import type { HttpDoor, HttpDoorOptions } from '../../../src/service/door/door.ts'
-import type { Arrival, Headers } from '../../../src/service/wire/arrival.ts'
+import type { ServiceLimits } from '../../../src/platform/service/api.ts'
+import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
+import type { EndpointDescription } from '../../../src/platform/service/definition/describe.ts'
+import { httpDoor } from '../../../src/platform/service/door/door.ts'
+import type { HttpDoor, HttpDoorOptions } from '../../../src/platform/service/door/door.ts'
+import type { Arrival, Headers } from '../../../src/platform/service/wire/arrival.ts'
 
 /** Messages whose types only their endpoints know. */
 export type Any = ReturnType<typeof JSON.parse>

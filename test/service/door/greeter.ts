@@ -1,6 +1,6 @@
 /** A service with every kind of call, and its `.proto` file. */
 import { NitroError } from '../../../base/index.ts'
-import { protobuf } from '../../../src/service/codecs/protobuf.ts'
+import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
 import { ServiceErrorLike } from './errors.ts'
 import { json, later, serve } from './fake.ts'
 import type { Served, ServedOptions } from './fake.ts'

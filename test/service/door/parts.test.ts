@@ -2,12 +2,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { noteSecurity } from '../../../net/link/encryption.ts'
-import { EnvelopeCutter, LineCutter, envelope } from '../../../src/service/door/envelopes.ts'
-import type { Cutter } from '../../../src/service/door/envelopes.ts'
-import { fieldsOf, valueOfFields } from '../../../src/service/door/fields.ts'
-import { shownOf } from '../../../src/service/door/head.ts'
-import { Inbox } from '../../../src/service/door/inbox.ts'
-import { partsOf } from '../../../src/service/door/multipart.ts'
+import { EnvelopeCutter, LineCutter, envelope } from '../../../src/platform/service/door/envelopes.ts'
+import type { Cutter } from '../../../src/platform/service/door/envelopes.ts'
+import { fieldsOf, valueOfFields } from '../../../src/platform/service/door/fields.ts'
+import { shownOf } from '../../../src/platform/service/door/head.ts'
+import { Inbox } from '../../../src/platform/service/door/inbox.ts'
+import { partsOf } from '../../../src/platform/service/door/multipart.ts'
 
 /** Gives a cutter the bytes in pieces, and returns the texts that come out. */
 function cut(cutter: Cutter, bytes: Buffer, places: readonly number[]): string[] {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { protobuf } from '../../../src/service/codecs/protobuf.ts'
-import type { MessagePlace } from '../../../src/service/codecs/codec.ts'
+import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
+import type { MessagePlace } from '../../../src/platform/service/codecs/codec.ts'
 
 const source = `
 syntax = "proto3";

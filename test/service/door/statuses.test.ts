@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { errorCodes, NitroError } from '../../../base/index.ts'
 import type { ErrorCode } from '../../../base/index.ts'
-import { errorFields, jsonOf } from '../../../src/service/door/errors.ts'
-import { connectCodes, toldErrors, toldOf } from '../../../src/service/door/statuses.ts'
-import { rpcCodes } from '../../../src/gateway/grpc/index.ts'
+import { errorFields, jsonOf } from '../../../src/platform/service/door/errors.ts'
+import { connectCodes, toldErrors, toldOf } from '../../../src/platform/service/door/statuses.ts'
+import { rpcCodes } from '../../../net/grpc/index.ts'
 import { readSource } from '../../sources.ts'
 import { ServiceErrorLike } from './errors.ts'
 

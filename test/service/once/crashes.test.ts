@@ -7,8 +7,8 @@ import { isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ClientProcess } from '../../../src/testing/client-process.ts'
 import { SeededRandom, cluster } from '../../../src/testing/index.ts'
 import type { Cluster } from '../../../src/testing/index.ts'
-import { createOnce } from '../../../src/service/once/create.ts'
-import type { KeyedTxn, Once } from '../../../src/service/serve/once.ts'
+import { createOnce } from '../../../src/platform/service/once/create.ts'
+import type { KeyedTxn, Once } from '../../../src/platform/service/serve/once.ts'
 import { put } from '../../../src/store/index.ts'
 
 const names = ['a', 'b', 'c'] as const

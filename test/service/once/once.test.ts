@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { createOnce } from '../../../src/service/once/create.ts'
-import type { ClosableOnce } from '../../../src/service/once/create.ts'
-import type { KeyedCall, KeyedTxn } from '../../../src/service/serve/once.ts'
+import { createOnce } from '../../../src/platform/service/once/create.ts'
+import type { ClosableOnce } from '../../../src/platform/service/once/create.ts'
+import type { KeyedCall, KeyedTxn } from '../../../src/platform/service/serve/once.ts'
 import { key, put } from '../../../src/store/index.ts'
 import { World } from '../../node/world.ts'
 

@@ -1,8 +1,8 @@
 /** Records as apps have them: alone, under permissions, and with a database that fails. */
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { createApp, postgresRecords } from '../../../src/service/index.ts'
-import type { App, AppOptions } from '../../../src/service/index.ts'
+import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
+import type { App, AppOptions } from '../../../src/platform/service/index.ts'
 import { ids } from '../../compliance/records/scene.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Node } from '../../../src/node/index.ts'
-import { engineRecords } from '../../../src/service/records/engine.ts'
+import { engineRecords } from '../../../src/platform/service/records/engine.ts'
 import { RecordScene, recordCases } from '../../compliance/records/index.ts'
 import { World } from '../../node/world.ts'
 

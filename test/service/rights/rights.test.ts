@@ -2,9 +2,9 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, LogFields } from '../../../base/index.ts'
-import type { Shown } from '../../../src/service/wire/arrival.ts'
-import { createRights } from '../../../src/service/rights/create.ts'
-import type { ClusterRights } from '../../../src/service/rights/create.ts'
+import type { Shown } from '../../../src/platform/service/wire/arrival.ts'
+import { createRights } from '../../../src/platform/service/rights/create.ts'
+import type { ClusterRights } from '../../../src/platform/service/rights/create.ts'
 
 /** A cluster with users, what they may call, and a clock. Certificates and logins are names of users. */
 class Cluster {

@@ -1,10 +1,10 @@
 import { describe, expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import { ambient } from '../../../src/service/ambient.ts'
-import type { Ambient } from '../../../src/service/ambient.ts'
-import type { Around, Context } from '../../../src/service/api.ts'
-import { many, service, type } from '../../../src/service/definition/service.ts'
+import { ambient } from '../../../src/platform/service/ambient.ts'
+import type { Ambient } from '../../../src/platform/service/ambient.ts'
+import type { Around, Context } from '../../../src/platform/service/api.ts'
+import { many, service, type } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/serving.ts'
 
 const greet = ({ name }: { name: string }): { message: string } => ({ message: `Hello ${name}` })

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
-import type { Context } from '../../../src/service/api.ts'
-import { service } from '../../../src/service/definition/service.ts'
+import type { Context } from '../../../src/platform/service/api.ts'
+import { service } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/serving.ts'
 
 const never = (): Promise<never> => new Promise(() => {})

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import { ServiceError } from '../../../src/service/definition/service-error.ts'
-import { service } from '../../../src/service/definition/service.ts'
+import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
+import { service } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/serving.ts'
 
 const throws = (error: unknown) => (): never => {

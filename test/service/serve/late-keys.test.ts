@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Once } from '../../../src/service/serve/once.ts'
+import type { Once } from '../../../src/platform/service/serve/once.ts'
 import { newWorld } from '../support/serving.ts'
 
 test('a keyed call that is told that it did not run, while its key was waited for, does not run later', async () => {

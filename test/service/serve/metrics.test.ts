@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { Metrics } from '../../../base/index.ts'
-import { createApp } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
 
 test('an app counts the calls that it makes and answers', async () => {
   const counts = new Map<string, number>()

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import type { Context } from '../../../src/service/api.ts'
-import { ServiceError } from '../../../src/service/definition/service-error.ts'
-import { many, service } from '../../../src/service/definition/service.ts'
+import type { Context } from '../../../src/platform/service/api.ts'
+import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
+import { many, service } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/serving.ts'
 
 const numbers = service('numbers', {

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Client } from '../../../src/client/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { createApp } from '../../../src/service/index.ts'
-import type { App } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
+import type { App } from '../../../src/platform/service/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
 const world = new TrustWorld()

@@ -1,8 +1,8 @@
 /** Which appends go into which command, against a cluster that a test answers by hand. */
 import { expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
-import { Appender } from '../../../src/service/streams/appender.ts'
-import type { AppendWish } from '../../../src/service/streams/appender.ts'
+import { Appender } from '../../../src/platform/service/streams/appender.ts'
+import type { AppendWish } from '../../../src/platform/service/streams/appender.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
 interface Command {

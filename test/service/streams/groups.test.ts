@@ -1,7 +1,7 @@
 /** Groups while nothing dies: where they begin, how they share, retry and end. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import type { Context, From } from '../../../src/service/index.ts'
+import type { Context, From } from '../../../src/platform/service/index.ts'
 import { Scene, upTo } from './scene.ts'
 
 const earliest = { from: 'earliest' } as const

@@ -1,6 +1,6 @@
 /** What `context.txn()` writes is written once, and what a death costs. */
 import { expect, test } from 'vitest'
-import type { Context, Event } from '../../../src/service/index.ts'
+import type { Context, Event } from '../../../src/platform/service/index.ts'
 import { key, put } from '../../../src/store/index.ts'
 import { SeededRandom } from '../../../src/testing/index.ts'
 import { Scene, upTo } from './scene.ts'

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { createApp } from '../../../src/service/index.ts'
-import type { App } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
+import type { App } from '../../../src/platform/service/index.ts'
 import { put } from '../../../src/store/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 

@@ -1,7 +1,7 @@
 /** Appending and reading, through apps on a virtual cluster. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { createApp } from '../../../src/service/index.ts'
+import { createApp } from '../../../src/platform/service/index.ts'
 import { key, put } from '../../../src/store/index.ts'
 import { Scene, upTo } from './scene.ts'
 

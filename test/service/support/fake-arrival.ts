@@ -1,7 +1,7 @@
 /** An arrival without a door: a test writes what the caller sends, and reads what it gets. */
 import type { NitroError } from '../../../base/index.ts'
-import { codecTable } from '../../../src/service/codecs/table.ts'
-import type { Arrival, CallHead, Headers, Shown } from '../../../src/service/wire/arrival.ts'
+import { codecTable } from '../../../src/platform/service/codecs/table.ts'
+import type { Arrival, CallHead, Headers, Shown } from '../../../src/platform/service/wire/arrival.ts'
 
 /** What the caller got. */
 export type Answer =

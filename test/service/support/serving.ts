@@ -1,8 +1,8 @@
 /** Handlers in virtual time, as one app has them. */
 import { silentLogger } from '../../../base/index.ts'
 import type { Logger, LogFields } from '../../../base/index.ts'
-import { createServing } from '../../../src/service/serve/create-serving.ts'
-import type { Serving, ServingOptions } from '../../../src/service/serve/serving.ts'
+import { createServing } from '../../../src/platform/service/serve/create-serving.ts'
+import type { Serving, ServingOptions } from '../../../src/platform/service/serve/serving.ts'
 import { SeededRandom } from '../../../src/testing/random.ts'
 import { VirtualProcess } from '../../../src/testing/process.ts'
 import { Trace } from '../../../src/testing/trace.ts'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { equalBytes, utf8 } from '../../../base/index.ts'
-import type { Arrival } from '../../../src/service/wire/arrival.ts'
+import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
 import { echo, head, limits, Taken, world } from './world.ts'

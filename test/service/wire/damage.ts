@@ -7,11 +7,11 @@
 import { pathToFileURL } from 'node:url'
 import { below, isNitroError, NitroError, type Random, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Session, SessionHandlers } from '../../../net/index.ts'
-import { AnsweringEnd } from '../../../src/service/wire/answering.ts'
-import type { Arrival } from '../../../src/service/wire/arrival.ts'
-import { CallingEnd } from '../../../src/service/wire/calling.ts'
-import type { AnswerTaker, Outgoing } from '../../../src/service/wire/line.ts'
-import { appHello } from '../../../src/service/wire/terms.ts'
+import { AnsweringEnd } from '../../../src/platform/service/wire/answering.ts'
+import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
+import { CallingEnd } from '../../../src/platform/service/wire/calling.ts'
+import type { AnswerTaker, Outgoing } from '../../../src/platform/service/wire/line.ts'
+import { appHello } from '../../../src/platform/service/wire/terms.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 
 const limits = { callsMax: 20, messageBytesMax: 2_000, creditBytes: 1_000 }

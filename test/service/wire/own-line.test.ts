@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { systemScheduler, utf8 } from '../../../base/index.ts'
-import type { Arrival } from '../../../src/service/wire/arrival.ts'
-import { ownLine } from '../../../src/service/wire/port.ts'
+import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
+import { ownLine } from '../../../src/platform/service/wire/port.ts'
 import { seededRandom, VirtualTime } from '../../net/schedulers.ts'
 import { echo, head, limits, Taken } from './world.ts'
 

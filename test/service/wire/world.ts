@@ -1,10 +1,10 @@
 /** Two apps with a line between them, for tests of the wire. */
 import { text, utf8 } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
-import type { ServiceLimits } from '../../../src/service/api.ts'
-import type { Arrival, CallHead, Headers, TakeCall } from '../../../src/service/wire/arrival.ts'
-import type { AnswerTaker, Line } from '../../../src/service/wire/line.ts'
-import { type CallPort, dialLine, openCallPort } from '../../../src/service/wire/port.ts'
+import type { ServiceLimits } from '../../../src/platform/service/api.ts'
+import type { Arrival, CallHead, Headers, TakeCall } from '../../../src/platform/service/wire/arrival.ts'
+import type { AnswerTaker, Line } from '../../../src/platform/service/wire/line.ts'
+import { type CallPort, dialLine, openCallPort } from '../../../src/platform/service/wire/port.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 

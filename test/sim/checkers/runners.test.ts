@@ -6,8 +6,8 @@ import {
   progressKey,
   releaseKey,
   wantedKey,
-} from '../../../src/runner/codec.ts'
-import type { Progress, Wanted } from '../../../src/runner/codec.ts'
+} from '../../../src/platform/runner/codec.ts'
+import type { Progress, Wanted } from '../../../src/platform/runner/codec.ts'
 import type { KeyedRecord } from '../../../src/testing/checkers/facts.ts'
 import type { OneHistory } from '../../../src/testing/checkers/one-history.ts'
 import { OnlyLeaderPlans, plannerWallMs } from '../../../src/testing/checkers/runners/leader-plans.ts'

@@ -7,7 +7,7 @@ export const runners: readonly Mutant[] = [
     name: 'plans-without-guard',
     why: 'a planner that stood still writes its old plan after another one was elected',
     climate: 'runners',
-    patches: [{ file: 'src/runner/plan/writing.ts', find: '.if(leader.guard())', replace: '.if()' }],
+    patches: [{ file: 'src/platform/runner/plan/writing.ts', find: '.if(leader.guard())', replace: '.if()' }],
     breaks: ['only the leader plans'],
   },
   {
@@ -15,7 +15,11 @@ export const runners: readonly Mutant[] = [
     why: 'a runner takes whatever process has the pid of a record for its service, although pids are given out again',
     climate: 'runners',
     patches: [
-      { file: 'src/runner/host/group.ts', find: ' && now.start === mark.start && now.boot === mark.boot', replace: '' },
+      {
+        file: 'src/platform/runner/host/group.ts',
+        find: ' && now.start === mark.start && now.boot === mark.boot',
+        replace: '',
+      },
     ],
     breaks: ['strangers are left alone'],
   },
@@ -25,7 +29,7 @@ export const runners: readonly Mutant[] = [
     climate: 'runners',
     patches: [
       {
-        file: 'src/runner/host/launch.ts',
+        file: 'src/platform/runner/host/launch.ts',
         find: 'placed.single ? singleLock(place) : undefined',
         replace: 'undefined',
       },

@@ -1,8 +1,8 @@
 /** Mutants of calls between apps. */
 import type { Mutant } from './mutant.ts'
 
-const claimFile = 'src/service/once/claim.ts'
-const onceFile = 'src/service/once/create.ts'
+const claimFile = 'src/platform/service/once/claim.ts'
+const onceFile = 'src/platform/service/once/create.ts'
 
 /** Broken services. */
 export const services: readonly Mutant[] = [
@@ -12,7 +12,7 @@ export const services: readonly Mutant[] = [
     climate: 'services',
     patches: [
       {
-        file: 'src/service/call/repeating.ts',
+        file: 'src/platform/service/call/repeating.ts',
         find: 'error.retryable && mayRunTwice ?',
         replace: 'error.retryable && mayRunTwice !== undefined ?',
       },
@@ -25,7 +25,7 @@ export const services: readonly Mutant[] = [
     climate: 'services',
     patches: [
       {
-        file: 'src/service/wire/answering.ts',
+        file: 'src/platform/service/wire/answering.ts',
         find: "    this.drainState = 'asked'\n    this.outlet.signal(serviceFrames.drain)\n",
         replace:
           "    this.drainState = 'asked'\n    this.outlet.signal(serviceFrames.drain)\n" +

@@ -11,7 +11,7 @@ export const streams: readonly Mutant[] = [
     climate: 'streams',
     patches: [
       {
-        file: 'src/service/streams/partition.ts',
+        file: 'src/platform/service/streams/partition.ts',
         find: '    this.begun++\n',
         replace: '    this.begun++\n    places.changed({ ...place, next: event.sequence + 1 })\n',
       },
@@ -57,7 +57,7 @@ export const streams: readonly Mutant[] = [
     climate: 'streams',
     patches: [
       {
-        file: 'src/service/broadcast/sending.ts',
+        file: 'src/platform/service/broadcast/sending.ts',
         find: "return error.executed === 'no' ? undefined : lost",
         replace: 'return undefined',
       },

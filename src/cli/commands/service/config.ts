@@ -1,8 +1,8 @@
 /** `nitrostate service config get|set|delete|versions|rollback` */
 import { Argument, Command, Option } from 'commander'
 import { NitroError, isNitroError, parseExactJson, text } from '../../../../base/index.ts'
-import type { Settings, SettingsChange } from '../../../service/index.ts'
-import { json, withoutSecrets } from '../../../service/tools.ts'
+import type { Settings, SettingsChange } from '../../../platform/service/index.ts'
+import { json, withoutSecrets } from '../../../platform/service/tools.ts'
 import { withApp, type Guest } from '../../app.ts'
 import { integer } from '../../arguments.ts'
 import { note, readText, type CliContext } from '../../context.ts'

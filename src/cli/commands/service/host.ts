@@ -11,7 +11,7 @@ import {
   resume,
   standsStill,
   withoutRoom,
-} from '../../../runner/deploy/index.ts'
+} from '../../../platform/runner/deploy/index.ts'
 import { homePath } from '../../../server/index.ts'
 import { restoredBackup } from '../../advice.ts'
 import { escapeText } from '../../bytes-text.ts'
@@ -99,7 +99,7 @@ function endCommand(context: CliContext): Command {
     .description('end the services that a stopped server or runner has left on this machine; needs no cluster')
     .argument('<dir>', 'its data directory')
     .action(async (dir: string, _flags: unknown, command: Command) => {
-      const { endServices, openMachine } = await import('../../../runner/index.ts')
+      const { endServices, openMachine } = await import('../../../platform/runner/index.ts')
       const { clock, scheduler } = context
       const places = [join(homePath(dir), 'services/runner'), homePath(dir)]
       const directory = places.find((one) => existsSync(join(one, 'instances')))

@@ -1,8 +1,8 @@
 /** `nitrostate service namespace add | list | remove` */
 import { Command } from 'commander'
 import { isNitroError } from '../../../../base/index.ts'
-import { wantedPrefix } from '../../../runner/codec.ts'
-import { addNamespace, developerRole, readNamespaces, removeNamespace } from '../../../runner/deploy/index.ts'
+import { wantedPrefix } from '../../../platform/runner/codec.ts'
+import { addNamespace, developerRole, readNamespaces, removeNamespace } from '../../../platform/runner/deploy/index.ts'
 import type { CliContext } from '../../context.ts'
 import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
 import { printDone, printRows } from '../../output.ts'

@@ -1,8 +1,8 @@
 /** `nitrostate service update | start | stop | remove` */
 import { Command } from 'commander'
 import { NitroError } from '../../../../base/index.ts'
-import { deploy, gone, remove } from '../../../runner/deploy/index.ts'
-import type { Change } from '../../../runner/deploy/index.ts'
+import { deploy, gone, remove } from '../../../platform/runner/deploy/index.ts'
+import type { Change } from '../../../platform/runner/deploy/index.ts'
 import { integer } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
 import { announce, confirm, usesNamespace, usesService, yesOption } from '../../namespace.ts'

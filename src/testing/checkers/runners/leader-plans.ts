@@ -3,8 +3,8 @@
  *
  * The log does not say who has sent a command. But the wall clocks of simulated planners are months apart, so a time in a value does.
  */
-import { placedPrefix, plannerElection, progressPrefix } from '../../../runner/codec.ts'
-import type { Placed, Progress } from '../../../runner/codec.ts'
+import { placedPrefix, plannerElection, progressPrefix } from '../../../platform/runner/codec.ts'
+import type { Placed, Progress } from '../../../platform/runner/codec.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { OneHistory, TrueEvent } from '../one-history.ts'
 import type { SyncLog } from '../sync/log.ts'

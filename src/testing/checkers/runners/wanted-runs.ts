@@ -1,6 +1,6 @@
 /** Once all is healed, exactly what is wanted runs. The keys are those of the log, and the processes those of the machines. */
-import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../runner/codec.ts'
-import type { Progress, Release, ServicePlace, Wanted } from '../../../runner/codec.ts'
+import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../platform/runner/codec.ts'
+import type { Progress, Release, ServicePlace, Wanted } from '../../../platform/runner/codec.ts'
 import type { OneHistory } from '../one-history.ts'
 
 /** The variable that names the code of a release. No two have the same, and that of a release that works begins with `sound`. */

@@ -8,8 +8,8 @@ import {
   releaseKey,
   releasesPrefix,
   wantedKey,
-} from '../../../runner/codec.ts'
-import type { Release, ServicePlace, Wanted } from '../../../runner/codec.ts'
+} from '../../../platform/runner/codec.ts'
+import type { Release, ServicePlace, Wanted } from '../../../platform/runner/codec.ts'
 import { del, key, put } from '../../../store/index.ts'
 import { machineName } from '../../checkers/runners/leader-plans.ts'
 import { codeVariable } from '../../checkers/runners/wanted-runs.ts'

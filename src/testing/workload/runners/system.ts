@@ -4,7 +4,7 @@
  * Pids come back quickly. A stranger often gets that of a service that has just died, and after a reboot also its start time.
  */
 import { isNitroError } from '../../../../base/index.ts'
-import type { End, Mark, Processes, Start } from '../../../runner/index.ts'
+import type { End, Mark, Processes, Start } from '../../../platform/runner/index.ts'
 import type { RunnerFact } from '../../checkers/runners/facts.ts'
 import { codeVariable, isSound } from '../../checkers/runners/wanted-runs.ts'
 import type { SeenMachine } from '../../checkers/runners/wanted-runs.ts'

@@ -1,6 +1,6 @@
 /** Runners in a run: a few machines, and a person who deploys three services. After the faults exactly what is wanted must run. */
-import { hostsPrefix, placedAt, progressKey } from '../../../runner/codec.ts'
-import type { Progress } from '../../../runner/codec.ts'
+import { hostsPrefix, placedAt, progressKey } from '../../../platform/runner/codec.ts'
+import type { Progress } from '../../../platform/runner/codec.ts'
 import { isGivenUp, unwanted } from '../../checkers/runners/wanted-runs.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'

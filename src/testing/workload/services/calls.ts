@@ -1,6 +1,6 @@
 /** What callers of services do. A new kind of call needs a {@link ServiceOperation} here, and its name in the list at the end. */
 import { isNitroError } from '../../../../base/index.ts'
-import type { App, CallOptions } from '../../../service/index.ts'
+import type { App, CallOptions } from '../../../platform/service/index.ts'
 import type { CallBegan } from '../../checkers/services/facts.ts'
 import { callHeader, services } from './shop.ts'
 import type { ServiceWorld, Shop } from './shop.ts'

@@ -1,6 +1,6 @@
 /** The services of a run: their contract, and handlers that tell which calls they get. */
-import { many, service, type } from '../../../service/index.ts'
-import type { App, Context, Definition, HandlersOf } from '../../../service/index.ts'
+import { many, service, type } from '../../../platform/service/index.ts'
+import type { App, Context, Definition, HandlersOf } from '../../../platform/service/index.ts'
 import { put } from '../../../store/index.ts'
 import { effectsPrefix } from '../../checkers/services/keyed-effects.ts'
 import type { ServiceFact } from '../../checkers/services/facts.ts'

@@ -3,7 +3,7 @@
  * When the faults are over, all instances are restarted in turn while the calls go on, and none may fail.
  */
 import { isNitroError } from '../../../../base/index.ts'
-import type { App } from '../../../service/index.ts'
+import type { App } from '../../../platform/service/index.ts'
 import type { AppProcess } from '../../app-process.ts'
 import type { Cluster } from '../../cluster.ts'
 import { restartInTurn } from '../../faults/apps.ts'

@@ -1,5 +1,5 @@
 /** The groups of a run. Every app is a member of each. Their handlers take time, throw, and kill their processes. */
-import type { Consumer, Context, Event, From } from '../../../service/index.ts'
+import type { Consumer, Context, Event, From } from '../../../platform/service/index.ts'
 import { put } from '../../../store/index.ts'
 import { effectKey, labelOf } from '../../checkers/streams/facts.ts'
 import type { Handling } from '../../checkers/streams/facts.ts'

@@ -2,7 +2,7 @@
  * Streams, broadcasts and settings in a run. Some apps, each a process that faults hit, append and read events, are members of all groups,
  * broadcast, and change the settings that all of them follow. When the faults are over, the groups must come to the ends of their streams.
  */
-import type { App } from '../../../service/index.ts'
+import type { App } from '../../../platform/service/index.ts'
 import type { AppProcess } from '../../app-process.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'

@@ -1,5 +1,5 @@
 /** The streams of a run, and an app that works with them. */
-import type { App, Stream } from '../../../service/index.ts'
+import type { App, Stream } from '../../../platform/service/index.ts'
 import type { StreamFact } from '../../checkers/streams/facts.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../process.ts'

@@ -1,0 +1,187 @@
+/** gRPC calls on a stream of HTTP/2: headers, messages with their length, and trailers with the status. */
+import { headerBlock } from '../http2/index.ts'
+import type { HeaderBlock, Headers, Http2Stream, StreamListener } from '../http2/index.ts'
+import { Deframer, messageHeadBytes, messageOf, writeMessageHead } from './framing.ts'
+import { RpcError, encodeRpcMessage, rpcCodes } from './rpc-error.ts'
+import { Waiting } from './wire.ts'
+import type { CallWire, WireHandlers } from './wire.ts'
+
+const answerHeaders = [
+  [':status', '200'],
+  ['content-type', 'application/grpc'],
+] as const
+const answerHead = headerBlock(answerHeaders)
+const doneTrailers = headerBlock([['grpc-status', '0']])
+/** One buffer for the heads of all messages. Each head is copied as soon as it is written. */
+const messageHead = new Uint8Array(messageHeadBytes)
+
+/** The connection of one call to its caller, over a stream of HTTP/2. */
+export class GrpcWire implements CallWire, StreamListener {
+  private readonly stream: Http2Stream
+  private readonly messageBytesMax: number
+  /** Made when a message first comes in pieces. */
+  private deframer: Deframer | undefined
+  private handlers: WireHandlers | undefined
+  private whenDrained: Waiting | undefined
+  private whenClosed: Waiting | undefined
+  private isBegun = false
+  private isOver = false
+  /** Whether reading from the caller is paused until the caller has read its messages. */
+  private isSilenced = false
+  /** Whether it is paused until {@link resume}. */
+  private isPaused = false
+  private moreHeaders: Headers = []
+
+  /** Messages may have at most `messageBytesMax` bytes. */
+  constructor(stream: Http2Stream, messageBytesMax: number) {
+    this.stream = stream
+    this.messageBytesMax = messageBytesMax
+  }
+
+  /** Whether there are handlers for the caller's messages. */
+  get isHeard(): boolean {
+    return this.handlers !== undefined
+  }
+
+  receive(handlers: WireHandlers): void {
+    this.handlers = handlers
+    this.listen()
+  }
+
+  /** Makes the caller wait with further messages. Those that have arrived in the same bytes still come. */
+  pause(): void {
+    this.isPaused = true
+    this.stream.pause()
+  }
+
+  resume(): void {
+    this.isPaused = false
+    this.listen()
+  }
+
+  /** Sets metadata that the answer begins with. It must be called before the first message. */
+  head(headers: Headers): void {
+    this.moreHeaders = headers
+  }
+
+  private listen(): void {
+    if (this.isHeard && !this.isSilenced && !this.isPaused) this.stream.resume()
+  }
+
+  closed(run: () => void): void {
+    if (this.stream.isGone) return run()
+    this.whenClosed ??= new Waiting()
+    this.whenClosed.add(run)
+  }
+
+  get isGone(): boolean {
+    return this.isOver || this.stream.isGone
+  }
+
+  send(message: Uint8Array): void {
+    if (this.isGone) return
+    this.put(message)
+    if (!this.stream.isFull || this.isSilenced) return
+    this.isSilenced = true
+    this.stream.pause()
+    this.drained(() => {
+      this.isSilenced = false
+      this.listen()
+    })
+  }
+
+  get isFull(): boolean {
+    return !this.isOver && this.stream.isFull
+  }
+
+  drained(run: () => void): void {
+    if (!this.isFull || this.stream.isGone) return run()
+    if (this.whenDrained === undefined) {
+      this.whenDrained = new Waiting()
+      this.stream.whenRoom()
+    }
+    this.whenDrained.add(run)
+  }
+
+  answer(message: Uint8Array, isLent = false): void {
+    if (this.isGone) return
+    this.put(message)
+    if (isLent) this.stream.keep(message)
+    this.over(doneTrailers)
+  }
+
+  /** `metadata` follows the status. */
+  finish(error: RpcError | undefined, metadata: Headers = []): void {
+    if (this.isOver) return
+    if (error !== undefined) {
+      return this.over(headerBlock([...(this.isBegun ? [] : answerHeaders), ...statusOf(error), ...metadata]))
+    }
+    this.begin()
+    this.over(metadata.length === 0 ? doneTrailers : headerBlock([['grpc-status', '0'], ...metadata]))
+  }
+
+  /** Takes bytes of the caller. Only the stream calls this and the next methods. */
+  data(bytes: Buffer): void {
+    const { handlers } = this
+    if (handlers === undefined || this.isOver) return
+    try {
+      // The request of most calls is one message in one frame.
+      const message = this.deframer === undefined ? messageOf(bytes, this.messageBytesMax) : undefined
+      if (message === undefined) this.pieces(handlers, bytes)
+      else handlers.message(message)
+    } catch (error) {
+      handlers.broken(error)
+    }
+  }
+
+  end(): void {
+    const { handlers, deframer } = this
+    if (handlers === undefined || this.isOver) return
+    if (deframer === undefined || deframer.heldBytes === 0) handlers.end()
+    else handlers.broken(new RpcError('internal', 'grpc: the stream ended within a message'))
+  }
+
+  gone(): void {
+    this.whenClosed?.run()
+    this.room()
+  }
+
+  room(): void {
+    const { whenDrained } = this
+    this.whenDrained = undefined
+    whenDrained?.run()
+  }
+
+  private pieces(handlers: WireHandlers, bytes: Buffer): void {
+    this.deframer ??= new Deframer(this.messageBytesMax)
+    this.deframer.push(bytes, (message) => {
+      if (!this.isOver) handlers.message(message)
+    })
+  }
+
+  private begin(): void {
+    if (this.isBegun) return
+    this.isBegun = true
+    const { moreHeaders } = this
+    this.stream.respond(moreHeaders.length === 0 ? answerHead : headerBlock([...answerHeaders, ...moreHeaders]))
+  }
+
+  private put(message: Uint8Array): void {
+    this.begin()
+    writeMessageHead(messageHead, message.length)
+    this.stream.send(message, messageHead)
+  }
+
+  private over(tail: HeaderBlock): void {
+    this.isOver = true
+    this.stream.finish(tail)
+    this.room()
+  }
+}
+
+function statusOf({ code, message }: RpcError): Headers {
+  return [
+    ['grpc-status', String(rpcCodes[code])],
+    ['grpc-message', encodeRpcMessage(message)],
+  ]
+}

@@ -1,0 +1,109 @@
+/** The gRPC server. It takes HTTP/2 connections and gives calls. */
+import type { Duplex } from 'node:stream'
+import type { Clock, Scheduler } from '../../base/index.ts'
+import { Http2Server, headerBlock } from '../http2/index.ts'
+import type {
+  HeaderBlock,
+  HeaderList,
+  Http2Limits,
+  Http2Stream,
+  RequestHandler,
+  StreamListener,
+} from '../http2/index.ts'
+import { isRpc } from './call-head.ts'
+import { messageBytesMax } from './framing.ts'
+import { GrpcWire } from './grpc-wire.ts'
+import { RpcError } from './rpc-error.ts'
+
+/** Takes a plain request. */
+export type OtherHandler = (stream: Http2Stream, peer: Duplex) => StreamListener
+
+export interface GrpcServerOptions<Head> {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  /** Reads the headers of calls. It runs once for all calls with the same headers. May throw RpcError. */
+  readonly headOf: (headers: HeaderList) => Head
+  /** Takes each call as it begins, with the connection that it came on. */
+  readonly take: (wire: GrpcWire, head: Head, peer: Duplex) => void
+  /** Takes GET requests, which are no gRPC calls. Without it they are refused, as all other requests that are no calls. */
+  readonly http?: RequestHandler | undefined
+  /** Takes every request that is no gRPC call, with the connection that it came on. Then `http` is not asked. */
+  readonly other?: OtherHandler | undefined
+  /** The longest message of a caller. */
+  readonly messageBytesMax?: number
+  /** Limits of each connection. Absent limits have their defaults. */
+  readonly limits?: Partial<Http2Limits>
+}
+
+/** The result of reading headers: the head of a call, an error, or a handler for a plain HTTP request. */
+type Reading<Head> =
+  | { readonly kind: 'call'; readonly head: Head }
+  | { readonly kind: 'error'; readonly error: RpcError }
+  | { readonly kind: 'http'; readonly take: OtherHandler }
+
+const notAllowed = headerBlock([
+  [':status', '405'],
+  ['allow', 'POST'],
+])
+const wrongType = headerBlock([[':status', '415']])
+
+/** Makes a handler that sends this answer when the request has ended. */
+function refuseWith(answer: HeaderBlock): RequestHandler {
+  const ignore = (): void => {}
+  return (stream) => ({ data: ignore, end: () => stream.finish(answer), gone: ignore, room: ignore })
+}
+
+export class GrpcServer<Head> {
+  private readonly options: GrpcServerOptions<Head>
+  private readonly server: Http2Server
+  private readonly messageBytesMax: number
+
+  constructor(options: GrpcServerOptions<Head>) {
+    const { clock, scheduler, limits = {} } = options
+    this.options = options
+    this.messageBytesMax = options.messageBytesMax ?? messageBytesMax
+    this.server = new Http2Server({ clock, scheduler, limits, request: (stream, peer) => this.begin(stream, peer) })
+  }
+
+  /** Takes a connection over from its first byte on. */
+  connection(transport: Duplex): void {
+    this.server.connection(transport)
+  }
+
+  /** Tells all callers to open new streams elsewhere. Their connections end when no stream is open any more. */
+  drain(): void {
+    this.server.drain()
+  }
+
+  /** Breaks all connections, so that callers go to another server. If only the streams ended, callers would take that for an answer. */
+  close(): void {
+    this.server.close()
+  }
+
+  private begin(stream: Http2Stream, peer: Duplex): StreamListener {
+    const { headers } = stream
+    headers.derived ??= this.read(headers)
+    const reading = headers.derived as Reading<Head>
+    if (reading.kind === 'http') return reading.take(stream, peer)
+    const wire = new GrpcWire(stream, this.messageBytesMax)
+    if (reading.kind === 'call') this.options.take(wire, reading.head, peer)
+    else wire.finish(reading.error)
+    if (!wire.isHeard) stream.pause()
+    return wire
+  }
+
+  private read(headers: HeaderList): Reading<Head> {
+    const method = headers.get(':method')
+    const { other } = this.options
+    if (other !== undefined && (method !== 'POST' || !isRpc(headers))) return { kind: 'http', take: other }
+    if (method === 'GET') return { kind: 'http', take: this.options.http ?? refuseWith(notAllowed) }
+    if (method !== 'POST') return { kind: 'http', take: refuseWith(notAllowed) }
+    if (!isRpc(headers)) return { kind: 'http', take: refuseWith(wrongType) }
+    try {
+      return { kind: 'call', head: this.options.headOf(headers) }
+    } catch (error) {
+      if (error instanceof RpcError) return { kind: 'error', error }
+      throw error
+    }
+  }
+}

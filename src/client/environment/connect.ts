@@ -1,0 +1,123 @@
+/** `connect` as programs of Node use it: with an identity file or an invite, which may also come from the environment. */
+import { NitroError, OptionRules, checkList, checkObject, systemClock } from '../../../base/index.ts'
+import type { Program } from '../../../execution/index.ts'
+import { Identity, connect as connectWith, encryptionByName, enter } from '../index.ts'
+import type { Client, ConnectOptions } from '../index.ts'
+import {
+  decodeInvite,
+  deviceKeysIn,
+  identityPath,
+  nodeCertificates,
+  readIdentityFile,
+  writeIdentityFile,
+} from '../../identity/index.ts'
+import type { IdentityFile } from '../../identity/index.ts'
+
+/** The options that decide which cluster is reached, and as whom. The client checks the others. */
+const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' | 'invite' | 'trust'>>({
+  endpoints: 'any',
+  identity: 'any',
+  invite: 'string',
+  trust: 'string',
+})
+
+/** Options of `connect` for whoever has an identity, which knows the endpoints. */
+export interface EntryOptions<List extends readonly Program[] = readonly Program[]> extends Omit<
+  ConnectOptions<List>,
+  'endpoints' | 'identity' | 'encryption'
+> {
+  /** Default: those of the identity; if none is given here, first those of NITROSTATE_ENDPOINTS. */
+  readonly endpoints?: readonly string[] | undefined
+  /** An identity, or the path of its file. Default: the file that NITROSTATE_IDENTITY names. */
+  readonly identity?: Identity | string | undefined
+  /**
+   * An invite for a service or a person. It gives an identity for as long as the process runs; with `device`, it lets the device in.
+   * Default: NITROSTATE_INVITE.
+   */
+  readonly invite?: string | undefined
+  /**
+   * The id of the authority of an encrypted cluster, as `nitrostate trust status` shows it. With it, a client without an identity can
+   * log in by a password or token.
+   */
+  readonly trust?: string | undefined
+}
+
+/**
+ * Connects to a cluster through any of its nodes. Without endpoints and without options it uses NITROSTATE_IDENTITY or NITROSTATE_INVITE,
+ * and NITROSTATE_ENDPOINTS.
+ * Throws `Unavailable`, which names each endpoint and its error, when no endpoint answered in time; the refusal itself when every
+ * endpoint refused for good (`WrongCluster`, `UnsupportedVersion`, `EncryptionRequired`, `CertificateRevoked` ...); `InviteInvalid`;
+ * `AuthFailed`, `NoPasswordUser` or `InvalidAuthToken` when the login is refused; `InvalidArgument`; or `signal.reason`.
+ */
+export async function connect<const List extends readonly Program[] = readonly []>(
+  options?: ConnectOptions<List> | EntryOptions<List>,
+): Promise<Client<List>> {
+  // An address or a list of addresses in place of the options must not lead to the cluster of the environment.
+  if (options) checkObject(options, 'what connect is given', "{ endpoints: ['127.0.0.1:7401'] }")
+  if (Array.isArray(options)) checkList(options.endpoints, 'endpoints', "['127.0.0.1:7401']")
+  entryRules.check(options, 'connect')
+  const { identity: given, invite, trust, ...rest } = Object(options) as EntryOptions<List>
+  if (rest.device !== undefined && given === undefined) {
+    const device = typeof rest.device === 'string' && rest.device !== '' ? deviceKeysIn(rest.device) : rest.device
+    const encryption = trust === undefined ? {} : { encryption: encryptionByName(trust, nodeCertificates) }
+    return connectWith<List>({ ...(rest as ConnectOptions<List>), ...encryption, device, invite })
+  }
+  if (trust !== undefined) {
+    if (given !== undefined || invite !== undefined) {
+      throw new NitroError('InvalidArgument', 'an identity and an invite say whom to trust: leave out trust')
+    }
+    return connectWith<List>({
+      ...(rest as ConnectOptions<List>),
+      encryption: encryptionByName(trust, nodeCertificates),
+    })
+  }
+  const isAsked = given !== undefined || invite !== undefined
+  // Whoever names endpoints means what it says; the environment is for those who name nothing.
+  if (!isAsked && rest.endpoints !== undefined) return connectWith<List>(options as ConnectOptions<List>)
+  const moved = isAsked ? undefined : endpointsOfEnvironment()
+  const identity = await identityFrom(given, invite, moved)
+  const endpoints = rest.endpoints ?? moved ?? identity?.content.endpoints
+  if (endpoints !== undefined) return connectWith<List>({ ...rest, endpoints, ...(identity && { identity }) })
+  if (options === undefined) throw nobodyKnown()
+  return connectWith<List>(options as ConnectOptions<List>)
+}
+
+/** A runner sets them for its services, and people for a cluster that has moved. */
+function endpointsOfEnvironment(): readonly string[] | undefined {
+  const list = (process.env['NITROSTATE_ENDPOINTS'] ?? '').split(',').map((one) => one.trim())
+  const endpoints = list.filter((one) => one !== '')
+  return endpoints.length === 0 ? undefined : endpoints
+}
+
+function nobodyKnown(): NitroError {
+  const message =
+    `after "nitrostate login", export NITROSTATE_IDENTITY=${identityPath(process.env) ?? 'FILE'}; ` +
+    "or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"
+  return new NitroError('InvalidArgument', message)
+}
+
+async function identityFrom(
+  given: EntryOptions['identity'],
+  invite: string | undefined,
+  moved: readonly string[] | undefined,
+): Promise<Identity | undefined> {
+  if (given instanceof Identity) return given
+  const { NITROSTATE_IDENTITY: path = '', NITROSTATE_INVITE: text = '' } = process.env
+  const file = given ?? (invite === undefined && path !== '' ? path : undefined)
+  if (file !== undefined) return identityAt(file)
+  const shown = invite ?? text
+  if (shown === '') return undefined
+  const parts = decodeInvite(shown)
+  return identityOf(await enter({ ...parts, endpoints: moved ?? parts.endpoints }, nodeCertificates))
+}
+
+/** The identity in a file, to which its renewals are written. Throws `InvalidArgument`. */
+export async function identityAt(file: string): Promise<Identity> {
+  const content = await readIdentityFile(file)
+  if (content !== undefined) return identityOf(content, (next) => writeIdentityFile(file, next))
+  throw new NitroError('InvalidArgument', `there is no identity file ${file}; "nitrostate login" makes one`)
+}
+
+function identityOf(content: IdentityFile, save?: (content: IdentityFile) => Promise<void>): Identity {
+  return new Identity(content, { certificates: nodeCertificates, wallMs: () => systemClock.wallMs(), save })
+}

@@ -1,0 +1,109 @@
+/** Permissions as people read, type and ask about them. */
+import { NitroError, fromLatin1, latin1, prefixEnd } from '../../../../base/index.ts'
+import { isProductKey, programPermissionKey } from '../../../../execution/codec.ts'
+import type { Access, AuthRole, Permission } from '../../../api/index.ts'
+import { callPermission, calledBy } from '../../service/codec.ts'
+import { wordsOf } from '../data/changes.ts'
+import { keyText, wordOf } from '../data/keys.ts'
+import { rightsOf } from '../session/rights.ts'
+
+/** What a permission is for, in the terms of `nitrostate role grant-permission`. */
+export interface Scope {
+  readonly kind: 'prefix' | 'key' | 'range' | 'from' | 'all' | 'service' | 'program'
+  /** As latin1: a key, or the name of a service or program. */
+  readonly key: string
+  /** Of a range. */
+  readonly end?: string | undefined
+}
+
+const programs = programPermissionKey('')
+
+export function scopeOf(permission: Pick<Permission, 'key' | 'rangeEnd'>): Scope {
+  const key = latin1(permission.key)
+  const end = latin1(permission.rangeEnd ?? new Uint8Array())
+  const called = calledBy(permission.key, permission.rangeEnd)
+  if (called !== undefined) return { kind: 'service', key: called }
+  if (end === '')
+    return key.startsWith(programs) ? { kind: 'program', key: key.slice(programs.length) } : { kind: 'key', key }
+  if (end === '\0') return key <= '\0' ? { kind: 'all', key: '' } : { kind: 'from', key }
+  return end === prefixEnd(key) ? { kind: 'prefix', key } : { kind: 'range', key, end }
+}
+
+/** The inverse of {@link scopeOf}. Throws `InvalidArgument`. */
+export function keysOf({ kind, key, end = '' }: Scope): Pick<Permission, 'key' | 'rangeEnd'> {
+  if (kind === 'all') return { key: fromLatin1('\0'), rangeEnd: fromLatin1('\0') }
+  if (key === '') throw new NitroError('InvalidArgument', 'say what the permission is for')
+  if (kind === 'service') return callPermission(key)
+  if (kind === 'key' || kind === 'program') return { key: fromLatin1(kind === 'key' ? key : programPermissionKey(key)) }
+  if (kind === 'range' && end <= key) throw new NitroError('InvalidArgument', 'the end must come after the first key')
+  return {
+    key: fromLatin1(key),
+    rangeEnd: fromLatin1(kind === 'range' ? end : ((kind === 'prefix' ? prefixEnd(key) : undefined) ?? '\0')),
+  }
+}
+
+const verbs = { read: 'read', write: 'write', readwrite: 'read and write' } satisfies Record<Access, string>
+
+/** `read` and `keys that begin with shop/`. */
+export function permissionText(permission: Permission): { readonly verb: string; readonly what: string } {
+  const { kind, key, end = '' } = scopeOf(permission)
+  // People know the product's keys without the bytes that they begin with.
+  const isOwn = isProductKey(key) && (kind === 'prefix' || kind === 'key')
+  const [name, own] = isOwn ? [keyText(key.slice(2)), 'internal '] : [keyText(key), '']
+  const called = ['all services of', 'the service', 'the endpoint'][key.split('/').length - 1]
+  const what = {
+    prefix: name === '' ? 'all internal keys' : `${own}keys that begin with ${name}`,
+    key: `the ${own}key ${name}`,
+    range: `keys from ${name} to before ${keyText(end)}`,
+    from: `all keys from ${name} on`,
+    all: 'all keys',
+    service: `${called} ${name}`,
+    program: `the program ${name}`,
+  }
+  return {
+    verb: kind === 'service' && permission.access !== 'write' ? 'call' : verbs[permission.access],
+    what: what[kind],
+  }
+}
+
+const flags = { prefix: '--prefix', from: '--from-key', all: '--prefix', service: '--service', program: '--program' }
+
+/** The command that grants this access, or without one, that revokes the permission. */
+export function commandOf(role: string, { kind, key, end }: Scope, access?: Access): readonly string[] | undefined {
+  const keys = [kind === 'all' ? '' : key, ...(kind === 'range' ? [end ?? ''] : [])].map(wordOf)
+  const flag = kind === 'key' || kind === 'range' ? [] : [flags[kind]]
+  if (access === undefined) return wordsOf('role revoke-permission', [role, ...keys], flag)
+  return wordsOf('role grant-permission', [role, access, ...keys], flag)
+}
+
+export interface Question {
+  readonly wish: 'read' | 'write'
+  /** As latin1. */
+  readonly key: string
+}
+
+/** The call that `SERVICE/ENDPOINT` or `NAMESPACE/SERVICE/ENDPOINT` stands for, and its whole name. Throws `InvalidArgument`. */
+export function callOf(typed: string, namespace: string): Question & { readonly name: string } {
+  const parts = typed.trim().split('/')
+  if (parts.length !== 2 && parts.length !== 3)
+    throw new NitroError('InvalidArgument', 'write SERVICE/ENDPOINT, or NAMESPACE/SERVICE/ENDPOINT')
+  const { key } = callPermission([namespace, ...parts].slice(-3).join('/'))
+  return { wish: 'read', key: latin1(key), name: calledBy(key, undefined) ?? typed }
+}
+
+export interface Reason {
+  readonly role: string
+  /** Undefined for the role root. */
+  readonly permission: Permission | undefined
+}
+
+/** The roles among a user's that allow it, each with a permission by which it does. */
+export function reasonsFor(roles: readonly AuthRole[], { wish, key }: Question): readonly Reason[] {
+  const allows = (permission: Permission): boolean =>
+    rightsOf({ user: 'asked', roles: [], permissions: [permission] }, false).may(wish, fromLatin1(key))
+  return roles.flatMap(({ name, permissions }): Reason[] => {
+    if (name === 'root') return [{ role: name, permission: undefined }]
+    const permission = permissions.find(allows)
+    return permission === undefined ? [] : [{ role: name, permission }]
+  })
+}

@@ -1,0 +1,147 @@
+/** Invites: the list, and a new one, whose text is shown once. */
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import type { InviteInfo, InviteOptions } from '../../../api/index.ts'
+import { Select } from '../data/controls.tsx'
+import { usePolled } from '../data/fresh.ts'
+import { Action, Command } from '../parts/action.tsx'
+import { Card, Field } from '../parts/layout.tsx'
+import { Badge, Loaded, Notice } from '../parts/notice.tsx'
+import { Table } from '../parts/table.tsx'
+import type { Column } from '../parts/table.tsx'
+import { useSession } from '../session/session.ts'
+import { RoleField } from './permissions.tsx'
+
+type Kind = InviteInfo['kind']
+
+interface Made {
+  readonly kind: Kind
+  readonly number: number
+  readonly invite: string
+}
+
+const kinds = { user: 'A person', service: 'A service', member: 'A machine' } satisfies Record<Kind, string>
+
+export function Invites(): VNode {
+  const { client, mayManage } = useSession()
+  const [made, setMade] = useState<Made | undefined>(undefined)
+  const [live, again] = usePolled((signal) => client.trust.invites({ signal }), [client])
+  const revoke = ({ number, state }: InviteInfo): VNode => (
+    <Action
+      may={mayManage && state === 'open'}
+      label="Revoke"
+      title={`Revoke invite ${number}?`}
+      look="danger"
+      onDone={again}
+      command={['nitrostate', 'trust', 'revoke', String(number)]}
+      run={() => client.trust.revoke(number).then(() => setMade((one) => (one?.number === number ? undefined : one)))}
+    >
+      <p>Nobody gets in by it any more. Who has used it stays in.</p>
+    </Action>
+  )
+  const columns: Column<InviteInfo>[] = [
+    { title: 'Invite', cell: ({ number }) => `No. ${number}` },
+    { title: 'For', cell: ({ kind, name }) => (name === '' ? kinds[kind] : name) },
+    { title: 'Used', cell: ({ used, uses }) => (uses === 0 ? 'any number of times' : `${used} of ${uses}`) },
+    { title: 'State', cell: ({ state }) => <Badge tone={state === 'open' ? 'good' : 'plain'}>{state}</Badge> },
+    { title: 'Actions', kind: 'actions', cell: revoke },
+  ]
+  const onMade = (one: Made): void => {
+    setMade(one)
+    again()
+  }
+  return (
+    <Card title="Invites" actions={<NewInvite onMade={onMade} />}>
+      {made !== undefined && <Told made={made} />}
+      <Loaded live={live}>
+        {(rows) => (
+          <Table
+            label="Invites"
+            columns={columns}
+            rows={rows.toReversed()}
+            keyOf={({ number }) => number}
+            empty="There are no invites."
+          />
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+function Told({ made: { kind, number, invite } }: { readonly made: Made }): VNode {
+  const [where, words] = (
+    {
+      user: [
+        'The person runs this, or pastes the invite into the login of this dashboard:',
+        ['nitrostate', 'login', invite],
+      ],
+      service: ['The service needs this variable:', ['export', `NITROSTATE_INVITE=${invite}`]],
+      member: ['Run this on the new machine:', ['nitrostate', 'server', '--data-dir', 'data', '--invite', invite]],
+    } as const
+  )[kind]
+  return (
+    <Notice tone="good">
+      <div class="field">
+        <p>
+          <strong>Invite {number} is shown only this once, and whoever sees it can use it.</strong> {where}
+        </p>
+        <Command words={words} />
+      </div>
+    </Notice>
+  )
+}
+
+const hourMs = 3_600_000
+const times = [
+  ['1', 'One hour'],
+  ['24', 'One day'],
+  ['168', 'One week'],
+] as const
+
+function NewInvite({ onMade }: { readonly onMade: (made: Made) => void }): VNode {
+  const { client, mayManage, namespace } = useSession()
+  const [kind, setKind] = useState<Kind>('user')
+  const [name, setName] = useState('')
+  const [typedRole, setRole] = useState('')
+  const [hours, setHours] = useState('1')
+  const role = kind === 'member' || typedRole === '' ? undefined : typedRole
+  const ttlMs = kind === 'service' || hours === '1' ? undefined : Number(hours) * hourMs
+  const wish: InviteOptions = { ...(kind === 'member' ? {} : { [kind]: name }), role, ttlMs }
+  const flags = { user: wish.user, service: wish.service, role, ttl: ttlMs && `${hours}h` }
+  const clear = (): void => {
+    setName('')
+    setRole('')
+  }
+  return (
+    <Action
+      may={mayManage}
+      label="New invite"
+      confirm="Make the invite"
+      look="primary"
+      onOpen={clear}
+      command={[
+        'nitrostate',
+        'invite',
+        ...Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag}=${value}`])),
+      ]}
+      run={async () => onMade({ kind, ...(await client.trust.invite(wish)) })}
+    >
+      <Select label="For" options={Object.entries(kinds) as [Kind, string][]} value={kind} onChoose={setKind} />
+      {kind === 'user' && (
+        <Field label="User" value={name} onInput={setName} required hint="The user is made if there is none." />
+      )}
+      {kind === 'service' && (
+        <Field
+          label="Service"
+          value={name}
+          onInput={setName}
+          required
+          hint={`As ${namespace}/billing. The invite counts until it is revoked.`}
+        />
+      )}
+      {kind !== 'member' && <RoleField value={typedRole} onInput={setRole} />}
+      {kind === 'member' && <p>The machine becomes a member with a vote, and has all data.</p>}
+      {kind !== 'service' && <Select label="Counts once, within" options={times} value={hours} onChoose={setHours} />}
+    </Action>
+  )
+}

@@ -1,0 +1,204 @@
+/** The list of roles, with the chosen one beside it. The query has `role`. */
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { latin1 } from '../../../../base/index.ts'
+import type { Access, AuthRole, Permission } from '../../../api/index.ts'
+import { allowCalls, forbidCalls, withoutFinding } from '../../service/codec.ts'
+import { wordsOf } from '../data/changes.ts'
+import { Detail, Filter, Narrow, Select } from '../data/controls.tsx'
+import { keyOf } from '../data/keys.ts'
+import { Action } from '../parts/action.tsx'
+import { Field } from '../parts/layout.tsx'
+import { Loaded } from '../parts/notice.tsx'
+import { go, useRoute } from '../parts/route.ts'
+import { Table } from '../parts/table.tsx'
+import type { Column } from '../parts/table.tsx'
+import { useSession } from '../session/session.ts'
+import { committed } from '../session/who.ts'
+import { commandOf, keysOf, scopeOf } from './grants.ts'
+import type { Scope } from './grants.ts'
+import { Allowed, PermissionLine, roleHref } from './permissions.tsx'
+import { readSome, useAccess } from './reading.ts'
+
+export function Roles(): VNode {
+  const { client, mayManage } = useSession()
+  const chosen = useRoute().query.get('role') || undefined
+  const [typed, setTyped] = useState('')
+  const [added, setAdded] = useState('')
+  const [live, again] = useAccess(
+    async (users) => readSome(await users.roleList(committed), typed, (name) => users.roleGet(name, committed)),
+    [typed],
+  )
+  const name = (role: AuthRole): VNode => (
+    <a class="name" href={roleHref(role.name)} aria-current={role.name === chosen ? 'true' : undefined}>
+      {role.name}
+    </a>
+  )
+  const columns: Column<AuthRole>[] = [
+    { title: 'Role', cell: name },
+    { title: 'May', cell: (role) => <Allowed role={role} most={2} /> },
+  ]
+  return (
+    <div class={chosen === undefined ? 'browser' : 'browser split'}>
+      <section class="card roles" aria-label="Roles">
+        <div class="row">
+          <Filter label="Names that contain" value={typed} onInput={setTyped} />
+          <Action
+            may={mayManage}
+            label="New role"
+            confirm="Add"
+            look="primary"
+            onOpen={() => setAdded('')}
+            command={wordsOf('role add', [added])}
+            run={() => client.auth.roleAdd(added).then(again)}
+            onDone={() => go(roleHref(added))}
+          >
+            <Field label="Name" value={added} onInput={setAdded} required />
+          </Action>
+        </div>
+        <Loaded live={live}>
+          {({ rows, count }) => (
+            <>
+              <Table
+                label="Roles"
+                columns={columns}
+                rows={rows}
+                keyOf={(role) => role.name}
+                empty="There are no roles."
+              />
+              <Narrow count={count} />
+            </>
+          )}
+        </Loaded>
+      </section>
+      {chosen !== undefined && <Role key={chosen} name={chosen} onChange={again} />}
+    </div>
+  )
+}
+
+function Role({ name, onChange }: { readonly name: string; readonly onChange: () => void }): VNode {
+  const { client, mayManage } = useSession()
+  const { auth } = client
+  const [live, again] = useAccess((users) => users.roleGet(name, committed), [name])
+  const onDone = (): void => {
+    again()
+    onChange()
+  }
+  const may = mayManage && name !== 'root'
+  const revoke = (permission: Permission): VNode => {
+    const scope = scopeOf(permission)
+    const run = (): Promise<void> =>
+      scope.kind === 'service'
+        ? forbidCalls(auth, name, scope.key)
+        : auth.roleRevokePermission(name, permission.key, permission.rangeEnd)
+    return (
+      <Action
+        may={may}
+        label="Revoke"
+        title="Revoke this permission?"
+        run={run}
+        onDone={onDone}
+        command={commandOf(name, scope)}
+      >
+        <p>
+          The role {name} may no longer <PermissionLine permission={permission} />, unless another of its permissions
+          allows it.
+        </p>
+      </Action>
+    )
+  }
+  const columns: Column<Permission>[] = [
+    { title: 'May', cell: (permission) => <PermissionLine permission={permission} /> },
+    { title: 'Actions', kind: 'actions', cell: revoke },
+  ]
+  const idOf = ({ key, rangeEnd }: Permission): string => JSON.stringify([latin1(key), rangeEnd && latin1(rangeEnd)])
+  return (
+    <Detail label="Role" title={name} back={roleHref()}>
+      <Loaded live={live}>
+        {(role) => (
+          <>
+            <Table
+              label="Permissions"
+              columns={columns}
+              rows={withoutFinding(role)}
+              keyOf={idOf}
+              empty="This role allows nothing."
+            />
+            <div class="row">
+              {may && <Grant role={name} onDone={onDone} />}
+              <Action
+                may={may}
+                label="Delete"
+                title={`Delete the role ${name}?`}
+                look="danger"
+                onDone={onChange}
+                command={wordsOf('role delete', [name])}
+                run={() => auth.roleDelete(name).then(() => go(roleHref()))}
+              >
+                <p>All users who have it lose it.</p>
+              </Action>
+            </div>
+          </>
+        )}
+      </Loaded>
+    </Detail>
+  )
+}
+
+/** For each kind its title, and the label of its field. */
+const kinds: Readonly<Record<Scope['kind'], readonly [string, string]>> = {
+  prefix: ['Keys with a prefix', 'Prefix'],
+  key: ['One key', 'Key'],
+  range: ['A range of keys', 'First key'],
+  from: ['All keys from one on', 'First key'],
+  all: ['All keys', ''],
+  service: ['Calls of a service', 'Service'],
+  program: ['A program', 'Program'],
+}
+
+const accesses = [
+  ['read', 'Read'],
+  ['readwrite', 'Read and write'],
+  ['write', 'Write'],
+] as const
+
+function Grant({ role, onDone }: { readonly role: string; readonly onDone: () => void }): VNode {
+  const { client, namespace } = useSession()
+  const [kind, setKind] = useState<Scope['kind']>('prefix')
+  const [wanted, setWanted] = useState<Access>('read')
+  const [key, setKey] = useState('')
+  const [end, setEnd] = useState('')
+  const scope = { kind, key: keyOf(key), end: keyOf(end) }
+  const access = kind === 'service' ? 'read' : wanted
+  const run = async (): Promise<void> =>
+    kind === 'service'
+      ? allowCalls(client.auth, role, key)
+      : client.auth.roleGrantPermission(role, { access, ...keysOf(scope) })
+  const options = (Object.keys(kinds) as Scope['kind'][]).map((one) => [one, kinds[one][0]] as const)
+  const hint = `With its namespace: ${namespace}/billing. Or one endpoint, ${namespace}/billing/refund, or all services, ${namespace}.`
+  return (
+    <Action
+      may={true}
+      label="Add a permission"
+      confirm="Allow"
+      look="primary"
+      run={run}
+      onDone={onDone}
+      onOpen={() => setKey('')}
+      command={commandOf(role, scope, access)}
+    >
+      <Select label="For" options={options} value={kind} onChoose={setKind} />
+      {kind !== 'all' && (
+        <Field
+          label={kinds[kind][1]}
+          value={key}
+          onInput={setKey}
+          required
+          hint={kind === 'service' ? hint : undefined}
+        />
+      )}
+      {kind === 'range' && <Field label="First key behind it" value={end} onInput={setEnd} required />}
+      {kind !== 'service' && <Select label="Access" options={accesses} value={wanted} onChoose={setWanted} />}
+    </Action>
+  )
+}

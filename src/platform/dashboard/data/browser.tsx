@@ -1,0 +1,239 @@
+/** Keys as folders, with the chosen one beside them. The query has `prefix`, `from` where a page begins, and `key`. */
+import type { VNode } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { NitroError, fromLatin1 } from '../../../../base/index.ts'
+import { Action } from '../parts/action.tsx'
+import { Field } from '../parts/layout.tsx'
+import { Loaded } from '../parts/notice.tsx'
+import { go, hrefOf, useRoute } from '../parts/route.ts'
+import { Table, rowsAtOnce } from '../parts/table.tsx'
+import type { Column } from '../parts/table.tsx'
+import { bytesText, counted } from '../parts/words.ts'
+import { useSession } from '../session/session.ts'
+import { commandFor, commit, wordsOf } from './changes.ts'
+import { Filter, Icon } from './controls.tsx'
+import { useWatched } from './fresh.ts'
+import { KeyCard } from './key.tsx'
+import { allowedSpans, folderOf, homeOf, keyOf, keyText, mayChange, overlap, wordOf } from './keys.ts'
+import { readListing, readPreviews } from './listing.ts'
+import type { Listing, Preview, Row } from './listing.ts'
+import { DraftFields } from './value.tsx'
+import { bytesIn, noBytes } from './values.ts'
+import type { Draft } from './values.ts'
+
+interface Where {
+  readonly prefix: string
+  readonly from?: string | undefined
+  readonly key?: string | undefined
+}
+
+function hrefAt({ prefix, from, key }: Where): string {
+  const typed = (one: string | undefined): string | undefined => (one === undefined ? undefined : keyText(one))
+  return hrefOf('data', [], { prefix: keyText(prefix), from: typed(from), key: typed(key) })
+}
+
+export function KeyBrowser(): VNode {
+  const session = useSession()
+  const { query } = useRoute()
+  const given = (name: string): string | undefined => (query.has(name) ? keyOf(query.get(name) ?? '') : undefined)
+  const key = given('key') || undefined
+  const where = {
+    prefix: given('prefix') ?? (key === undefined ? homeOf(session) : folderOf(key)),
+    from: given('from'),
+    key,
+  }
+  return (
+    <div class={key === undefined ? 'browser' : 'browser split'}>
+      <Folder where={where} />
+      {key !== undefined && <KeyCard key={key} name={key} back={hrefAt({ ...where, key: undefined })} />}
+    </div>
+  )
+}
+
+type Shown = Listing & { readonly previews: ReadonlyMap<string, Preview> }
+
+function Folder({ where }: { readonly where: Where }): VNode {
+  const session = useSession()
+  const { store } = session.client
+  const { prefix, from = '' } = where
+  const spans = allowedSpans(session, 'read', prefix)
+  const previews = useRef<Shown['previews']>(new Map())
+  const live = useWatched<Shown>(
+    store,
+    spans,
+    async ({ show, signal }) => {
+      const listing = await readListing(store, { prefix, spans, from, rowsMax: rowsAtOnce }, signal)
+      const shown = { ...listing, previews: await readPreviews(store, listing.rows, previews.current, signal) }
+      previews.current = shown.previews
+      show(() => shown)
+      return listing.revision
+    },
+    [prefix, from],
+  )
+  const folder = folderOf(prefix)
+  const card = useRef<HTMLElement>(null)
+  // The link that led here is gone, and the keyboard would begin at the top of the page again.
+  const hasMoved = useRef(false)
+  useLayoutEffect(() => {
+    if (hasMoved.current && document.activeElement === document.body) card.current?.focus()
+    hasMoved.current = true
+  }, [folder, from, where.key])
+  const empty = spans.length === 0 ? 'None of your roles allows you to read keys here.' : 'There are no keys here.'
+  return (
+    <section class="card folder" aria-label="Keys" tabIndex={-1} ref={card}>
+      <div class="row">
+        <Path folder={folder} />
+        <div class="row end">
+          <DeleteAll prefix={prefix} count={live.value?.count ?? 0} />
+          <NewKey prefix={prefix} />
+        </div>
+      </div>
+      <Beginning prefix={prefix} />
+      <Loaded live={live}>
+        {(shown) => (
+          <>
+            <Table
+              label="Keys"
+              columns={columnsOf(where, shown)}
+              rows={shown.rows}
+              keyOf={(row) => row.key}
+              empty={empty}
+            />
+            <p class="row muted">
+              {shown.count > 0 && `${counted(shown.count, 'key')} in all`}
+              <span class="row end">
+                {from !== '' && (
+                  <a class="button" href={hrefAt({ ...where, from: undefined })}>
+                    First page
+                  </a>
+                )}
+                {shown.next !== undefined && (
+                  <a class="button" href={hrefAt({ ...where, from: shown.next })}>
+                    Next {rowsAtOnce}
+                  </a>
+                )}
+              </span>
+            </p>
+          </>
+        )}
+      </Loaded>
+    </section>
+  )
+}
+
+function columnsOf(where: Where, { previews }: Shown): readonly Column<Row>[] {
+  const folder = folderOf(where.prefix)
+  const name = ({ key, count }: Row): VNode => (
+    <a
+      class="name"
+      href={hrefAt(count === undefined ? { ...where, key } : { prefix: key })}
+      aria-current={count === undefined && key === where.key ? 'true' : undefined}
+    >
+      <Icon of={count === undefined ? 'key' : 'folder'} />
+      <span>{keyText(key.slice(folder.length) || key)}</span>
+    </a>
+  )
+  const value = ({ key, count }: Row): VNode => {
+    const preview = previews.get(key)
+    if (count !== undefined) return <span class="muted">{counted(count, 'key')}</span>
+    if (preview?.text !== undefined) return <code class="preview">{preview.text}</code>
+    return <span class="muted">{preview === undefined ? '…' : `${bytesText(preview.sizeBytes)}, no text`}</span>
+  }
+  return [
+    { title: 'Name', cell: name },
+    { title: 'Value', cell: value },
+    { title: 'Revision', kind: 'number', cell: (row) => row.count === undefined && row.revision },
+  ]
+}
+
+function Path({ folder }: { readonly folder: string }): VNode {
+  const names = folder.match(/[^/]*\//g) ?? []
+  return (
+    <nav class="path" aria-label="Folders">
+      {['', ...names].map((name, at) => (
+        <a
+          href={hrefAt({ prefix: names.slice(0, at).join('') })}
+          aria-current={at === names.length ? 'true' : undefined}
+        >
+          {at === 0 ? 'All keys' : keyText(name)}
+        </a>
+      ))}
+    </nav>
+  )
+}
+
+/** The rest of the prefix behind its folder. A slash leads into the folder before it. */
+function Beginning({ prefix }: { readonly prefix: string }): VNode {
+  const [typed, setTyped] = useState('')
+  const latest = useRef(prefix)
+  // What is typed may be ahead of the URL, and half an escape has another form there.
+  useLayoutEffect(() => {
+    if (prefix !== latest.current || typed === '') setTyped(keyText(prefix.slice(folderOf(prefix).length)))
+    latest.current = prefix
+  }, [prefix])
+  const type = (text: string): void => {
+    latest.current = folderOf(latest.current) + keyOf(text)
+    setTyped(text.slice(text.lastIndexOf('/') + 1))
+    go(hrefAt({ prefix: latest.current }), { replace: true })
+  }
+  return <Filter label="Names that begin with" value={typed} onInput={type} />
+}
+
+const emptyDraft: Draft = { form: 'text', text: '' }
+
+function NewKey({ prefix }: { readonly prefix: string }): VNode {
+  const session = useSession()
+  const [typed, setTyped] = useState('')
+  const [draft, setDraft] = useState(emptyDraft)
+  const readable = allowedSpans(session, 'read', folderOf(prefix))
+  const isOpen = allowedSpans(session, 'write', folderOf(prefix)).some((one) =>
+    readable.some((other) => overlap(one, other).length > 0),
+  )
+  const key = keyOf(typed)
+  const value = bytesIn(draft)
+  const run = async (): Promise<void> => {
+    if (value === undefined) throw noBytes()
+    if (!mayChange(session, key)) throw new NitroError('PermissionDenied', `you may not read and write ${typed}`)
+    const refused = await commit(session.client.store, { key, base: undefined, value })
+    if (refused !== undefined) throw new NitroError('Conflict', `there is a key ${typed} already; open it to change it`)
+  }
+  const begin = (): void => {
+    setTyped(keyText(prefix))
+    setDraft(emptyDraft)
+  }
+  return (
+    <Action
+      may={isOpen && !session.readOnly}
+      label="New key"
+      confirm="Create"
+      look="primary"
+      run={run}
+      onOpen={begin}
+      {...(value === undefined ? { command: undefined } : commandFor({ key, base: undefined, value }))}
+      onDone={() => go(hrefAt({ prefix: folderOf(key), key }))}
+    >
+      <Field label="Key" value={typed} onInput={setTyped} required hint="A slash begins a folder." />
+      <DraftFields draft={draft} onChange={setDraft} />
+    </Action>
+  )
+}
+
+function DeleteAll({ prefix, count }: { readonly prefix: string; readonly count: number }): VNode {
+  const { client, may } = useSession()
+  const word = wordOf(prefix)
+  return (
+    <Action
+      may={prefix !== '' && !prefix.startsWith('\0') && count > 0 && may('write', { prefix: fromLatin1(prefix) })}
+      label="Delete all"
+      title="Delete these keys?"
+      look="danger"
+      command={word === undefined ? undefined : wordsOf('del', [], [`--prefix=${word}`])}
+      run={() => client.store.deleteRange({ prefix: fromLatin1(prefix) })}
+    >
+      <p>
+        All keys that begin with <code>{keyText(prefix)}</code> are deleted, those in folders too. That is{' '}
+        <strong>{counted(count, 'key')}</strong> at the moment.
+      </p>
+    </Action>
+  )
+}

@@ -1,0 +1,155 @@
+/** What the pages Data and Access are both made of. */
+import type { ComponentChildren, RefObject, VNode } from 'preact'
+import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { isProductKey } from '../../../../execution/codec.ts'
+import { Tabs } from '../parts/layout.tsx'
+import { Badge } from '../parts/notice.tsx'
+import { hrefOf, useRoute } from '../parts/route.ts'
+import type { Page } from '../parts/route.ts'
+import { rowsAtOnce } from '../parts/table.tsx'
+import { keyText } from './keys.ts'
+
+export interface ChoiceProps<T extends string> {
+  readonly label: string
+  /** Titles by value. */
+  readonly options: readonly (readonly [T, string])[]
+  readonly value: T
+  readonly onChoose: (value: T) => void
+}
+
+/** A few buttons of which one is pressed. */
+export function Switch<T extends string>({ label, options, value, onChoose }: ChoiceProps<T>): VNode {
+  return (
+    <div class="switch" role="group" aria-label={label}>
+      {options.map(([one, title]) => (
+        <button key={one} type="button" aria-pressed={one === value} onClick={() => onChoose(one)}>
+          {title}
+        </button>
+      ))}
+    </div>
+  )
+}
+
+export function Select<T extends string>({ label, options, value, onChoose }: ChoiceProps<T>): VNode {
+  const id = useId()
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <select id={id} value={value} onChange={(event) => onChoose(event.currentTarget.value as T)}>
+        {options.map(([one, title]) => (
+          <option value={one}>{title}</option>
+        ))}
+      </select>
+    </div>
+  )
+}
+
+/** A field above a list. Its label stands in it. */
+export function Filter(props: {
+  readonly label: string
+  readonly value: string
+  readonly onInput: (value: string) => void
+}): VNode {
+  const { label, value, onInput } = props
+  const plain = { autocomplete: 'off', autocapitalize: 'off' as const, spellcheck: false }
+  return (
+    <input
+      {...plain}
+      class="filter"
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={value}
+      onInput={(event) => onInput(event.currentTarget.value)}
+    />
+  )
+}
+
+const drawings = {
+  folder: 'M2 4.5a1 1 0 011-1h3l1.5 1.5H13a1 1 0 011 1v5.5a1 1 0 01-1 1H3a1 1 0 01-1-1z',
+  key: 'M4.5 2.5h4.5l3 3v8h-7.5zM9 2.5v3h3',
+}
+
+export function Icon({ of }: { readonly of: keyof typeof drawings }): VNode {
+  return (
+    <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+      <path d={drawings[of]} />
+    </svg>
+  )
+}
+
+/** Says so if a list was cut. */
+export function Narrow({ count }: { readonly count: number }): VNode | null {
+  return count > rowsAtOnce ? <p class="muted">These are the first {rowsAtOnce}. Type above to find others.</p> : null
+}
+
+export interface PartsProps {
+  readonly page: Page
+  readonly label: string
+  /** By title, which in small letters is the path. The first one has none. */
+  readonly views: Readonly<Record<string, () => VNode>>
+}
+
+/** Tabs, and the view that the URL names. */
+export function Parts({ page, label, views }: PartsProps): VNode {
+  const [name] = useRoute().path
+  const titles = Object.keys(views)
+  const shown = titles.find((title) => title.toLowerCase() === name) ?? titles[0]
+  const View = views[shown ?? ''] as () => VNode
+  const tabs = titles.map((title, at) => ({
+    title,
+    href: hrefOf(page, at === 0 ? [] : [title.toLowerCase()]),
+    isCurrent: title === shown,
+  }))
+  return (
+    <>
+      <Tabs label={label} tabs={tabs} />
+      <View />
+    </>
+  )
+}
+
+export interface DetailProps {
+  /** What kind of thing it shows, for screen readers. */
+  readonly label: string
+  readonly title: string
+  /** The `href` of the list alone. */
+  readonly back: string
+  /** Gets the heading, which can take the focus. */
+  readonly heading?: RefObject<HTMLHeadingElement | null>
+  readonly children: ComponentChildren
+}
+
+/** What is chosen in a list: beside it, or on narrow screens in its place. It takes the focus, so nobody has to tab through the list. */
+export function Detail({ label, title, back, heading: given, children }: DetailProps): VNode {
+  const own = useRef<HTMLHeadingElement>(null)
+  const heading = given ?? own
+  useLayoutEffect(() => heading.current?.focus({ preventScroll: matchMedia('(min-width: 60rem)').matches }), [])
+  return (
+    <section class="card detail" aria-label={label}>
+      <div class="title">
+        <h2 class="mono" tabIndex={-1} ref={heading}>
+          {title}
+        </h2>
+        <a class="button small" href={back}>
+          Close
+        </a>
+      </div>
+      {children}
+    </section>
+  )
+}
+
+/** A key or the name of a lock. Those of the product are marked, in place of the bytes that they begin with. */
+export function KeyName({ of, rest = '' }: { readonly of: string; readonly rest?: string }): VNode {
+  const isOwn = isProductKey(of)
+  return (
+    <>
+      <code>
+        {keyText(isOwn ? of.slice(2) : of)}
+        {rest}
+      </code>{' '}
+      {isOwn && <Badge>internal</Badge>}
+    </>
+  )
+}

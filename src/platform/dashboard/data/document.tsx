@@ -1,0 +1,183 @@
+/** One document, as everybody changes it. */
+import type { VNode } from 'preact'
+import { useId, useState } from 'preact/hooks'
+import { NitroError } from '../../../../base/index.ts'
+import { Action, Command } from '../parts/action.tsx'
+import { Field } from '../parts/layout.tsx'
+import { Badge, Failure, Loaded, Notice } from '../parts/notice.tsx'
+import { go } from '../parts/route.ts'
+import { rowsAtOnce } from '../parts/table.tsx'
+import { counted } from '../parts/words.ts'
+import { useSession } from '../session/session.ts'
+import { wordsOf } from './changes.ts'
+import { Detail, Select } from './controls.tsx'
+import { assign, isEditable, valueIn, valueText } from './fields.ts'
+import type { DocField, FieldKind } from './fields.ts'
+import { idOf, useDocument } from './opened.ts'
+import type { Opened } from './opened.ts'
+import { SharedText } from './shared-text.tsx'
+
+const kinds: Readonly<Record<FieldKind, string>> = {
+  text: 'text',
+  register: 'register',
+  entry: 'in a map',
+  counter: 'counter',
+  list: 'list',
+  movableList: 'list',
+  addWinsSet: 'set',
+  removeWinsSet: 'set',
+  enableWinsFlag: 'flag',
+  disableWinsFlag: 'flag',
+  other: 'read only',
+}
+const shownLengthMax = 2000
+
+/** `back` is the `href` of the list without this document. */
+export function DocumentCard({ name, back }: { readonly name: string; readonly back: string }): VNode {
+  const mayRead = useSession().may('read', name)
+  const live = useDocument(name, mayRead)
+  return (
+    <Detail label="Document" title={name} back={back}>
+      {!mayRead && <Notice>None of your roles allows you to read this document.</Notice>}
+      {mayRead && <Loaded live={live}>{(opened) => <Fields opened={opened} back={back} />}</Loaded>}
+    </Detail>
+  )
+}
+
+function Fields({ opened, back }: { readonly opened: Opened; readonly back: string }): VNode {
+  const { client, may } = useSession()
+  const { doc, fields, isDeleted, refusal } = opened
+  if (isDeleted) return <Notice tone="warn">This document was deleted.</Notice>
+  const mayWrite = may('write', doc.key)
+  const isThere = doc.createRevision !== 0
+  const words = wordsOf('doc get', [doc.key])
+  return (
+    <>
+      <div class="row">
+        {doc.open > 0 ? (
+          <Badge tone="warn">{counted(doc.open, 'change')} not saved yet</Badge>
+        ) : (
+          isThere && <Badge tone="good">saved</Badge>
+        )}
+        {mayWrite && <span class="hint">Changes count at once, and merge with those of others.</span>}
+      </div>
+      <Failure error={refusal} />
+      {fields.length === 0 && (
+        <p class="empty">{isThere ? 'This document is empty.' : 'A document begins with its first value.'}</p>
+      )}
+      {fields.slice(0, rowsAtOnce).map((field) => (
+        <FieldView key={idOf(field)} field={field} opened={opened} mayWrite={mayWrite} />
+      ))}
+      {fields.length > rowsAtOnce && (
+        <p class="muted">These are the first {rowsAtOnce} values. The command below prints all.</p>
+      )}
+      <div class="row">
+        {mayWrite && <AddValue opened={opened} />}
+        <Action
+          may={mayWrite && isThere}
+          label="Delete"
+          title="Delete this document?"
+          look="danger"
+          command={wordsOf('doc delete', [doc.key])}
+          run={() => client.store.deleteDoc(doc.key).then(() => go(back))}
+        >
+          <p>It ends for everybody. Changes that devices have not sent yet are refused.</p>
+        </Action>
+      </div>
+      {isThere && words !== undefined && <Command words={words} />}
+    </>
+  )
+}
+
+function FieldView({
+  field,
+  opened,
+  mayWrite,
+}: {
+  readonly field: DocField
+  readonly opened: Opened
+  readonly mayWrite: boolean
+}): VNode {
+  const id = useId()
+  const [base, setBase] = useState(field)
+  const [typed, setTyped] = useState('')
+  const [error, setError] = useState<unknown>(undefined)
+  const path = [...field.maps, field.name].join(' › ')
+  if (field.kind === 'text') {
+    const change: Opened['change'] = (run) => {
+      try {
+        opened.change(run)
+        setError(undefined)
+      } catch (thrown) {
+        setError(thrown)
+      }
+    }
+    return (
+      <div class="field">
+        <label for={id}>{path || 'without a name'}</label>
+        <SharedText id={id} doc={opened.doc} field={field} change={mayWrite ? change : undefined} />
+        <Failure error={error} />
+      </div>
+    )
+  }
+  const shown = valueText(field.value)
+  const begin = (): void => {
+    setBase(field)
+    setTyped(shown)
+  }
+  return (
+    <div class="field doc-value" role="group" aria-label={path}>
+      <div class="row">
+        <strong>{path}</strong>
+        <Badge>{kinds[field.kind]}</Badge>
+        <Action
+          may={mayWrite && isEditable(field)}
+          label="Change"
+          title={`Change ${path}`}
+          onOpen={begin}
+          command={undefined}
+          run={async () => opened.change((doc) => assign(doc, base, valueIn(typed)))}
+        >
+          <Field label="Value" lines={3} value={typed} onInput={setTyped} hint="As JSON. Numbers are whole." />
+        </Action>
+      </div>
+      <pre>{shown.length > shownLengthMax ? `${shown.slice(0, shownLengthMax)}…` : shown}</pre>
+    </div>
+  )
+}
+
+/** What can be added, each with what it is while it is empty. */
+const beginnings = { text: '', register: null, counter: 0, list: [], addWinsSet: [], enableWinsFlag: false } as const
+
+function AddValue({ opened }: { readonly opened: Opened }): VNode {
+  const [name, setName] = useState('')
+  const [kind, setKind] = useState<keyof typeof beginnings>('text')
+  const [typed, setTyped] = useState('')
+  const run = async (): Promise<void> => {
+    if (Object.hasOwn(opened.doc.value() as object, name))
+      throw new NitroError('Conflict', `there is a value ${name} already`)
+    opened.change((doc) => {
+      if (kind === 'text') doc.text(name).insert(0, typed)
+      else assign(doc, { maps: [], name, kind, value: beginnings[kind] }, valueIn(typed))
+    })
+  }
+  const begin = (): void => {
+    setName('')
+    setTyped('')
+  }
+  const options = (Object.keys(beginnings) as (keyof typeof beginnings)[]).map((one) => [one, kinds[one]] as const)
+  return (
+    <Action may label="Add a value" confirm="Add" command={undefined} run={run} onOpen={begin}>
+      <Field label="Name" value={name} onInput={setName} required />
+      <Select label="Kind" options={options} value={kind} onChoose={setKind} />
+      <Field
+        label="Value"
+        lines={3}
+        value={typed}
+        onInput={setTyped}
+        required
+        hint={kind === 'text' ? undefined : 'As JSON.'}
+      />
+    </Action>
+  )
+}

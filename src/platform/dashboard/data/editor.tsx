@@ -1,0 +1,89 @@
+/** Edits a key. What somebody else has written meanwhile is shown, and is replaced only when the user says so. */
+import type { VNode } from 'preact'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { emptyBytes } from '../../../../base/index.ts'
+import type { EntryVersion } from '../../../api/index.ts'
+import { Command, useAttempt } from '../parts/action.tsx'
+import { Failure, Notice } from '../parts/notice.tsx'
+import { useSession } from '../session/session.ts'
+import { commandFor, commit } from './changes.ts'
+import { Difference, DraftFields } from './value.tsx'
+import { bytesIn, draftOf, isJson, noBytes } from './values.ts'
+
+export interface EditorProps {
+  readonly name: string
+  /** The key as it is at this moment; undefined while there is none. */
+  readonly present: EntryVersion | undefined
+  /** What the editor begins with. */
+  readonly value: Uint8Array
+  readonly onDone: () => void
+}
+
+export function Editor({ name, present, value: first, onDone }: EditorProps): VNode {
+  const { store } = useSession().client
+  const [base, setBase] = useState(present)
+  const [draft, setDraft] = useState(() => draftOf(first))
+  const [wasJson] = useState(() => isJson(draft.text))
+  const [isRefused, setRefused] = useState(false)
+  const { isBusy, error, start } = useAttempt()
+  const form = useRef<HTMLFormElement>(null)
+  const focus = (): void => form.current?.querySelector('textarea')?.focus()
+  useLayoutEffect(focus, [])
+  const value = useMemo(() => bytesIn(draft), [draft])
+  const line = useMemo(() => value && commandFor({ key: name, base, value }), [value, base])
+  // While it is saved, the change that arrives may be this one.
+  const isOvertaken = !isBusy && present?.modRevision !== base?.modRevision
+  const save = (event: Event): void => {
+    event.preventDefault()
+    start(async () => {
+      if (value === undefined) throw noBytes()
+      if ((await commit(store, { key: name, base, value })) === undefined) onDone()
+      else setRefused(true)
+    })
+  }
+  const goOn = (): void => {
+    setBase(present)
+    setRefused(false)
+    focus()
+  }
+  return (
+    <form class="stack" ref={form} onSubmit={save}>
+      <DraftFields draft={draft} onChange={setDraft} wasJson={wasJson} />
+      {isOvertaken && (
+        <Notice tone="warn">
+          <div class="stack">
+            <p>
+              <strong>Somebody else has {present === undefined ? 'deleted' : 'changed'} this key</strong>
+              {present !== undefined && `, at revision ${present.modRevision}`}. What you have typed is not saved.
+            </p>
+            {present !== undefined && <Difference before={base?.value ?? emptyBytes} after={present.value} />}
+            <div class="row">
+              <button type="button" onClick={goOn}>
+                {present === undefined
+                  ? 'Go on, to create it again'
+                  : `Go on, to replace revision ${present.modRevision}`}
+              </button>
+            </div>
+          </div>
+        </Notice>
+      )}
+      {isRefused && !isOvertaken && <Notice tone="warn">The key has changed meanwhile, so nothing was saved.</Notice>}
+      <Failure error={error} />
+      <div class="row">
+        <button type="submit" class="primary" aria-busy={isBusy} disabled={isOvertaken}>
+          {base === undefined ? 'Save if still missing' : `Save if still revision ${base.modRevision}`}
+        </button>
+        <button type="button" onClick={onDone}>
+          Cancel
+        </button>
+        {base !== undefined && base.lease !== 0 && <span class="hint">It keeps its lease.</span>}
+      </div>
+      {line !== undefined && (
+        <div class="field">
+          <span class="hint">The same on the command line</span>
+          <Command words={line.command} input={line.input} />
+        </div>
+      )}
+    </form>
+  )
+}

@@ -1,0 +1,77 @@
+/** Hooks that read again when something has changed. */
+import { useRef } from 'preact/hooks'
+import { isNitroError, systemClock } from '../../../../base/index.ts'
+import type { Store } from '../../../api/index.ts'
+import { pause, useLive } from '../parts/live.ts'
+import type { Feed, Live } from '../parts/live.ts'
+import { paintEveryMs } from '../parts/painter.ts'
+import { rangeOf } from './keys.ts'
+import type { Span } from './keys.ts'
+
+const pollMs = 2000
+/** More spans than these are read every {@link pollMs}. */
+const watchesMax = 16
+
+/**
+ * Runs `read`, which shows what it finds and resolves with its revision, and again after each change of `spans`. A watch only says that
+ * there is a change, and is closed then. So under a flood of writes the page takes in a few events, and skips to the present.
+ */
+export function useWatched<T>(
+  store: Store,
+  spans: readonly Span[],
+  read: (feed: Feed<T>) => Promise<number>,
+  inputs: readonly unknown[],
+): Live<T> {
+  return useLive<T>(
+    async (feed) => {
+      const { signal } = feed
+      while (!signal.aborted) {
+        try {
+          const beganMs = systemClock.monotonicMs()
+          const revision = await read(feed)
+          await pause(Math.max(paintEveryMs, systemClock.monotonicMs() - beganMs), signal)
+          await (spans.length > watchesMax ? pause(pollMs, signal) : changed(store, spans, revision, signal))
+        } catch (error) {
+          feed.fail(error)
+          await pause(pollMs, signal)
+        }
+      }
+    },
+    [store, JSON.stringify(spans), ...inputs],
+  )
+}
+
+async function changed(store: Store, spans: readonly Span[], after: number, signal: AbortSignal): Promise<void> {
+  const watches = spans.map((span) => store.watch({ ...rangeOf(span), fromRevision: after + 1, signal }))
+  try {
+    await (watches.length === 0 ? pause(pollMs, signal) : Promise.race(watches.map((watch) => watch.next())))
+  } catch (error) {
+    if (!isNitroError(error, 'Compacted')) throw error
+  } finally {
+    for (const watch of watches) watch.close()
+  }
+}
+
+/** For what has no watch: reads every two seconds, and at once when the function beside the value is called. */
+export function usePolled<T>(
+  read: (signal: AbortSignal, last: T | undefined) => Promise<T>,
+  inputs: readonly unknown[],
+): readonly [Live<T>, () => void] {
+  const hurry = useRef<AbortController | undefined>(undefined)
+  const live = useLive<T>(async ({ signal, show, fail }) => {
+    let last: T | undefined
+    while (!signal.aborted) {
+      const waiting = new AbortController()
+      hurry.current = waiting
+      try {
+        const value = await read(signal, last)
+        last = value
+        show(() => value)
+      } catch (error) {
+        fail(error)
+      }
+      await pause(pollMs, waiting.signal)
+    }
+  }, inputs)
+  return [live, () => hurry.current?.abort()]
+}

@@ -1,0 +1,108 @@
+/** Leases, with the keys that end with them. */
+import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import { isNitroError, latin1 } from '../../../../base/index.ts'
+import { isProductKey } from '../../../../execution/codec.ts'
+import type { Leases as ClientLeases, TimeToLive } from '../../../api/index.ts'
+import { Action, Command } from '../parts/action.tsx'
+import { Loaded } from '../parts/notice.tsx'
+import { hrefOf } from '../parts/route.ts'
+import { Table, rowsAtOnce } from '../parts/table.tsx'
+import type { Column } from '../parts/table.tsx'
+import { counted, spanText } from '../parts/words.ts'
+import { useSession } from '../session/session.ts'
+import { committed } from '../session/who.ts'
+import { Filter, Narrow } from './controls.tsx'
+import { usePolled } from './fresh.ts'
+import { keyText } from './keys.ts'
+
+/** The keys of a lease come all or not at all, so they are read only where they are few. */
+const keysReadMax = 20
+const keysShownMax = 3
+
+/** Nothing if it has ended since it was listed. */
+async function readLease(leases: ClientLeases, id: number, signal: AbortSignal): Promise<TimeToLive[]> {
+  try {
+    const lease = await leases.timeToLive(id, { ...committed, signal })
+    if (lease.keyCount === 0 || lease.keyCount > keysReadMax) return [lease]
+    return [await leases.timeToLive(id, { ...committed, keys: true, signal })]
+  } catch (error) {
+    if (isNitroError(error, 'LeaseNotFound')) return []
+    throw error
+  }
+}
+
+export function Leases(): VNode {
+  const { client, mayManage } = useSession()
+  const [typed, setTyped] = useState('')
+  const [live, again] = usePolled(
+    async (signal) => {
+      const ids = (await client.leases.list({ ...committed, signal })).filter((id) =>
+        String(id).startsWith(typed.trim()),
+      )
+      const rows = await Promise.all(ids.slice(0, rowsAtOnce).map((id) => readLease(client.leases, id, signal)))
+      return { rows: rows.flat(), count: ids.length }
+    },
+    [client, typed],
+  )
+  const revoke = ({ id, keyCount, keys }: TimeToLive): VNode => (
+    <Action
+      may={mayManage}
+      label="Revoke"
+      title={`Revoke lease ${id}?`}
+      look="danger"
+      onDone={again}
+      command={['nitrostate', 'lease', 'revoke', String(id)]}
+      run={() => client.leases.revoke(id)}
+    >
+      <p>This deletes {counted(keyCount, 'key')}, and whoever has the lease loses the locks that it holds.</p>
+      {keys.some((key) => isProductKey(latin1(key))) && (
+        <p>An app or a runner lives on it, and is missing until it has entered itself again.</p>
+      )}
+    </Action>
+  )
+  const columns: Column<TimeToLive>[] = [
+    { title: 'Lease', cell: ({ id }) => <code>{id}</code> },
+    { title: 'Time left', cell: (one) => `${spanText(one.remainingMs)} of ${spanText(one.grantedMs)}` },
+    { title: 'Keys', cell: (one) => <Keys lease={one} /> },
+    { title: 'Actions', kind: 'actions', cell: revoke },
+  ]
+  return (
+    <section class="card" aria-label="Leases">
+      <Filter label="Ids that begin with" value={typed} onInput={setTyped} />
+      <Loaded live={live}>
+        {({ rows, count }) => (
+          <>
+            <Table label="Leases" columns={columns} rows={rows} keyOf={({ id }) => id} empty="There are no leases." />
+            <Narrow count={count} />
+          </>
+        )}
+      </Loaded>
+      <Command words={['nitrostate', 'lease', 'list']} />
+    </section>
+  )
+}
+
+/** Locks and what else the product keeps on a lease are only counted. */
+function Keys({ lease: { keys, keyCount } }: { readonly lease: TimeToLive }): VNode {
+  const shown = keys
+    .filter((key) => key[0] !== 0)
+    .slice(0, keysShownMax)
+    .map((key) => keyText(latin1(key)))
+  const rest = keyCount - shown.length
+  const isInternal = keys.length > 0 && shown.length === 0
+  return (
+    <div class="names">
+      {shown.map((key) => (
+        <a class="mono" href={hrefOf('data', [], { key })}>
+          {key}
+        </a>
+      ))}
+      {(rest > 0 || keyCount === 0) && (
+        <span class="muted">
+          {shown.length > 0 ? `and ${rest} more` : counted(rest, isInternal ? 'internal key' : 'key')}
+        </span>
+      )}
+    </div>
+  )
+}

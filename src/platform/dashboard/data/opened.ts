@@ -1,0 +1,71 @@
+/** Keeps a document open for as long as it is shown. */
+import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
+import { pause, useLive } from '../parts/live.ts'
+import type { Live } from '../parts/live.ts'
+import { paintEveryMs } from '../parts/painter.ts'
+import { rowsAtOnce } from '../parts/table.tsx'
+import { useSession } from '../session/session.ts'
+import { committed } from '../session/who.ts'
+import { fieldsOf } from './fields.ts'
+import type { DocField } from './fields.ts'
+
+export interface Opened {
+  readonly doc: LiveDocument
+  readonly fields: readonly DocField[]
+  readonly isDeleted: boolean
+  /** Why the cluster has refused the last change that it refused. */
+  readonly refusal: unknown
+  /** Throws what the change throws. */
+  readonly change: (run: (doc: DocumentChanges) => void) => void
+}
+
+export const idOf = ({ kind, maps, name }: DocField): string => JSON.stringify([...maps, name, kind])
+
+export function useDocument(name: string, mayRead: boolean): Live<Opened> {
+  const { store } = useSession().client
+  return useLive<Opened>(
+    async ({ signal, show }) => {
+      if (!mayRead) return
+      const doc = await store.doc(name, { ...committed, signal })
+      const close = (): void => void doc.close().catch(() => undefined)
+      if (signal.aborted) return close()
+      signal.addEventListener('abort', close)
+      let isDeleted = false
+      let refusal: unknown
+      let fields: readonly DocField[] = []
+      const look = (): Opened => {
+        const found = isDeleted ? [] : fieldsOf(doc, rowsAtOnce + 1)
+        // A document leaves empty texts out, but who has just emptied one wants to type on.
+        const emptied = fields.filter((one) => one.kind === 'text' && !found.some((other) => idOf(other) === idOf(one)))
+        fields = [...found, ...emptied].toSorted((a, b) => (idOf(a) < idOf(b) ? -1 : 1)).slice(0, rowsAtOnce + 1)
+        return { doc, fields, isDeleted, refusal, change }
+      }
+      const again = (): void => show(look)
+      const change: Opened['change'] = (run) => {
+        refusal = undefined
+        doc.change(run)
+        void settled()
+      }
+      // Receipts that are waited for are sent one by one, and typing is better gathered.
+      let isWaiting = false
+      const settled = async (): Promise<void> => {
+        if (isWaiting) return
+        isWaiting = true
+        while (doc.open > 0 && !signal.aborted) await pause(paintEveryMs, signal)
+        isWaiting = false
+        again()
+      }
+      doc.on('change', again)
+      doc.on('refused', ({ error }) => {
+        refusal = error
+        again()
+      })
+      doc.on('deleted', () => {
+        isDeleted = true
+        again()
+      })
+      again()
+    },
+    [store, name, mayRead],
+  )
+}

@@ -1,0 +1,162 @@
+/** Shows a value, the difference of two, and the fields that edit one. */
+import type { VNode } from 'preact'
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { NitroError, equalBytes, text } from '../../../../base/index.ts'
+import { defaultLimits } from '../../../../execution/codec.ts'
+import { useAttempt } from '../parts/action.tsx'
+import { Field } from '../parts/layout.tsx'
+import { Failure } from '../parts/notice.tsx'
+import { bytesText, counted } from '../parts/words.ts'
+import { Switch } from './controls.tsx'
+import { around, diffLines } from './diff.ts'
+import { bytesIn, draftOf, dump, formOf, hexDraft, indented, isJson, noBytes } from './values.ts'
+import type { Draft } from './values.ts'
+
+type Form = 'json' | 'text' | 'bytes'
+
+const titles = { json: 'JSON', text: 'Text', bytes: 'Bytes' }
+/** Bytes that are shown at first, and come with each "Show more". */
+const steps = { json: 16_384, text: 16_384, bytes: 1024 }
+
+/** The best one first. */
+function formsOf(value: Uint8Array): readonly [Form, ...Form[]] {
+  if (formOf(value) === 'bytes') return ['bytes', 'text']
+  return isJson(text(value)) ? ['json', 'text', 'bytes'] : ['text', 'bytes']
+}
+
+function shown(value: Uint8Array, form: Form): string {
+  if (form === 'bytes') return dump(value)
+  return form === 'json' ? indented(text(value)) : text(value)
+}
+
+export function ValueView({ value, name }: { readonly value: Uint8Array; readonly name: string }): VNode {
+  const [wanted, setWanted] = useState<Form | undefined>(undefined)
+  const [times, setTimes] = useState(1)
+  const forms = useMemo(() => formsOf(value), [value])
+  const form = forms.find((one) => one === wanted) ?? forms[0]
+  const length = times * steps[form]
+  const content = useMemo(() => shown(value.subarray(0, length), form), [value, form, length])
+  return (
+    <>
+      <div class="row">
+        <Switch label="Show as" options={forms.map((one) => [one, titles[one]])} value={form} onChoose={setWanted} />
+        <Download value={value} name={name} />
+      </div>
+      {value.length === 0 && <p class="empty">The value is empty.</p>}
+      {value.length > 0 && (
+        <pre class={`value ${form}`} role="region" aria-label="Value" tabIndex={0}>
+          {content}
+        </pre>
+      )}
+      {value.length > length && (
+        <p class="row muted">
+          The first {bytesText(length)} of {bytesText(value.length)}
+          <button type="button" class="small" onClick={() => setTimes(times * 4)}>
+            Show more
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+function Download({ value, name }: { readonly value: Uint8Array; readonly name: string }): VNode {
+  // With this type no browser shows the value as a page.
+  const url = useMemo(
+    () => URL.createObjectURL(new Blob([value.slice()], { type: 'application/octet-stream' })),
+    [value],
+  )
+  useEffect(() => () => URL.revokeObjectURL(url), [url])
+  return (
+    <a class="button small end" href={url} download={name}>
+      Download
+    </a>
+  )
+}
+
+const diffLinesMax = 500
+const lineLengthMax = 2000
+
+export function Difference({ before, after }: { readonly before: Uint8Array; readonly after: Uint8Array }): VNode {
+  const lines = useMemo(() => {
+    const one = formsOf(before)[0]
+    const other = formsOf(after)[0]
+    const form = one === other ? one : one === 'bytes' || other === 'bytes' ? 'bytes' : 'text'
+    // JSON that differs only in its spaces looks the same once it is indented.
+    const isSpacing = form === 'json' && shown(before, form) === shown(after, form)
+    return around(diffLines(shown(before, isSpacing ? 'text' : form), shown(after, isSpacing ? 'text' : form)))
+  }, [before, after])
+  if (equalBytes(before, after)) return <p class="muted">The value is the same.</p>
+  return (
+    <div class="value diff mono" role="region" aria-label="Difference" tabIndex={0}>
+      {lines.slice(0, diffLinesMax).map(({ kind, text: whole }) => {
+        const line = whole.length > lineLengthMax ? `${whole.slice(0, lineLengthMax)}…` : whole
+        if (kind === 'added') return <ins class="good">+ {line}</ins>
+        if (kind === 'removed') return <del class="bad">− {line}</del>
+        return kind === 'gap' ? <span class="muted">{'  ⋯'}</span> : <span>{`  ${line}`}</span>
+      })}
+      {lines.length > diffLinesMax && (
+        <span class="muted">and {counted(lines.length - diffLinesMax, 'more line')}</span>
+      )}
+    </div>
+  )
+}
+
+export interface DraftProps {
+  readonly draft: Draft
+  readonly onChange: (draft: Draft) => void
+  /** Whether the value began as JSON, and is likely meant to stay so. */
+  readonly wasJson?: boolean
+}
+
+export function DraftFields({ draft, onChange, wasJson = false }: DraftProps): VNode {
+  const { error, start } = useAttempt()
+  const isHex = draft.form === 'hex'
+  const convert = async (form: 'text' | 'hex'): Promise<void> => {
+    const bytes = bytesIn(draft)
+    if (bytes === undefined) throw noBytes()
+    const next = form === 'hex' ? hexDraft(bytes) : draftOf(bytes)
+    if (form === 'text' && next.form === 'hex') throw new NitroError('InvalidArgument', 'these bytes are no text')
+    onChange(next)
+  }
+  const load = async (file: File | undefined): Promise<void> => {
+    if (file === undefined) return
+    const most = defaultLimits.valueBytes
+    if (file.size > most) throw new NitroError('ValueTooLarge', `a value has ${bytesText(most)} at most`)
+    onChange(draftOf(new Uint8Array(await file.arrayBuffer())))
+  }
+  const isBroken = wasJson && !isHex && !isJson(draft.text)
+  return (
+    <>
+      <Field
+        label="Value"
+        lines={8}
+        value={draft.text}
+        onInput={(typed) => onChange({ ...draft, text: typed })}
+        hint={
+          isHex ? 'Two hexadecimal digits for each byte.' : isBroken ? 'This is no valid JSON any more.' : undefined
+        }
+      />
+      <div class="row">
+        <Switch
+          label="Edit as"
+          options={[
+            ['text', 'Text'],
+            ['hex', 'Bytes'],
+          ]}
+          value={isHex ? 'hex' : 'text'}
+          onChoose={(form) => start(() => convert(form))}
+        />
+        <label class="button small end upload">
+          From a file
+          <input
+            class="unseen"
+            type="file"
+            onChange={({ currentTarget: { files } }) => start(() => load(files?.[0]))}
+          />
+        </label>
+      </div>
+      <Failure error={error} />
+    </>
+  )
+}

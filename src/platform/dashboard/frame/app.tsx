@@ -1,0 +1,94 @@
+/** From the first connection, over the login if one is needed, to the pages. */
+import type { VNode } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { NitroError, isNitroError } from '../../../../base/index.ts'
+import type { DashboardSettings } from '../../../api/index.ts'
+import { pause } from '../parts/live.ts'
+import { Failure } from '../parts/notice.tsx'
+import { forgetLogin, isRefusal, keptLogin } from '../session/login.ts'
+import type { Login } from '../session/login.ts'
+import type { Who } from '../session/rights.ts'
+import { enter, loggedOut, stay } from '../session/visit.ts'
+import type { Visit } from '../session/visit.ts'
+import { Gate, LoginForm } from './login.tsx'
+import { Shell } from './shell.tsx'
+
+type State =
+  | { readonly at: 'start'; readonly error?: unknown }
+  | { readonly at: 'login'; readonly settings: DashboardSettings; readonly hasEnded: boolean }
+  | { readonly at: 'pages'; readonly settings: DashboardSettings; readonly visit: Visit; readonly who: Who }
+
+const devicePatienceMs = 3000
+
+type Show = (state: State) => void
+
+export function App(): VNode {
+  const [state, show] = useState<State>({ at: 'start' })
+  useEffect(() => void start(show), [])
+  if (state.at === 'start') {
+    return (
+      <Gate title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
+        <Failure error={state.error} />
+        {state.error !== undefined && (
+          <p class="muted">The page tries again by itself. To log in, it needs a majority of the members.</p>
+        )}
+      </Gate>
+    )
+  }
+  const { settings } = state
+  if (state.at === 'pages') {
+    const { client, ending } = state.visit
+    return <Shell settings={settings} client={client} who={state.who} logOut={() => ending.abort(loggedOut)} />
+  }
+  return <LoginForm hasEnded={state.hasEnded} logIn={async (login) => void run(show, settings, await enter(login))} />
+}
+
+/** Comes in with the login that the browser has kept, if any. */
+async function start(show: Show): Promise<void> {
+  const never = new AbortController().signal
+  for (;;) {
+    const kept = keptLogin()
+    let login: Login = kept.kind === 'device' ? { kind: 'device' } : kept
+    let settings: DashboardSettings | undefined
+    try {
+      const answer = await fetch('settings.json')
+      if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
+      settings = (await answer.json()) as DashboardSettings
+      if (kept.kind !== 'device' || kept.token === undefined) {
+        void run(show, settings, await enter(login))
+        return
+      }
+      // A device needs a majority to log in. Its last token does not.
+      const visit = await enter(login, devicePatienceMs).catch((error: unknown) => {
+        if (isRefusal(error)) throw error
+        login = kept
+        return enter(login)
+      })
+      void run(show, settings, visit)
+      return
+    } catch (error) {
+      if (settings !== undefined && isRefusal(error)) {
+        forgetLogin(login, false)
+        if (keptLogin().kind === 'device' && login === kept) continue
+        return show({ at: 'login', settings, hasEnded: login.kind !== 'none' })
+      }
+      show({ at: 'start', error })
+      await pause(isNitroError(error) ? 1000 : 3000, never)
+    }
+  }
+}
+
+async function run(show: Show, settings: DashboardSettings, visit: Visit): Promise<void> {
+  const { login, ending } = visit
+  const showPages = (who: Who): void => show({ at: 'pages', settings, visit, who })
+  ending.signal.addEventListener('abort', () => {
+    const isLeaving = ending.signal.reason === loggedOut
+    forgetLogin(login, isLeaving)
+    if (login.kind === 'device' && keptLogin().kind === 'device') {
+      show({ at: 'start' })
+      void start(show)
+    } else show({ at: 'login', settings, hasEnded: login.kind !== 'none' && !isLeaving })
+  })
+  showPages(visit.who)
+  await stay(visit, showPages)
+}

@@ -1,0 +1,153 @@
+/** Finds services, keys, documents and users by name. The key `/` opens it. */
+import type { VNode } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { latin1, utf8 } from '../../../../base/index.ts'
+import { roleHref } from '../access/permissions.tsx'
+import { userHref } from '../access/users.tsx'
+import { documentHref, readDocuments } from '../data/documents.tsx'
+import { allowedSpans, keyOf, keyText, rangeOf } from '../data/keys.ts'
+import { Dialog } from '../parts/dialog.tsx'
+import { Field } from '../parts/layout.tsx'
+import { pause, useLive } from '../parts/live.ts'
+import { Failure } from '../parts/notice.tsx'
+import { go, hrefOf, pages } from '../parts/route.ts'
+import { useFleet } from '../services/fleet.tsx'
+import { keepShortcut, keptShortcut } from '../session/login.ts'
+import { useSession } from '../session/session.ts'
+import type { Session } from '../session/session.ts'
+import { committed } from '../session/who.ts'
+
+interface Found {
+  readonly kind: 'page' | 'service' | 'key' | 'document' | 'user' | 'role'
+  readonly name: string
+  readonly href: string
+}
+
+const ofEachKind = 6
+/** Of the ranges of keys that a user may read, so many are searched. */
+const spansMax = 16
+
+export function Search(): VNode {
+  const [isOpen, setOpen] = useState(false)
+  useEffect(() => {
+    const pressed = (event: KeyboardEvent): void => {
+      if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || !keptShortcut()) return
+      if ((event.target as Element).closest('input, textarea, select, dialog, [contenteditable]') !== null) return
+      event.preventDefault()
+      setOpen(true)
+    }
+    addEventListener('keydown', pressed)
+    return () => removeEventListener('keydown', pressed)
+  }, [])
+  return (
+    <>
+      <button type="button" class="search" aria-keyshortcuts="/" onClick={() => setOpen(true)}>
+        <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+          <path d="M11.5 7a4.5 4.5 0 1 1-9 0 4.5 4.5 0 0 1 9 0zM10.5 10.5l3.5 3.5" />
+        </svg>
+        <span>Search</span>
+        <kbd aria-hidden="true">/</kbd>
+      </button>
+      {isOpen && <Searching onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+/** Names that begin with the text come before those that contain it. */
+function matching(names: readonly string[], typed: string): readonly string[] {
+  const placeIn = (name: string): number => name.toLowerCase().indexOf(typed.toLowerCase())
+  const found = names.filter((name) => placeIn(name) >= 0)
+  return found.sort((one, other) => Math.sign(placeIn(one)) - Math.sign(placeIn(other))).slice(0, ofEachKind)
+}
+
+async function readKeys(session: Session, typed: string, signal: AbortSignal): Promise<readonly string[]> {
+  const spans = allowedSpans(session, 'read', keyOf(typed)).slice(0, spansMax)
+  const options = { keysOnly: true, limit: ofEachKind, signal, ...committed }
+  const read = await Promise.all(spans.map((span) => session.client.store.range({ ...rangeOf(span), ...options })))
+  return read.flatMap(({ entries }) => entries.map(({ key }) => keyText(latin1(key)))).slice(0, ofEachKind)
+}
+
+async function ask(session: Session, typed: string, signal: AbortSignal): Promise<readonly Found[]> {
+  const { users, isRoot } = session
+  const [keys, documents, people, roles] = await Promise.all([
+    readKeys(session, typed, signal),
+    // A cluster whose members are not all upgraded has no documents, which must not hide the rest.
+    readDocuments(session, typed, ofEachKind, signal).catch(() => []),
+    isRoot ? users.userList(committed) : [],
+    isRoot ? users.roleList(committed) : [],
+  ])
+  return [
+    ...keys.map((key): Found => ({ kind: 'key', name: key, href: hrefOf('data', [], { key }) })),
+    ...documents.map(({ key }): Found => ({
+      kind: 'document',
+      name: keyText(latin1(utf8(key))),
+      href: documentHref(key),
+    })),
+    ...matching(people, typed).map((name): Found => ({ kind: 'user', name, href: userHref(name) })),
+    ...matching(roles, typed).map((name): Found => ({ kind: 'role', name, href: roleHref(name) })),
+  ]
+}
+
+function Searching({ onClose }: { readonly onClose: () => void }): VNode {
+  const session = useSession()
+  const services = useFleet().services ?? []
+  const [typed, setTyped] = useState('')
+  const form = useRef<HTMLFormElement>(null)
+  const asked = useLive<readonly Found[]>(
+    async ({ signal, show }) => {
+      await pause(100, signal)
+      const found = typed === '' || signal.aborted ? [] : await ask(session, typed, signal)
+      show(() => found)
+    },
+    [session, typed],
+  )
+  const names = services.map(({ name }) => name)
+  const found: readonly Found[] = [
+    ...matching(pages, typed).map((name): Found => ({ kind: 'page', name, href: `#/${name}` })),
+    ...matching(names, typed).map((name): Found => ({ kind: 'service', name, href: hrefOf('services', [name]) })),
+    ...(asked.value ?? []),
+  ]
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (found[0] === undefined) return
+    go(found[0].href)
+    onClose()
+  }
+  const move = (event: KeyboardEvent): void => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
+    if (step === undefined) return
+    event.preventDefault()
+    const stops = [...(form.current?.querySelectorAll<HTMLElement>('.field input, a') ?? [])]
+    stops.at((stops.indexOf(event.target as HTMLElement) + step) % stops.length)?.focus()
+  }
+  const isAsking = asked.value === undefined && asked.error === undefined
+  return (
+    <Dialog title="Search" onClose={onClose}>
+      <form class="stack" ref={form} onSubmit={submit} onKeyDown={move}>
+        <Field label="A service, a user, or the beginning of a key or document" value={typed} onInput={setTyped} />
+        <ul class="found">
+          {found.map(({ kind, name, href }) => (
+            <li key={href}>
+              <a href={href} onClick={onClose}>
+                {name} <span class="hint">{kind}</span>
+              </a>
+            </li>
+          ))}
+        </ul>
+        <Failure error={asked.error} />
+        <p class={found.length === 0 ? 'empty' : 'unseen'} role="status">
+          {isAsking ? 'Searching…' : found.length === 0 ? 'Nothing is found.' : `${found.length} found`}
+        </p>
+        {/* Who dictates can press a single key by accident, so it can be switched off (WCAG 2.2, 2.1.4). */}
+        <label class="row hint">
+          <input
+            type="checkbox"
+            defaultChecked={keptShortcut()}
+            onChange={(event) => keepShortcut(event.currentTarget.checked)}
+          />
+          The key / opens the search
+        </label>
+      </form>
+    </Dialog>
+  )
+}

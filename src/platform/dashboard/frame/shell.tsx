@@ -1,0 +1,151 @@
+/** The bar at the top, and the page that the URL names. */
+import type { VNode } from 'preact'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import type { DashboardSettings } from '../../../api/index.ts'
+import type { Client } from '../../../client/web.ts'
+import { namespacesPrefix } from '../../runner/codec.ts'
+import { AccessPage } from '../access/page.tsx'
+import { DataPage } from '../data/page.tsx'
+import { HealthProvider, useHealth } from '../overview/health.tsx'
+import { OverviewPage } from '../overview/page.tsx'
+import { Age } from '../parts/age.tsx'
+import { Guard } from '../parts/guard.tsx'
+import { useFollow } from '../parts/live.ts'
+import { Badge, Notice } from '../parts/notice.tsx'
+import { hrefOf, pages, useRoute } from '../parts/route.ts'
+import { counted } from '../parts/words.ts'
+import { FleetProvider } from '../services/fleet.tsx'
+import { ServicesPage } from '../services/page.tsx'
+import { RatesProvider } from '../services/rates.tsx'
+import { keepNamespace, keptNamespace } from '../session/login.ts'
+import { namespacesFor } from '../session/namespaces.ts'
+import { rightsOf } from '../session/rights.ts'
+import type { Who } from '../session/rights.ts'
+import { SessionContext } from '../session/session.ts'
+import { userReading } from '../session/who.ts'
+import { Search } from './search.tsx'
+
+const views = { overview: OverviewPage, data: DataPage, services: ServicesPage, access: AccessPage }
+const titles = { overview: 'Overview', data: 'Data', services: 'Services', access: 'Access' }
+
+export interface ShellProps {
+  readonly settings: DashboardSettings
+  readonly client: Client
+  readonly who: Who
+  readonly logOut: () => void
+}
+
+export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
+  const { readOnly } = settings
+  const rights = useMemo(() => rightsOf(who, readOnly), [who, readOnly])
+  const users = useMemo(() => userReading(client), [client])
+  const added = useFollow(client.store, rights.isRoot ? namespacesPrefix : undefined).value
+  const [chosen, setChosen] = useState(keptNamespace)
+  // Until the list is there, root stays where it was.
+  const namespaces = namespacesFor(rights, settings.namespace, added?.keys() ?? (chosen === undefined ? [] : [chosen]))
+  const namespace = namespaces.find((one) => one === chosen) ?? namespaces[0] ?? settings.namespace
+  const session = useMemo(
+    () => ({ ...rights, client, users, readOnly, settings, namespace }),
+    [rights, client, users, settings, namespace],
+  )
+  const choose = (event: Event): void => {
+    const { value } = event.currentTarget as HTMLSelectElement
+    keepNamespace(value)
+    setChosen(value)
+  }
+  return (
+    <SessionContext.Provider value={session}>
+      <FleetProvider>
+        <HealthProvider>
+          <header class="top">
+            <a class="brand" href={hrefOf('overview')}>
+              <img src="icon.svg" alt="" width="26" height="26" />
+              <span>NitroState</span>
+            </a>
+            <Navigation />
+            <div class="row end">
+              {readOnly && <Badge tone="warn">Read-only</Badge>}
+              {(namespaces.length > 1 || namespace !== 'default') && (
+                <select aria-label="Namespace" value={namespace} onChange={choose}>
+                  {namespaces.map((one) => (
+                    <option key={one}>{one}</option>
+                  ))}
+                </select>
+              )}
+              <Search />
+              {who.user !== '' && (
+                <>
+                  <span class="user">{who.user}</span>
+                  <button type="button" class="quiet" onClick={logOut}>
+                    Log out
+                  </button>
+                </>
+              )}
+            </div>
+          </header>
+          <RatesProvider>
+            <Main />
+          </RatesProvider>
+        </HealthProvider>
+      </FleetProvider>
+    </SessionContext.Provider>
+  )
+}
+
+function Navigation(): VNode {
+  const { page } = useRoute()
+  const { problems } = useHealth()
+  const { length } = problems
+  useEffect(() => {
+    document.title = `${length > 0 ? `(${length}) ` : ''}${titles[page]} · NitroState`
+  }, [page, length])
+  return (
+    <nav class="tabs" aria-label="Pages">
+      {pages.map((one) => (
+        <a href={hrefOf(one)} aria-current={one === page ? 'page' : undefined}>
+          {titles[one]}
+          {one === 'overview' && length > 0 && (
+            <span class={`badge ${problems[0]?.tone}`} title={counted(length, 'problem')}>
+              {length}
+              <span class="unseen">{length === 1 ? ' problem' : ' problems'}</span>
+            </span>
+          )}
+        </a>
+      ))}
+    </nav>
+  )
+}
+
+function Main(): VNode {
+  const { page } = useRoute()
+  const main = useRef<HTMLElement>(null)
+  const before = useRef(page)
+  useEffect(() => {
+    if (before.current === page) return
+    before.current = page
+    // As after loading a page, keys and screen readers go on at its beginning.
+    main.current?.focus({ preventScroll: true })
+    scrollTo(0, 0)
+  }, [page])
+  const View = views[page]
+  return (
+    <main class="stack" ref={main} tabIndex={-1}>
+      {page !== 'overview' && <Outage />}
+      <Guard>
+        <View />
+      </Guard>
+    </main>
+  )
+}
+
+/** Says on every page when what it shows may be old. */
+function Outage(): VNode | null {
+  const outage = useHealth().problems.find(({ stopsAll }) => stopsAll === true)
+  if (outage === undefined) return null
+  return (
+    <Notice tone="warn">
+      {outage.what}, for <Age at={outage.since} bare />. What you see may be old, and nothing can be changed.{' '}
+      <a href={hrefOf('overview')}>What helps</a>
+    </Notice>
+  )
+}

@@ -1,0 +1,45 @@
+/** Asks each member by itself how it is. That needs no majority, and no login. */
+import { systemClock } from '../../../../base/index.ts'
+import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
+import type { Client } from '../../../client/web.ts'
+import { pause } from '../parts/live.ts'
+import type { Feed } from '../parts/live.ts'
+import { link } from '../session/visit.ts'
+import { clusterAfter } from './facts.ts'
+import type { Cluster } from './facts.ts'
+
+const everyMs = 2000
+const timeoutMs = 1500
+
+/** Shows the cluster every two seconds, until the feed ends. */
+export async function askMembers(client: Client, { signal, show }: Feed<Cluster>): Promise<void> {
+  const links = new Map<string, Client>()
+  const drop = (name: string): void => {
+    void links.get(name)?.close()
+    links.delete(name)
+  }
+  const statusOf = async ({ name }: MemberInfo): Promise<(readonly [string, NodeStatus])[]> => {
+    try {
+      // A link that was lost is made anew, which fails at once where waiting for it would take the whole time.
+      if (links.get(name)?.endpoint === '') drop(name)
+      const own = links.get(name) ?? (await link({ signal, connectTimeoutMs: timeoutMs }, name))
+      links.set(name, own)
+      return [[name, await own.admin.status({ timeoutMs, signal })]]
+    } catch {
+      return []
+    }
+  }
+  let cluster: Cluster | undefined
+  while (!signal.aborted) {
+    const rest = pause(everyMs, signal)
+    const table = await client.admin.members({ timeoutMs, signal }).catch(() => undefined)
+    const members = table ?? cluster?.members ?? []
+    const statuses = new Map((await Promise.all(members.map(statusOf))).flat())
+    for (const name of links.keys()) if (!members.some((one) => one.name === name)) drop(name)
+    const now = clusterAfter(cluster, { at: systemClock.wallMs(), table, statuses })
+    cluster = now
+    show(() => now)
+    await rest
+  }
+  for (const name of links.keys()) drop(name)
+}

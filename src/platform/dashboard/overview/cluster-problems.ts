@@ -1,0 +1,235 @@
+/** What is wrong with the cluster. The bounds are those of the alerts in the manual's page on monitoring. */
+import type { NodeStatus } from '../../../api/index.ts'
+import { countText, counted, listed, spanText } from '../parts/words.ts'
+import { greatest, leaderOf, statusesOf } from './facts.ts'
+import type { Cluster, Member } from './facts.ts'
+import type { Finding } from './problem.ts'
+
+const bounds = {
+  behindEntries: 10_000,
+  unflushedEntries: 100_000,
+  /** Half of the time after which an election begins by default. */
+  lateMs: 250,
+  certificateMs: 86_400_000,
+  sessions: 9000,
+  takeovers: 3,
+} as const
+
+const replacing = ' Only if its disk is gone, use "nitrostate member replace".'
+const statusCommand = ['nitrostate', 'status', '--cluster']
+
+export function clusterProblems(cluster: Cluster): readonly Finding[] {
+  const statuses = statusesOf(cluster)
+  if (statuses.length === 0 && !cluster.members.some(({ connected }) => connected)) {
+    return [
+      {
+        id: 'unreached',
+        tone: 'bad',
+        stopsAll: true,
+        what: 'No member answers this page',
+        follows: 'The servers may be down, or the gateway, or the network in between.',
+        helps: 'Ask the members from another machine.',
+        command: statusCommand,
+      },
+    ]
+  }
+  const newest = greatest(statuses, (one) => one.commitIndex) ?? 0
+  const spare = sparesOf(cluster)
+  return [
+    ...leadership(cluster, spare),
+    ...cluster.members.flatMap((member) => absence(member, spare)),
+    ...statuses.flatMap((status) => ofMember(status, newest, cluster.at)),
+    ...together(statuses),
+  ]
+}
+
+const isThere = ({ answers, connected }: Member): boolean => answers || connected
+const votersOf = ({ members }: Cluster): readonly Member[] => members.filter(({ role }) => role !== 'learner')
+const isBft = ({ members }: Cluster): boolean => members.some(({ said }) => said?.status.evidence !== undefined)
+
+/** How many more voters may go away before writes stop; below 0 they have stopped. */
+export function sparesOf(cluster: Cluster): number {
+  const voters = votersOf(cluster)
+  const borne = Math.floor((voters.length - 1) / (isBft(cluster) ? 3 : 2))
+  return borne - voters.filter((one) => !isThere(one)).length
+}
+
+function leadership(cluster: Cluster, spare: number): readonly Finding[] {
+  const voters = votersOf(cluster)
+  const statuses = statusesOf(cluster)
+  if (spare < 0) {
+    const there = voters.filter(isThere).length
+    const away = voters.filter((one) => !isThere(one)).map(({ name }) => name)
+    return [
+      {
+        id: 'majority',
+        tone: 'bad',
+        stopsAll: true,
+        what: 'The cluster has no majority',
+        follows:
+          `${there} of ${voters.length} voters ${there === 1 ? 'is' : 'are'} there, and writes need ${there - spare}. ` +
+          'Nothing is written, and reads may be old.',
+        helps:
+          `Start ${listed(away)} on the same data ${away.length === 1 ? 'directory' : 'directories'}: ` +
+          'no acknowledged write is lost. Do not remove members now.',
+      },
+    ]
+  }
+  if (statuses.length > 0 && leaderOf(statuses) === undefined) {
+    return [
+      {
+        id: 'leader',
+        tone: 'bad',
+        stopsAll: true,
+        what: 'The cluster has no leader',
+        follows: 'Writes wait until one is elected, which usually takes a second.',
+        helps: 'If it lasts, the members do not reach each other: see who is connected.',
+        command: ['nitrostate', 'member', 'list'],
+      },
+    ]
+  }
+  // On a BFT cluster leaders take turns.
+  if (isBft(cluster) || cluster.takeovers.length <= bounds.takeovers) return []
+  return [
+    {
+      id: 'takeovers',
+      tone: 'warn',
+      what: 'The leader keeps changing',
+      follows: `It changed ${cluster.takeovers.length} times in 15 minutes, and writes wait each time.`,
+      helps: 'Look for a slow disk, a busy processor or a bad link. Distant members need longer timeouts.',
+    },
+  ]
+}
+
+function absence(member: Member, spare: number): readonly Finding[] {
+  const { name, role, answers, connected, incarnation, address } = member
+  const id = `member/${name}`
+  if (answers) return []
+  if (connected) {
+    const follows = 'It is still connected to the other members, so it may be slow or hang.'
+    const helps = `If it lasts, look at its machine, and see whether the gateway reaches ${address}.`
+    return [{ id: `silent/${name}`, tone: 'warn', what: `${name} does not answer this page`, follows, helps }]
+  }
+  if (incarnation === '') {
+    const what = `The place of ${name} waits for its server`
+    const follows = 'It has no copy of the data yet.'
+    const helps = 'Start that server with --join, or give the place up.'
+    return [{ id, tone: 'warn', what, follows, helps, command: ['nitrostate', 'member', 'remove', name] }]
+  }
+  const losses =
+    spare === 0 ? 'One more loss stops writes.' : `The cluster bears ${counted(spare, 'more loss', 'more losses')}.`
+  return [
+    {
+      id,
+      tone: role === 'learner' || spare > 0 ? 'warn' : 'bad',
+      what: `${name} is away`,
+      follows: role === 'learner' ? 'It has no vote, so writes go on.' : spare < 0 ? 'Its vote is missing.' : losses,
+      helps: `Start its server at ${address} on the same data directory.${spare < 0 ? '' : replacing}`,
+    },
+  ]
+}
+
+function ofMember(status: NodeStatus, newest: number, now: number): readonly Finding[] {
+  const { name, appliedIndex, worstLateMs, certificateEndMs = Infinity } = status
+  const findings: Finding[] = []
+  const add = (kind: string, what: string, follows: string, helps: string, tone: Finding['tone'] = 'warn'): void =>
+    void findings.push({ id: `${kind}/${name}`, tone, what, follows, helps })
+  if (!status.ready && status.leader !== '') {
+    add(
+      'ready',
+      `${name} is not ready`,
+      `It serves no clients: ${status.waiting}.`,
+      'Do not restart it: it waits for others.',
+    )
+  } else if (newest - appliedIndex > bounds.behindEntries) {
+    const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so what it tells is old.`
+    add(
+      'behind',
+      `${name} is behind`,
+      follows,
+      'After a start it catches up by itself. Else look at its processor, disk and link.',
+    )
+  }
+  if (appliedIndex - status.durableAppliedIndex > bounds.unflushedEntries) {
+    add(
+      'flush',
+      `${name} stores its state too slowly`,
+      'Its next start takes long.',
+      'Use a faster disk, or write less.',
+    )
+  }
+  if (worstLateMs >= bounds.lateMs) {
+    const follows = `In the last minute one came ${countText(worstLateMs)} ms late. Requests wait meanwhile, and elections may follow.`
+    add(
+      'late',
+      `The ticks of ${name} are late`,
+      follows,
+      'Take other work off its machine, or give it a faster processor.',
+    )
+  }
+  if (certificateEndMs - now < bounds.certificateMs) {
+    const helps =
+      'Members renew their own halfway, and their log says why they could not. Replace a file of --cert-file yourself.'
+    if (certificateEndMs <= now)
+      add('certificate', `A certificate of ${name} is out of date`, 'Clients refuse it.', helps, 'bad')
+    else
+      add(
+        'certificate',
+        `A certificate of ${name} is about to end`,
+        `In ${spanText(certificateEndMs - now)} clients will refuse it.`,
+        helps,
+      )
+  }
+  return findings
+}
+
+/** What shows only when members are compared, or is the same on all. */
+function together(statuses: readonly NodeStatus[]): readonly Finding[] {
+  const findings: Finding[] = []
+  for (const liar of new Set(statuses.flatMap(({ evidence = [] }) => evidence.map(({ member }) => member)))) {
+    findings.push({
+      id: `lie/${liar}`,
+      tone: 'bad',
+      what: `${liar} is proven to lie`,
+      command: ['nitrostate', 'status'],
+      follows: 'It has signed two votes that exclude each other. The cluster bears only so many members that do.',
+      helps: 'Look at its machine and its software.',
+    })
+  }
+  const hashed = statuses.filter(({ stateHash }) => stateHash !== '')
+  const differing = hashed.filter((one) =>
+    hashed.some((other) => other.appliedIndex === one.appliedIndex && other.stateHash !== one.stateHash),
+  )
+  if (differing.length > 0) {
+    findings.push({
+      id: 'hash',
+      tone: 'bad',
+      what: `The states of ${listed(differing.map(({ name }) => name))} are not all the same`,
+      follows: 'After the same entries of the log, they answer differently.',
+      command: ['nitrostate', 'hash'],
+      helps: 'Save a snapshot of each, and replace the member that differs from the others.',
+    })
+  }
+  const sessions = greatest(statuses, (one) => one.sessions) ?? 0
+  if (sessions > bounds.sessions) {
+    findings.push({
+      id: 'sessions',
+      tone: 'warn',
+      what: 'The sessions of clients are near their limit',
+      follows: `There are ${countText(sessions)}; beyond 10,000 the longest unused are evicted.`,
+      helps: 'Share clients within a process, and close those that are not used.',
+    })
+  }
+  const versions = [...new Set(statuses.map(({ version }) => version))].sort()
+  if (versions.length > 1) {
+    findings.push({
+      id: 'versions',
+      tone: 'warn',
+      what: 'The members run different releases',
+      command: statusCommand,
+      follows: `They have ${listed(versions)}. What only the newer one can do is not in force.`,
+      helps: 'Finish the upgrade, one member at a time.',
+    })
+  }
+  return findings
+}

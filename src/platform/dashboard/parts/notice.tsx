@@ -1,0 +1,68 @@
+/** States and messages. A colour never stands alone: there is always a sign and a word. */
+import type { ComponentChildren, VNode } from 'preact'
+import { isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Live } from './live.ts'
+
+export type Tone = 'good' | 'warn' | 'bad' | 'plain'
+
+const signs: Readonly<Record<Tone, string>> = {
+  good: 'M5 8.2l2 2 4-4.4',
+  warn: 'M8 4.6v4M8 11.3v.1',
+  bad: 'M5.6 5.6l4.8 4.8M10.4 5.6l-4.8 4.8',
+  plain: 'M8 7.4v4M8 4.7v.1',
+}
+
+export function Sign({ tone }: { readonly tone: Tone }): VNode {
+  return (
+    <svg class={`sign ${tone}`} viewBox="0 0 16 16" aria-hidden="true">
+      <circle cx="8" cy="8" r="8" />
+      <path d={signs[tone]} />
+    </svg>
+  )
+}
+
+interface Toned {
+  readonly tone?: Tone | undefined
+  readonly children: ComponentChildren
+}
+
+/** A state in a word or two. */
+export function Badge({ tone = 'plain', children }: Toned): VNode {
+  return <span class={`badge ${tone}`}>{children}</span>
+}
+
+/** A message in a box. Screen readers say it when it appears. */
+export function Notice({ tone = 'plain', children }: Toned): VNode {
+  return (
+    <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
+      <Sign tone={tone} />
+      <div>{children}</div>
+    </div>
+  )
+}
+
+/** What was thrown, with its code; nothing for undefined. */
+export function Failure({ error }: { readonly error: unknown }): VNode | null {
+  if (error === undefined) return null
+  return (
+    <Notice tone="bad">
+      {isNitroError(error) && <strong>{error.code}: </strong>}
+      {messageOf(error)}
+    </Notice>
+  )
+}
+
+/** The error of a live value, and the value as soon as there is one. Beside an error it is old, and grey. */
+export function Loaded<T>(props: {
+  readonly live: Live<T>
+  readonly children: (value: T) => ComponentChildren
+}): VNode {
+  const { value, error } = props.live
+  return (
+    <>
+      <Failure error={error} />
+      {value === undefined && error === undefined && <p class="empty">Loading…</p>}
+      {value !== undefined && <div class={error === undefined ? 'stack' : 'stack old'}>{props.children(value)}</div>}
+    </>
+  )
+}

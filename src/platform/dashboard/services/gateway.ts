@@ -1,0 +1,45 @@
+/** What the page asks its gateway over HTTP, with the user's login. */
+import { NitroError } from '../../../../base/index.ts'
+import type { Session } from '../session/session.ts'
+
+export interface Asking {
+  readonly signal: AbortSignal
+  readonly method?: string
+  readonly body?: string
+  readonly headers?: Readonly<Record<string, string>>
+}
+
+/** Throws `Unavailable` if the gateway does not answer. */
+export async function ask({ client: { token }, namespace }: Session, path: string, asking: Asking): Promise<Response> {
+  const login = token === undefined ? {} : { authorization: `Bearer ${token}` }
+  try {
+    return await fetch(path, { ...asking, headers: { ...asking.headers, ...login, 'nitro-namespace': namespace } })
+  } catch (cause) {
+    throw new NitroError('Unavailable', 'the gateway does not answer', { cause })
+  }
+}
+
+/** `GET /v1/WHAT` about the chosen namespace. Throws the gateway's refusal, too. */
+export async function read(
+  session: Session,
+  what: 'endpoints' | 'logs' | 'stats' | 'traffic',
+  query: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<Response> {
+  const search = new URLSearchParams({ namespace: session.namespace, ...query }).toString()
+  const response = await ask(session, `v1/${what}?${search}`, { signal })
+  if (response.ok) return response
+  const { message } = (await response.json().catch(() => ({}))) as { readonly message?: string }
+  throw new Error(message ?? `the gateway answers ${response.status}`)
+}
+
+/** The text of an answer, as it comes. Leaving the loop ends the request. */
+export async function* textsOf({ body }: Response): AsyncIterable<string> {
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
+  if (reader === undefined) return
+  try {
+    for (let part = await reader.read(); !part.done; part = await reader.read()) yield part.value
+  } finally {
+    reader.cancel().catch(() => undefined)
+  }
+}

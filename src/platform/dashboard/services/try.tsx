@@ -1,0 +1,229 @@
+/** Calls an endpoint with what is typed into a form, and shows the answer. */
+import type { VNode } from 'preact'
+import { useId, useState } from 'preact/hooks'
+import { systemClock } from '../../../../base/index.ts'
+import type { Description, EndpointDescription } from '../../service/codec.ts'
+import { Command } from '../parts/action.tsx'
+import { Card, Field } from '../parts/layout.tsx'
+import { useLive } from '../parts/live.ts'
+import { Badge, Failure, Loaded } from '../parts/notice.tsx'
+import { useSession } from '../session/session.ts'
+import { callsUrl, curlOf, formOf, inputOf, parsed, pathOf, typeOf } from './form.ts'
+import type { Call, FormField } from './form.ts'
+import { ask, read, textsOf } from './gateway.ts'
+import type { Service } from './model.ts'
+
+/** Of an answer, so many characters are read. */
+const answerMax = 200_000
+
+export function Try({ service: { name, registered } }: { readonly service: Service }): VNode {
+  const session = useSession()
+  const { readOnly } = session
+  const [chosen, setChosen] = useState('')
+  const [known, setKnown] = useState<readonly EndpointDescription[]>()
+  // Other instances may have other endpoints. Until they have told, the form stays as it is.
+  const live = useLive<readonly EndpointDescription[]>(
+    async ({ signal, show }) => {
+      const answer = registered.length === 0 ? undefined : await read(session, 'endpoints', { name }, signal)
+      const endpoints = answer === undefined ? (known ?? []) : ((await answer.json()) as Description).endpoints
+      setKnown(endpoints)
+      show(() => endpoints)
+    },
+    [session, name, registered.map(({ id }) => id).join()],
+  )
+  const choose = (event: Event): void => setChosen((event.currentTarget as HTMLSelectElement).value)
+  return (
+    <Loaded live={{ ...live, value: known }}>
+      {(all) => {
+        const endpoints = all.filter((one) => one.reads || !readOnly)
+        const endpoint = endpoints.find((one) => one.name === chosen) ?? endpoints[0]
+        if (endpoint === undefined) return <p class="empty">No endpoint is there that you may call here.</p>
+        const choice = (
+          <select aria-label="Endpoint" value={endpoint.name} onChange={choose}>
+            {endpoints.map((one) => (
+              <option key={one.name}>{one.name}</option>
+            ))}
+          </select>
+        )
+        return <Endpoint service={name} endpoint={endpoint} choice={choice} />
+      }}
+    </Loaded>
+  )
+}
+
+interface EndpointProps {
+  readonly service: string
+  readonly endpoint: EndpointDescription
+  readonly choice: VNode
+}
+
+function Endpoint({ service, endpoint, choice }: EndpointProps): VNode {
+  const { namespace, settings, user } = useSession()
+  const [state, setState] = useState({
+    of: '',
+    typed: new Map<string, string>(),
+    json: undefined as string | undefined,
+  })
+  const [sent, setSent] = useState<Call>()
+  const [mistake, setMistake] = useState<unknown>()
+  const fields = formOf(endpoint)
+  const own =
+    state.of === endpoint.name ? state : { of: endpoint.name, typed: new Map<string, string>(), json: undefined }
+  const json = own.json ?? (fields.length === 0 ? '{}' : undefined)
+  const bodyOf = (): string => {
+    if (json === undefined) return JSON.stringify(inputOf(fields, own.typed))
+    for (const one of endpoint.manyInputs ? json.trim().split('\n') : [json]) parsed(one, 'the input', 'bigint')
+    return json.trim()
+  }
+  const tried = (run: () => void): void => {
+    try {
+      run()
+      setMistake(undefined)
+    } catch (error) {
+      setMistake(error)
+    }
+  }
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    tried(() => setSent({ service, endpoint, namespace, body: bodyOf() }))
+  }
+  const toggle = (): void =>
+    tried(() =>
+      setState({ ...own, json: json === undefined ? JSON.stringify(inputOf(fields, own.typed), null, 2) : undefined }),
+    )
+  const type = (name: string, text: string): void => setState({ ...own, typed: new Map(own.typed).set(name, text) })
+  return (
+    <div class="columns">
+      <Card title="Endpoint" actions={choice}>
+        {typeof endpoint.doc === 'string' && <p class="muted">{endpoint.doc}</p>}
+        <form class="stack" onSubmit={submit}>
+          {json === undefined ? (
+            fields.map((field) => (
+              <Input
+                key={field.name}
+                field={field}
+                value={own.typed.get(field.name) ?? ''}
+                onInput={(text) => type(field.name, text)}
+              />
+            ))
+          ) : (
+            <Field
+              label={endpoint.manyInputs ? 'Inputs as JSON, one a line' : 'Input as JSON'}
+              lines={6}
+              value={json}
+              onInput={(text) => setState({ ...own, json: text })}
+            />
+          )}
+          <Failure error={mistake} />
+          <div class="row">
+            <button type="submit" class="primary">
+              Call
+            </button>
+            {fields.length > 0 && (
+              <button type="button" class="quiet" onClick={toggle}>
+                {json === undefined ? 'Edit as JSON' : 'Back to the form'}
+              </button>
+            )}
+            <span class="hint end">{endpoint.reads ? 'It only reads.' : 'It may change something.'}</span>
+          </div>
+        </form>
+      </Card>
+      <Card title="Answer">
+        {sent === undefined ? <p class="empty">Nothing was called yet.</p> : <Answer call={sent} />}
+        {sent && (
+          <Command words={curlOf(sent, callsUrl(settings, new URL(location.href)), settings.namespace, user !== '')} />
+        )}
+      </Card>
+    </div>
+  )
+}
+
+function Input(props: {
+  readonly field: FormField
+  readonly value: string
+  readonly onInput: (text: string) => void
+}): VNode {
+  const { field, value, onInput } = props
+  const { name, kind, shape, isRequired } = field
+  const id = useId()
+  const usual = shape.usual === undefined ? undefined : `default ${JSON.stringify(shape.usual)}`
+  const what = {
+    text: 'text',
+    number: 'number',
+    choice: undefined,
+    json: `${[...shape.types].join(' or ') || 'anything'}, as JSON`,
+  }[kind]
+  const hint = [shape.description, what, isRequired ? 'required' : 'optional', usual].filter(Boolean).join(' · ')
+  if (kind !== 'choice') return <Field label={name} hint={hint} value={value} onInput={onInput} />
+  return (
+    <div class="field">
+      <label for={id}>{name}</label>
+      <select
+        id={id}
+        value={value}
+        aria-describedby={`${id}-hint`}
+        onChange={(event) => onInput(event.currentTarget.value)}
+      >
+        <option value="">not given</option>
+        {field.choices.map((one) => (
+          <option value={one}>{one}</option>
+        ))}
+      </select>
+      <span class="hint" id={`${id}-hint`}>
+        {hint}
+      </span>
+    </div>
+  )
+}
+
+interface Answered {
+  readonly status: number
+  readonly tookMs: number
+  readonly text: string
+  readonly state: 'open' | 'whole' | 'cut'
+}
+
+function Answer({ call }: { readonly call: Call }): VNode {
+  const session = useSession()
+  const live = useLive<Answered>(
+    async ({ signal, show }) => {
+      const beganMs = systemClock.monotonicMs()
+      const request = { method: 'POST', body: call.body, headers: { 'content-type': typeOf(call.endpoint) }, signal }
+      const response = await ask(session, `call/${pathOf(call)}`, request)
+      const head = { status: response.status, tookMs: Math.round(systemClock.monotonicMs() - beganMs) }
+      let text = ''
+      show(() => ({ ...head, text, state: 'open' }))
+      for await (const part of textsOf(response)) {
+        text += part
+        if (text.length > answerMax) return show(() => ({ ...head, text: text.slice(0, answerMax), state: 'cut' }))
+        show(() => ({ ...head, text, state: 'open' }))
+      }
+      show(() => ({ ...head, text: call.endpoint.manyOutputs && response.ok ? text : indented(text), state: 'whole' }))
+    },
+    // Never the session: a change of rights must not make the call again.
+    [call],
+  )
+  const notes = { open: ', more may come', whole: '', cut: ', cut short here' }
+  return (
+    <Loaded live={live}>
+      {({ status, tookMs, text, state }) => (
+        <>
+          <p role="status">
+            <Badge tone={status < 300 ? 'good' : 'bad'}>{status}</Badge>
+            <span class="muted">{` after ${tookMs} ms${notes[state]}`}</span>
+          </p>
+          <pre>{text}</pre>
+        </>
+      )}
+    </Loaded>
+  )
+}
+
+function indented(text: string): string {
+  try {
+    // Parsing would round long numbers.
+    return /\d{16}/.test(text) ? text : JSON.stringify(JSON.parse(text), null, 2)
+  } catch {
+    return text
+  }
+}

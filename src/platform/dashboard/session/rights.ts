@@ -1,0 +1,42 @@
+/** What a user may do, worked out as nodes do it. It only decides what the page offers: the nodes check each request. */
+import { latin1, prefixEnd, utf8 } from '../../../../base/index.ts'
+import { accessFrom, isProductKey } from '../../../../execution/codec.ts'
+import type { BytesLike, Permission } from '../../../api/index.ts'
+
+/** One key, or all that begin with a prefix. */
+export type Keys = BytesLike | { readonly prefix: BytesLike }
+
+export interface Who {
+  /** Empty while permissions are not in force. */
+  readonly user: string
+  readonly roles: readonly string[]
+  /** Of all roles together. */
+  readonly permissions: readonly Permission[]
+}
+
+export interface Rights extends Who {
+  /** Whether the user has the role root, or permissions are not in force. */
+  readonly isRoot: boolean
+  /** Whether the user may change members, users and roles: root, unless the dashboard is read-only. */
+  readonly mayManage: boolean
+  /** In a read-only dashboard nobody may write. */
+  readonly may: (wish: 'read' | 'write', keys: Keys) => boolean
+}
+
+const textOf = (key: BytesLike): string => latin1(typeof key === 'string' ? utf8(key) : key)
+
+export function rightsOf(who: Who, readOnly: boolean): Rights {
+  const isRoot = who.user === '' || who.roles.includes('root')
+  const stored = who.permissions.map((one) => ({ ...one, key: textOf(one.key), rangeEnd: textOf(one.rangeEnd ?? '') }))
+  const access = accessFrom(stored, isRoot)
+  const may: Rights['may'] = (wish, keys) => {
+    if (wish === 'write' && readOnly) return false
+    if (isRoot) return true
+    const isOne = typeof keys === 'string' || keys instanceof Uint8Array
+    const start = textOf(isOne ? keys : keys.prefix)
+    // All keys of users begin behind those with a zero byte.
+    const from = start === '' ? '\x01' : start
+    return (isProductKey(start) ? access.product : access)[wish].covers(from, isOne ? `${start}\0` : prefixEnd(start))
+  }
+  return { ...who, isRoot, mayManage: isRoot && !readOnly, may }
+}

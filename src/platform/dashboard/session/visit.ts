@@ -1,0 +1,84 @@
+/** One client, from its login to its end. */
+import { NitroError, silentLogger, systemScheduler } from '../../../../base/index.ts'
+import type { Logger } from '../../../../base/index.ts'
+import { webTransport } from '../../../../net/index.ts'
+import { connect } from '../../../client/web.ts'
+import type { Client, ConnectOptions } from '../../../client/web.ts'
+import { whenAborted } from '../../../waiting/index.ts'
+import { pause } from '../parts/live.ts'
+import { isRefusal, isRefusalCode, keepLogin, onDeviceLeft, optionsOf } from './login.ts'
+import type { Login } from './login.ts'
+import type { Who } from './rights.ts'
+import { askingFirst } from './transport.ts'
+import { whoIs } from './who.ts'
+
+const askEveryMs = 2000
+
+/** One for all links, as the browser counts their failures together. */
+const transport = askingFirst(webTransport({ scheduler: systemScheduler }), async (timeoutMs) => {
+  const late = new AbortController()
+  const timer = systemScheduler.after(timeoutMs, () => late.abort())
+  const asked = fetch('settings.json', { method: 'HEAD', cache: 'no-store', signal: late.signal })
+  return (await asked.finally(() => timer.cancel())).ok
+})
+
+/** Connects through the gateway that has served the page: to any member, or to the one of this name. Throws what `connect` throws. */
+export function link(options: Partial<ConnectOptions>, member?: string): Promise<Client> {
+  const url = new URL('v1/link', location.href)
+  if (member !== undefined) url.searchParams.set('member', member)
+  const way = { endpoints: [url.href], ports: { transport } }
+  return connect({ ...options, ...way, name: 'dashboard', followLeader: false, failFast: true })
+}
+
+export interface Visit {
+  readonly login: Login
+  readonly client: Client
+  readonly who: Who
+  /** Aborted when the login has ended, or the visit is closed. */
+  readonly ending: AbortController
+}
+
+/** Throws what `connect` throws, and `UserEmpty` if a login is needed. */
+export async function enter(login: Login, connectTimeoutMs = 40_000): Promise<Visit> {
+  const ending = new AbortController()
+  // A client that is refused on a later link only tries again, and tells its logger.
+  const warn: Logger['warn'] = (facts) => {
+    if (isRefusalCode((facts as { readonly code?: unknown }).code)) ending.abort()
+  }
+  const client = await link({ ...optionsOf(login), logger: { ...silentLogger, warn }, connectTimeoutMs })
+  try {
+    if (login.kind !== 'none') keepLogin(login, client.token)
+    return { login, client, who: await whoIs(client), ending }
+  } catch (error) {
+    await client.close()
+    throw error
+  }
+}
+
+/** Tells of each change of the user's rights until the visit ends, and closes its client then. */
+export async function stay({ login, client, who, ending }: Visit, changed: (who: Who) => void): Promise<void> {
+  const { signal } = ending
+  const leave = onDeviceLeft(() => login.kind === 'device' && ending.abort())
+  let known = JSON.stringify(who)
+  const ask = async (): Promise<void> => {
+    const { token } = client
+    try {
+      const now = await whoIs(client)
+      if (signal.aborted) return
+      keepLogin(login, client.token)
+      const before = known
+      known = JSON.stringify(now)
+      if (known !== before) changed(now)
+    } catch (error) {
+      // A token that was replaced meanwhile says nothing of the new one.
+      if (isRefusal(error) && (client.token === token || client.token === undefined)) ending.abort(error)
+    }
+  }
+  const ended = whenAborted(signal)
+  while (!signal.aborted) await Promise.race([pause(askEveryMs, signal).then(ask), ended])
+  leave()
+  await client.close()
+}
+
+/** The reason with which a user ends a visit. */
+export const loggedOut = new NitroError('Closed', 'logged out')

@@ -1,0 +1,34 @@
+/** Asks a node who its client is. */
+import { AssertionError, NitroError, isNitroError } from '../../../../base/index.ts'
+import type { ReadOptions, UserManagement } from '../../../api/index.ts'
+import type { Client } from '../../../client/web.ts'
+import { EngineAuth } from '../../../store/index.ts'
+import type { Who } from './rights.ts'
+
+/** Reads that one member answers by itself, also without a majority. */
+export const committed = { consistency: 'committed' } as const satisfies ReadOptions
+
+export type UserReading = Pick<UserManagement, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'>
+
+/** Reads users and roles as `client.auth` does, but heeds `consistency`. */
+export function userReading({ engine }: Client): UserReading {
+  const never = (): never => {
+    throw new AssertionError('reading makes no credentials')
+  }
+  return new EngineAuth(engine, { credential: never, signingKey: never, applied: never })
+}
+
+/** Throws `UserEmpty` if a login is needed, and `InvalidAuthToken` or `UserNotFound` if it has ended. */
+export async function whoIs(client: Client): Promise<Who> {
+  const users = userReading(client)
+  // Only root may see the status, so a refusal says that permissions are in force.
+  const status = await users.status(committed).catch((error: unknown) => {
+    if (!isNitroError(error, 'PermissionDenied')) throw error
+  })
+  if (status?.enabled === false) return { user: '', roles: [], permissions: [] }
+  if (client.token === undefined) throw new NitroError('Unavailable', 'the login is being renewed')
+  const { user } = await client.auth.who(client.token)
+  const { roles } = await users.userGet(user, committed)
+  const own = roles.includes('root') ? [] : await Promise.all(roles.map((role) => users.roleGet(role, committed)))
+  return { user, roles, permissions: own.flatMap((role) => role.permissions) }
+}

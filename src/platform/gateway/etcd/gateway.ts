@@ -1,0 +1,80 @@
+/** The etcd v3 API of one node. Its services use the node's engine, and are reached by gRPC and by JSON. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Logger } from '../../../../base/index.ts'
+import type { RequestHandler } from '../../../../net/http2/index.ts'
+import type { TextSocketHandler } from '../../../../net/node.ts'
+import { GrpcServer } from '../../../../net/grpc/index.ts'
+import { authService } from './services/auth.ts'
+import { Backend } from './node/backend.ts'
+import type { BackendOptions } from './node/backend.ts'
+import { headOf } from './rpc/call-head.ts'
+import { clusterService } from './services/cluster.ts'
+import { Dispatcher } from './rpc/dispatcher.ts'
+import { electionService } from './services/election.ts'
+import { healthService } from './services/health.ts'
+import { JsonGateway } from './json/json-gateway.ts'
+import { kvService } from './services/kv.ts'
+import { leaseService } from './services/lease.ts'
+import { lockService } from './services/lock.ts'
+import { maintenanceService } from './services/maintenance.ts'
+import type { Method } from './rpc/methods.ts'
+import { watchService } from './services/watch.ts'
+
+export interface EtcdGatewayOptions extends BackendOptions {
+  /** Gets unexpected errors. */
+  readonly logger: Logger
+  /** Takes GET requests on HTTP/2 connections, which are no gRPC calls. */
+  readonly http?: RequestHandler
+  /** Origins of web pages that may use the JSON form. Default: none. */
+  readonly allowOrigins?: ReadonlySet<string>
+  /** Silence in milliseconds after which watchers that asked for progress get a progress mark. Default: ten minutes, as in etcd. */
+  readonly watchProgressMs?: number
+}
+
+const defaultWatchProgressMs = 600_000
+
+export interface EtcdGateway {
+  /** Takes over an HTTP/2 connection from its first byte on. */
+  connection(socket: Socket): void
+  /** Answers an HTTP/1 request whose path begins with `/v3/`. */
+  request(request: IncomingMessage, response: ServerResponse): void
+  /** Takes WebSockets at the same paths. Each message is one JSON object. */
+  readonly webSocket: TextSocketHandler
+  /** Ends every HTTP/2 connection. */
+  close(): void
+}
+
+/** Makes the gateway of a node. The node need not be open yet; until it is, calls end with `Unavailable`. */
+export function etcdGateway(options: EtcdGatewayOptions): EtcdGateway {
+  const backend = new Backend(options)
+  const progressMs = options.watchProgressMs ?? defaultWatchProgressMs
+  const methods = methodsOf(backend, progressMs)
+  const { clock, scheduler, logger } = options
+  const dispatcher = new Dispatcher({ methods, clock, scheduler, logger, hasLeader: () => backend.hasLeader })
+  const server = new GrpcServer({ clock, scheduler, headOf, take: dispatcher.take, http: options.http })
+  const json = new JsonGateway({ methods, dispatcher, scheduler, allowOrigins: options.allowOrigins })
+  return {
+    connection: (socket) => server.connection(socket),
+    request: json.request,
+    webSocket: json.webSocket,
+    close: () => {
+      dispatcher.close()
+      server.close()
+    },
+  }
+}
+
+function methodsOf(backend: Backend, progressMs: number): readonly Method[] {
+  return [
+    ...kvService(backend),
+    ...leaseService(backend),
+    ...watchService(backend, { progressMs }),
+    ...clusterService(backend),
+    ...maintenanceService(backend),
+    ...authService(backend),
+    ...lockService(backend),
+    ...electionService(backend),
+    ...healthService(backend),
+  ]
+}

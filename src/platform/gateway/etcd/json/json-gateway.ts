@@ -1,0 +1,93 @@
+/** The JSON form of the API: `POST /v3/...` with the request as an object. It has the same methods as gRPC. */
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
+import type { Scheduler } from '../../../../../base/index.ts'
+import type { TextSocketHandler } from '../../../../../net/node.ts'
+import { rpcCodes, RpcError } from '../../../../../net/grpc/index.ts'
+import { jsonHeadOf } from '../rpc/call-head.ts'
+import type { Dispatcher } from '../rpc/dispatcher.ts'
+import { rpcErrorOf } from '../rpc/errors.ts'
+import { JsonWire } from './json-wire.ts'
+import type { JsonSink, JsonSource } from './json-wire.ts'
+import type { Method } from '../rpc/methods.ts'
+import { SocketPeer, socketHeaders } from './socket-peer.ts'
+
+export interface JsonGatewayOptions {
+  readonly methods: readonly Method[]
+  readonly dispatcher: Pick<Dispatcher, 'takeJson'>
+  readonly scheduler: Scheduler
+  /** Origins of web pages whose requests are answered. */
+  readonly allowOrigins?: ReadonlySet<string> | undefined
+}
+
+/**
+ * Finds methods by their paths. Requests from web pages are refused, except from listed ones, so that no page that a user visits can talk
+ * to a node.
+ */
+export class JsonGateway {
+  private readonly options: JsonGatewayOptions
+  private readonly byPath = new Map<string, Method>()
+
+  constructor(options: JsonGatewayOptions) {
+    this.options = options
+    for (const method of options.methods) for (const path of method.http) this.byPath.set(path, method)
+  }
+
+  /** Answers a request whose path begins with `/v3/`. */
+  readonly request = (request: IncomingMessage, response: ServerResponse): void => {
+    const method = this.methodOf(request)
+    if (method === undefined) return refuseRequest(request, response, 404, new RpcError('notFound', 'Not Found'))
+    const { origin } = request.headers
+    if (origin !== undefined && this.options.allowOrigins?.has(origin) !== true) {
+      const error = new RpcError(
+        'permissionDenied',
+        'requests from web pages are refused, except from those that --allow-origin names',
+      )
+      return refuseRequest(request, response, 403, error)
+    }
+    if (request.method !== 'POST') {
+      return refuseRequest(request, response, 405, new RpcError('unimplemented', 'Method Not Allowed'))
+    }
+    this.begin(this.wireOf(method, request, response, true), method, request.headers, request.socket)
+  }
+
+  /** Takes WebSockets at the same paths. */
+  readonly webSocket: TextSocketHandler = (request) => {
+    const method = this.methodOf(request)
+    if (method === undefined) return undefined
+    return (socket) => {
+      const peer = new SocketPeer(socket)
+      this.begin(this.wireOf(method, peer, peer, false), method, socketHeaders(request.headers), request.socket)
+    }
+  }
+
+  private methodOf({ url = '/' }: IncomingMessage): Method | undefined {
+    return this.byPath.get(url.split('?', 1)[0] as string)
+  }
+
+  private wireOf({ handler }: Method, source: JsonSource, sink: JsonSink, hasEnd: boolean): JsonWire {
+    return new JsonWire(source, sink, {
+      scheduler: this.options.scheduler,
+      hasEnd,
+      isSingle: handler.kind !== 'duplex',
+    })
+  }
+
+  private begin(wire: JsonWire, method: Method, headers: IncomingHttpHeaders, peer: object): void {
+    try {
+      this.options.dispatcher.takeJson(wire, jsonHeadOf(method.path, headers), peer)
+    } catch (error) {
+      wire.finish(rpcErrorOf(error))
+    }
+  }
+}
+
+function refuseRequest(request: IncomingMessage, response: ServerResponse, status: number, error: RpcError): void {
+  const call = JSON.stringify({ error: error.message, message: error.message, code: rpcCodes[error.code] })
+  response.writeHead(status, {
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(call),
+    ...(status === 405 ? { allow: 'POST' } : {}),
+  })
+  response.end(call)
+  request.resume()
+}

@@ -1,0 +1,74 @@
+/**
+ * A WebSocket in place of a request and its response, as in etcd's proxy. Each incoming message is an object of the request, and each
+ * object of the answer is a message. Node's own `WebSocket` can't set headers, so the token may come as a protocol: `Bearer, TOKEN`.
+ */
+import type { IncomingHttpHeaders } from 'node:http'
+import type { TextSocket } from '../../../../../net/node.ts'
+import type { JsonSink, JsonSource } from './json-wire.ts'
+
+/** The caller at the other end. It must be constructed in the same turn in which the WebSocket was received. */
+export class SocketPeer implements JsonSource, JsonSink {
+  headersSent = false
+  destroyed = false
+  private readonly socket: TextSocket
+  private readonly listeners = new Map<string, ((chunk: Buffer) => void)[]>()
+  private paused = false
+
+  constructor(socket: TextSocket) {
+    this.socket = socket
+    socket.start({
+      message: (message) => this.tell('data', message),
+      drain: () => this.tell('drain'),
+      close: () => {
+        this.destroyed = true
+        this.tell('close')
+      },
+    })
+  }
+
+  on(event: string, hear: (chunk: Buffer) => void): void {
+    this.listeners.set(event, [...(this.listeners.get(event) ?? []), hear])
+  }
+
+  private tell(event: string, chunk: Buffer = Buffer.alloc(0)): void {
+    for (const hear of this.listeners.get(event) ?? []) hear(chunk)
+  }
+
+  isPaused(): boolean {
+    return this.paused
+  }
+
+  pause(): void {
+    this.paused = true
+    this.socket.pause()
+  }
+
+  resume(): void {
+    this.paused = false
+    this.socket.resume()
+  }
+
+  get writableLength(): number {
+    return this.socket.unsentBytes
+  }
+
+  /** Does nothing but note the call, because a WebSocket has no further status after its first one. */
+  writeHead(): void {
+    this.headersSent = true
+  }
+
+  write(line: string): void {
+    this.socket.send(line.trimEnd())
+  }
+
+  end(last?: string): void {
+    if (last !== undefined) this.write(last)
+    this.socket.close()
+  }
+}
+
+/** The headers of the request, with a token that came as a protocol in `authorization`. */
+export function socketHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+  const [, token] = /^Bearer *, *([^ ,]+)$/.exec(headers['sec-websocket-protocol'] ?? '') ?? []
+  return token === undefined ? headers : { ...headers, authorization: token }
+}

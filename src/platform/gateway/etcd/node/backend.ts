@@ -1,0 +1,234 @@
+/** The node behind the gateway, and the functions that all services of the gateway need from it. */
+import type { Clock, Crypto, Scheduler } from '../../../../../base/index.ts'
+import {
+  decodeHistoryResult,
+  decodeRangeResult,
+  decodeTimeToLiveResult,
+  defaultLimits,
+  encodeHistoryArgs,
+  encodeRangeArgs,
+  encodeTimeToLiveArgs,
+} from '../../../../../execution/codec.ts'
+import type { KeyRange } from '../../../../../execution/codec.ts'
+import type {
+  Actor,
+  Admin,
+  Auth,
+  Deed,
+  Engine,
+  Leases,
+  NodeAuth,
+  NodePosition,
+  NodeStatus,
+  Principal,
+  ReadOptions,
+} from '../../../../api/index.ts'
+import type { CallContext } from '../rpc/call.ts'
+import { refuse } from '../rpc/errors.ts'
+import { storeToEtcd } from '../schema/revision.ts'
+import type { Encodable } from '../schema/index.ts'
+
+/** The interfaces of a node for one caller. Every request is checked for this caller. */
+export interface EtcdNodeFor {
+  readonly engine: Engine
+  readonly leases: Leases
+  readonly admin: Admin
+  readonly auth: Auth
+}
+
+/** The part of a node that the gateway uses. */
+export interface EtcdNode {
+  /** The engine of the owner, which may do everything. For requests whose answers reveal nothing to callers. */
+  readonly engine: Engine
+  readonly auth: NodeAuth
+  as(principal: Principal): EtcdNodeFor
+  status(): NodeStatus
+  position(): NodePosition
+  /** Does an administrative act, and logs who did what. Default: nobody is told. */
+  act?<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T>
+}
+
+/** The IP address of a caller; undefined if its connection has ended, or has none. */
+export function addressOf(peer: { readonly remoteAddress?: string | undefined }): string | undefined {
+  return peer.remoteAddress
+}
+
+export interface BackendOptions {
+  /** Gives the node; undefined while it is being opened and after it has ended. */
+  readonly node: () => EtcdNode | undefined
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly crypto: Crypto
+}
+
+/** How many digits of the cluster's id clients get: as many as a number holds exactly. */
+const clusterIdDigits = 13
+/** How long a read waits for writes that the node has answered but not applied. A node that is cut off may never receive them. */
+const catchUpMs = 2_000
+
+/** Connects the gateway's services to one node. */
+export class Backend {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly crypto: Crypto
+  private readonly source: () => EtcdNode | undefined
+  private knownClusterId = 0
+  /** The newest store revision that a write was answered with; 0 once the node is known to have applied it. */
+  private written = 0
+  /** The greatest revision that a compaction was answered with; 0 once the node is known to have applied that compaction. */
+  private compacted = 0
+
+  constructor({ node, clock, scheduler, crypto }: BackendOptions) {
+    this.source = node
+    this.clock = clock
+    this.scheduler = scheduler
+    this.crypto = crypto
+  }
+
+  /** The node itself, only for requests that any caller may make. Throws RpcError while there is no node: then its process is starting. */
+  private get owner(): EtcdNode {
+    const node = this.source()
+    // At `noLeader`, clients of etcd give their watches up.
+    if (node === undefined) throw refuse('stopped')
+    return node
+  }
+
+  /** The node's interfaces for the caller. Throws RpcError, NitroError. */
+  nodeFor({ token, peer }: CallContext): EtcdNodeFor | Promise<EtcdNodeFor> {
+    const { owner } = this
+    // No promise here, because it would be a good part of the cost of a short call.
+    if (token === undefined || token === '') return owner.as(owner.auth.callerOf(peer))
+    return owner.auth.principalOf(token).then((principal) => owner.as(principal))
+  }
+
+  /**
+   * As `nodeFor`, but accepts an expired token, for callers that renew leases. Patroni logs in again when a write is refused, but it takes
+   * a refused renewal for the loss of its leadership.
+   */
+  nodeForKeeper({ token, peer }: CallContext): EtcdNodeFor | Promise<EtcdNodeFor> {
+    const { owner } = this
+    if (token === undefined || token === '') return owner.as(owner.auth.callerOf(peer))
+    return owner.auth.keeperOf(token).then((principal) => owner.as(principal))
+  }
+
+  /** Throws RpcError, NitroError unless the caller is root, or permissions are not in force. */
+  async requireRoot({ token, peer }: CallContext): Promise<void> {
+    const { auth } = this.owner
+    const hasToken = token !== undefined && token !== ''
+    auth.requireRoot(hasToken ? await auth.principalOf(token) : auth.callerOf(peer))
+  }
+
+  /** Does an administrative act for the caller, and has the node tell of it, also if the caller is refused. */
+  async act<T>(call: CallContext, act: string, object: string, work: () => Promise<T>): Promise<T> {
+    const { owner } = this
+    if (owner.act === undefined) return work()
+    return owner.act(await this.actorOf(call), { act, object }, work)
+  }
+
+  private async actorOf({ token, peer }: CallContext): Promise<Actor> {
+    const address = addressOf(peer) ?? ''
+    const { auth } = this.owner
+    const hasToken = token !== undefined && token !== ''
+    try {
+      const { user } = hasToken ? await auth.principalOf(token) : auth.callerOf(peer)
+      return { user, by: hasToken ? 'token' : user === '' ? 'nothing' : 'certificate', address }
+    } catch {
+      return { user: '', by: hasToken ? 'token' : 'certificate', address }
+    }
+  }
+
+  /** The node's auth, which checks logins and tokens. */
+  get auth(): NodeAuth {
+    return this.owner.auth
+  }
+
+  status(): NodeStatus {
+    return this.owner.status()
+  }
+
+  position(): NodePosition {
+    return this.owner.position()
+  }
+
+  get hasLeader(): boolean {
+    return (this.source()?.position().leaderId ?? 0) !== 0
+  }
+
+  /**
+   * The header of a response about this store revision, by default about the newest revision that the node knows. Throws RpcError before
+   * there is a cluster, because clients would take the zeros in the header for real members and sizes.
+   */
+  header(storeRevision?: number): Encodable<'ResponseHeader'> {
+    const { id, term, revision } = this.position()
+    return {
+      cluster_id: this.clusterId(),
+      member_id: id,
+      revision: storeToEtcd(storeRevision ?? Math.max(revision, this.written)),
+      raft_term: term,
+    }
+  }
+
+  /** The header of the answer to a write. */
+  writeHeader(storeRevision: number): Encodable<'ResponseHeader'> {
+    this.written = Math.max(this.written, storeRevision)
+    return this.header(storeRevision)
+  }
+
+  /** Notes the revision up to which a compaction has removed history. */
+  compactedTo(storeRevision: number): void {
+    this.compacted = Math.max(this.compacted, storeRevision)
+  }
+
+  /** Whether the node has answered writes or compactions that its own state may not contain yet. */
+  get isBehind(): boolean {
+    if (this.written === 0 && this.compacted === 0) return false
+    const { revision, compactRevision } = this.position()
+    return this.written > revision || this.compacted > compactRevision
+  }
+
+  /**
+   * Waits until the state of this node contains every write that the node has answered. A member of etcd applies a write before it answers.
+   * Here only the leader does; a follower passes the leader's answer on before it has applied the write itself.
+   */
+  async caughtUp(): Promise<void> {
+    const { written, compacted } = this
+    if (this.isBehind) await this.barrier(catchUpMs).catch(() => undefined)
+    // The state has caught up, or the wait is given up: an old state is better than no answer.
+    if (written === this.written) this.written = 0
+    if (compacted === this.compacted) this.compacted = 0
+  }
+
+  /** Waits until this node has applied everything that was acknowledged before, including changes of members. Throws NitroError. */
+  async barrier(timeoutMs: number): Promise<void> {
+    // Any linearizable read is a barrier.
+    await this.compactRevision({ timeoutMs })
+  }
+
+  /** The oldest store revision that can be read. It reveals nothing about keys. Throws NitroError. */
+  async compactRevision(options: ReadOptions): Promise<number> {
+    const args = encodeHistoryArgs({ key: Uint8Array.of(1), limit: 1 })
+    return decodeHistoryResult(await this.owner.engine.query('kv', 'history', args, options)).compactRevision
+  }
+
+  /** A key up to which a range has no more keys than one transaction may change; undefined if the range is empty. Throws NitroError. */
+  async cutOf(range: KeyRange, timeoutMs: number): Promise<Uint8Array | undefined> {
+    // Read as the owner: the caller never sees the key, and the delete that uses the key is checked.
+    const args = encodeRangeArgs({ ...range, keysOnly: true, limit: defaultLimits.transactionKeys })
+    return decodeRangeResult(await this.owner.engine.query('kv', 'range', args, { timeoutMs })).records.at(-1)?.key
+  }
+
+  /** The time that a lease has left. Read as the owner, because a caller that may renew a lease need not be allowed to read it. */
+  async leaseRemainingMs(id: number, timeoutMs: number): Promise<number> {
+    const args = encodeTimeToLiveArgs(id, false)
+    return decodeTimeToLiveResult(await this.owner.engine.query('lease', 'timeToLive', args, { timeoutMs })).remainingMs
+  }
+
+  private clusterId(): number {
+    if (this.knownClusterId === 0) {
+      const { clusterId } = this.status()
+      if (clusterId === '') throw refuse('noLeader')
+      this.knownClusterId = Number.parseInt(clusterId.slice(0, clusterIdDigits), 16)
+    }
+    return this.knownClusterId
+  }
+}

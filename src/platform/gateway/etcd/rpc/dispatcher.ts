@@ -1,0 +1,68 @@
+/** Passes each call to the method that it names, for gRPC and for JSON. */
+import { RpcError } from '../../../../../net/grpc/index.ts'
+import type { CallWire } from '../../../../../net/grpc/index.ts'
+import type { CallHead } from './call-head.ts'
+import { refuse, rpcErrorOf } from './errors.ts'
+import { LeaderWatch } from './leader-watch.ts'
+import { binaryForm, jsonForm } from './message-form.ts'
+import type { MessageForm } from './message-form.ts'
+import type { Method } from './methods.ts'
+import { WiredCall } from './wired-call.ts'
+import type { CallPorts } from './wired-call.ts'
+
+export interface DispatcherOptions extends CallPorts {
+  readonly methods: readonly Method[]
+  /** Whether the node knows a leader. Calls may require that. */
+  readonly hasLeader: () => boolean
+}
+
+export class Dispatcher {
+  private readonly options: DispatcherOptions
+  private readonly methods: ReadonlyMap<string, Method>
+  private readonly services: ReadonlySet<string>
+  private readonly leaderWatch: LeaderWatch
+
+  constructor(options: DispatcherOptions) {
+    this.options = options
+    this.methods = new Map(options.methods.map((method) => [method.path, method]))
+    this.services = new Set(options.methods.map(({ path }) => path.split('/', 2)[1] ?? ''))
+    this.leaderWatch = new LeaderWatch(options)
+  }
+
+  /** Begins a gRPC call. A call that can't begin is ended with the reason. */
+  readonly take = (wire: CallWire, head: CallHead, peer: object): void => this.begin(wire, binaryForm, head, peer)
+
+  takeJson(wire: CallWire<string, string>, head: CallHead, peer: object): void {
+    this.begin(wire, jsonForm, head, peer)
+  }
+
+  private begin<In, Out>(wire: CallWire<In, Out>, form: MessageForm<In, Out>, head: CallHead, peer: object): void {
+    try {
+      const method = this.methodOf(head.path)
+      const isStream = method.handler.kind !== 'unary'
+      // Clients of etcd give a watch up at this refusal, so a stream outlasts an election and the start of a node.
+      if (head.wantsLeader && !isStream && !this.options.hasLeader()) throw refuse('noLeader')
+      const call = new WiredCall(wire, form, method, head, peer, this.options)
+      if (head.wantsLeader && isStream) this.leaderWatch.add(call)
+      call.run()
+    } catch (error) {
+      wire.finish(rpcErrorOf(error))
+    }
+  }
+
+  /** Stops the leader checks of streams. It does not end any call. */
+  close(): void {
+    this.leaderWatch.close()
+  }
+
+  private methodOf(path: string): Method {
+    const method = this.methods.get(path)
+    if (method !== undefined) return method
+    const [, service = '', name = ''] = path.split('/')
+    const known = this.services.has(service)
+    throw new RpcError(
+      'unimplemented',
+      known ? `unknown method ${name} for service ${service}` : `unknown service ${service}`,
+    )
+  }
+}

@@ -1,0 +1,46 @@
+/** Ends streams that require a leader when the node has known none for a while, so that their callers go to another node. */
+import type { Scheduler, Timer } from '../../../../../base/index.ts'
+import type { RpcError } from '../../../../../net/grpc/index.ts'
+import { refuse } from './errors.ts'
+
+const lookEveryMs = 500
+/** How many checks in a row must find no leader before streams end. Elections take less time than that. */
+const looksMax = 3
+
+export interface Endable {
+  readonly signal: AbortSignal
+  fail(error: RpcError): void
+}
+
+export class LeaderWatch {
+  private readonly scheduler: Scheduler
+  private readonly hasLeader: () => boolean
+  private readonly streams = new Set<Endable>()
+  private timer: Timer | undefined
+  private looks = 0
+
+  constructor({ scheduler, hasLeader }: { readonly scheduler: Scheduler; readonly hasLeader: () => boolean }) {
+    this.scheduler = scheduler
+    this.hasLeader = hasLeader
+  }
+
+  /** Adds a stream, until the stream is over. */
+  add(stream: Endable): void {
+    this.streams.add(stream)
+    stream.signal.addEventListener('abort', () => this.streams.delete(stream), { once: true })
+    this.timer ??= this.scheduler.after(lookEveryMs, this.look)
+  }
+
+  private readonly look = (): void => {
+    this.timer = undefined
+    this.looks = this.hasLeader() ? 0 : this.looks + 1
+    if (this.looks >= looksMax) for (const stream of this.streams) stream.fail(refuse('noLeader'))
+    if (this.streams.size > 0) this.timer = this.scheduler.after(lookEveryMs, this.look)
+    else this.looks = 0
+  }
+
+  close(): void {
+    this.timer?.cancel()
+    this.streams.clear()
+  }
+}

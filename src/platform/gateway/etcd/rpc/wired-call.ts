@@ -1,0 +1,191 @@
+/** One call over gRPC or JSON: its messages, its deadline and its end. */
+import type { Clock, Logger, Scheduler, Timer } from '../../../../../base/index.ts'
+import { RpcError } from '../../../../../net/grpc/index.ts'
+import type { CallWire, WireHandlers } from '../../../../../net/grpc/index.ts'
+import type { CallHead } from './call-head.ts'
+import type { DuplexCall } from './call.ts'
+import { logUnexpected, refuse, rpcErrorOf } from './errors.ts'
+import type { MessageForm } from './message-form.ts'
+import type { Method } from './methods.ts'
+
+/** Time limit for a call without a deadline, in milliseconds. It is as long as etcd waits for its own quorum. */
+const ownTimeoutMs = 7_000
+
+export interface CallPorts {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly logger: Logger
+}
+
+type Listener = Parameters<DuplexCall<unknown, unknown>['receive']>[0]
+
+/** A call with any types of messages. */
+export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHandlers<In> {
+  readonly token: string | undefined
+  readonly peer: object
+  private readonly wire: CallWire<In, Out>
+  private readonly form: MessageForm<In, Out>
+  private readonly method: Method
+  private readonly clock: Clock
+  private readonly logger: Logger
+  private readonly untilMs: number
+  private timer: Timer | undefined
+  private controller: AbortController | undefined
+  private watchesClose = false
+  /** Gets the messages of a stream. */
+  private listener: Listener | undefined
+  /** For a call with a single request: the last request that came. `requests` counts them. */
+  private request: unknown
+  private requests = 0
+  /** The reason why the call is over; undefined while it is running. */
+  private overReason: RpcError | undefined
+
+  constructor(
+    wire: CallWire<In, Out>,
+    form: MessageForm<In, Out>,
+    method: Method,
+    { timeoutMs, token }: Pick<CallHead, 'timeoutMs' | 'token'>,
+    peer: object,
+    { clock, scheduler, logger }: CallPorts,
+  ) {
+    this.token = token
+    this.peer = peer
+    this.wire = wire
+    this.form = form
+    this.method = method
+    this.clock = clock
+    this.logger = logger
+    this.untilMs = timeoutMs === undefined ? Infinity : clock.monotonicMs() + timeoutMs
+    if (timeoutMs === undefined) return
+    this.timer = scheduler.after(timeoutMs, () => this.fail(refuse('deadline')))
+    this.watchClose()
+  }
+
+  /** Listens for the early end of the call, but only if that is needed: listeners are a good part of the cost of a short call. */
+  private watchClose(): void {
+    if (this.watchesClose) return
+    this.watchesClose = true
+    this.wire.closed(() => this.fail(refuse('canceled')))
+  }
+
+  get isJson(): boolean {
+    return this.form.isJson
+  }
+
+  get timeoutMs(): number {
+    if (this.untilMs === Infinity) return ownTimeoutMs
+    return Math.max(1, Math.min(ownTimeoutMs, this.untilMs - this.clock.monotonicMs()))
+  }
+
+  get signal(): AbortSignal {
+    if (this.controller === undefined) {
+      this.watchClose()
+      this.controller = new AbortController()
+      if (this.overReason !== undefined) this.controller.abort(this.overReason)
+    }
+    return this.controller.signal
+  }
+
+  /** Runs the handler of the method. The call ends when the handler ends. */
+  run(): void {
+    const { handler } = this.method
+    if (handler.kind !== 'unary') this.watchClose()
+    if (handler.kind === 'duplex') this.settle(handler.run(this))
+    else this.wire.receive(this)
+  }
+
+  receive(listener: Listener): void {
+    this.listener = listener
+    this.wire.receive(this)
+  }
+
+  /** Only the wire calls this and the next methods. Separate callbacks would be a good part of the cost of a short call. */
+  message(message: In): void {
+    const decoded = this.form.decode(this.method, message)
+    if (this.listener !== undefined) return this.listener.message(decoded)
+    this.request = decoded
+    this.requests++
+  }
+
+  end(): void {
+    if (this.listener !== undefined) return this.listener.end()
+    if (this.requests === 1) this.begin(this.request)
+    else this.fail(new RpcError('internal', `grpc: a call with one request came with ${this.requests}`))
+  }
+
+  broken(error: unknown): void {
+    this.failWith(error)
+  }
+
+  /** Runs the handler with the single request of the call. */
+  private begin(request: unknown): void {
+    const { handler } = this.method
+    if (handler.kind === 'stream') this.settle(handler.run(request, this))
+    if (handler.kind !== 'unary') return
+    handler.run(request, this).then(
+      (response) => this.answer(response),
+      (error: unknown) => this.failWith(error),
+    )
+  }
+
+  private settle(running: Promise<void>): void {
+    running.then(
+      () => this.complete(),
+      (error: unknown) => this.failWith(error),
+    )
+  }
+
+  send(message: unknown): void {
+    if (!this.wire.isGone) this.wire.send(this.form.encode(this.method, message))
+  }
+
+  get isFull(): boolean {
+    return this.wire.isFull
+  }
+
+  drained(run: () => void): void {
+    this.wire.drained(run)
+  }
+
+  reply(message: Uint8Array, isLent: boolean): void {
+    if (this.wire.isGone) return
+    this.over(done)
+    this.wire.answer(message as Out, isLent)
+  }
+
+  private answer(response: unknown): void {
+    if (this.wire.isGone) return
+    let encoded: Out
+    try {
+      encoded = this.form.encode(this.method, response)
+    } catch (error) {
+      return this.failWith(error)
+    }
+    this.over(done)
+    this.wire.answer(encoded)
+  }
+
+  private complete(): void {
+    if (this.overReason !== undefined) return
+    this.over(done)
+    this.wire.finish(undefined)
+  }
+
+  private failWith(error: unknown): void {
+    logUnexpected(this.logger, this.method.path, error)
+    this.fail(rpcErrorOf(error))
+  }
+
+  fail(error: RpcError): void {
+    if (this.overReason !== undefined) return
+    this.over(error)
+    this.wire.finish(error)
+  }
+
+  private over(reason: RpcError): void {
+    this.overReason = reason
+    this.timer?.cancel()
+    this.controller?.abort(reason)
+  }
+}
+const done = new RpcError('ok', 'the call is over')

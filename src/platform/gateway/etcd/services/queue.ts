@@ -1,0 +1,157 @@
+/**
+ * The queue behind etcd's locks and elections, in the same form as etcd's own clients keep it. Each waiter has a key
+ * `<name>/<lease in hexadecimal>`, which is attached to its lease. The oldest key is first in the queue. So callers of these services,
+ * of etcdctl and of the Go client all share one queue.
+ */
+import { concatBytes, utf8, isNitroError } from '../../../../../base/index.ts'
+import { decodeTxnResult, encodeTxnArgs } from '../../../../../execution/codec.ts'
+import type { Condition, KvEntry, Operation, TxnAnswer } from '../../../../../execution/codec.ts'
+import type { EtcdNodeFor } from '../node/backend.ts'
+import type { CallContext } from '../rpc/call.ts'
+import { refuse } from '../rpc/errors.ts'
+import { prefixRange, writableKey } from '../node/key-range.ts'
+import { readRange } from './kv-range.ts'
+import { leaseIdOf } from '../node/lease-id.ts'
+import { KeyDeletions } from './key-deletions.ts'
+
+/** Time to live of the lease that a caller without a lease gets. Nobody renews this lease. */
+const sessionTtlMs = 60_000
+const creditBytes = 64 << 10
+
+/** A place in a queue. */
+export interface QueuedKey {
+  readonly key: Uint8Array
+  /** The store revision that created the key. */
+  readonly revision: number
+  readonly lease: number
+  /** The record of a place that existed before; undefined for a new place. */
+  readonly known: KvEntry | undefined
+}
+
+/** The answer of a transaction, and the revision after it. */
+export type Answered = TxnAnswer & { readonly revision: number }
+
+/** The queue of one name. */
+export class Queue {
+  private readonly node: EtcdNodeFor
+  private readonly prefix: Uint8Array
+
+  /** Throws RpcError for a name that can't be the beginning of a key. */
+  constructor(node: EtcdNodeFor, name: Uint8Array) {
+    this.node = node
+    this.prefix = concatBytes([name, utf8('/')])
+    writableKey(this.prefix)
+  }
+
+  /** Takes a new place, or returns the place that the lease already has. Throws RpcError, NitroError. */
+  async enter(lease: number, value: Uint8Array, { timeoutMs }: CallContext): Promise<QueuedKey> {
+    const id = lease === 0 ? await this.newLease(timeoutMs) : leaseIdOf(lease)
+    const key = concatBytes([this.prefix, utf8(id.toString(16))])
+    const put: Operation = {
+      kind: 'put',
+      key,
+      value,
+      lease: id,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
+    }
+    const get: Operation = { kind: 'range', request: { start: key } }
+    const answer = await this.txn([createdAt(key, 0)], [put], [get], timeoutMs)
+    if (answer.succeeded) return { key, revision: answer.revision, lease: id, known: undefined }
+    const [found] = answer.answers
+    const known = found?.kind === 'range' ? found.records[0] : undefined
+    if (known === undefined) throw refuse('keyNotFound')
+    return { key, revision: known.createRevision, lease: id, known }
+  }
+
+  private async newLease(timeoutMs: number): Promise<number> {
+    const { id } = await this.node.leases.grant({ ttl: sessionTtlMs, timeoutMs })
+    return id
+  }
+
+  /**
+   * Waits until the place is the first in the queue. From then on the owner may rely on it as long as its lease lives. If the caller
+   * gives up, a new place is given up, too. Throws RpcError, also when the place is lost during the wait.
+   */
+  async turn(place: QueuedKey, call: CallContext): Promise<void> {
+    try {
+      for (;;) {
+        const before = await this.before(place)
+        // Read after `before`, so that a caller that is first in the queue is sure to have its place still.
+        const still = await this.first({ start: place.key }, {})
+        if (still?.createRevision !== place.revision) throw refuse('leaseNotFound')
+        if (before === undefined) return
+        await this.deletion([before.key, place.key], before.at + 1, call.signal)
+      }
+    } catch (error) {
+      if (place.known === undefined) await this.leave(place.key, place.revision).catch(() => undefined)
+      throw error
+    }
+  }
+
+  /** The key right before a place, and the revision at which that was read. */
+  private async before({
+    revision,
+  }: QueuedKey): Promise<{ readonly key: Uint8Array; readonly at: number } | undefined> {
+    if (revision <= 1) return undefined
+    const { records, revision: at } = await readRange(
+      this.node.engine,
+      { ...prefixRange(this.prefix), sort: 'create', reverse: true, limit: 1, maxCreateRevision: revision - 1 },
+      {},
+    )
+    const [last] = records
+    return last === undefined ? undefined : { key: last.key, at }
+  }
+
+  /** Waits until one of these keys is deleted at this revision or later. */
+  private async deletion(keys: readonly Uint8Array[], from: number, signal: AbortSignal): Promise<void> {
+    const deletions = new KeyDeletions(this.node.engine, keys, { from, creditBytes })
+    try {
+      await deletions.next(signal)
+    } catch (error) {
+      // The events were compacted away, but the next read shows the current queue.
+      if (!isNitroError(error, 'Compacted')) throw error
+    } finally {
+      deletions.close()
+    }
+  }
+
+  /** The first record in the queue. */
+  owner({ timeoutMs }: CallContext): Promise<KvEntry | undefined> {
+    return this.first({ ...prefixRange(this.prefix), sort: 'create', limit: 1 }, { timeoutMs })
+  }
+
+  private async first(
+    request: Parameters<typeof readRange>[1],
+    options: Parameters<typeof readRange>[2],
+  ): Promise<KvEntry | undefined> {
+    const { records } = await readRange(this.node.engine, request, options)
+    return records[0]
+  }
+
+  /** Gives a place up, if it is still the place that was taken at this revision. */
+  async leave(key: Uint8Array, revision: number, timeoutMs?: number): Promise<Answered> {
+    return this.txn(
+      [createdAt(key, revision)],
+      [{ kind: 'delete', range: { start: key }, prevKv: false }],
+      [],
+      timeoutMs,
+    )
+  }
+
+  async txn(
+    conditions: readonly Condition[],
+    success: readonly Operation[],
+    failure: readonly Operation[],
+    timeoutMs: number | undefined,
+  ): Promise<Answered> {
+    const args = encodeTxnArgs({ conditions, success, failure })
+    return decodeTxnResult(await this.node.engine.command('kv', 'txn', args, { timeoutMs }))
+  }
+}
+
+/** A condition that holds if the key was created at this revision; with 0, if the key does not exist. */
+export function createdAt(key: Uint8Array, revision: number): Condition {
+  return { target: 'create', range: { start: key }, relation: '=', number: revision }
+}

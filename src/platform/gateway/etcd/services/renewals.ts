@@ -1,0 +1,68 @@
+/**
+ * Renewals of leases. Each renewal is an entry in the log, which costs more than all the rest of the call. So a lease that is granted here
+ * lives a little longer than its caller is told. If a renewal comes within this reserve after the previous renewal, the lease still has
+ * enough time, and the call only checks that the lease exists.
+ */
+import { isNitroError } from '../../../../../base/index.ts'
+import { defaultLimits } from '../../../../../execution/codec.ts'
+import type { Leases } from '../../../../api/index.ts'
+import type { Backend } from '../node/backend.ts'
+
+const reserveMsMax = 500
+const reserveShare = 0.1
+
+/** The time to live that the store must grant if the caller is told `ttlMs`. */
+export function withReserve(ttlMs: number): number {
+  return Math.min(defaultLimits.leaseTtlMsMax, ttlMs + Math.floor(Math.min(reserveMsMax, ttlMs * reserveShare)))
+}
+
+/** The whole seconds that the caller is told for a granted time. The rest of the time is the reserve. */
+export function secondsOf(ttlMs: number): number {
+  return Math.max(1, Math.floor(ttlMs / 1000))
+}
+
+interface Renewed {
+  /** The caller's interface through which the store has allowed the renewal. */
+  readonly by: Leases
+  readonly seconds: number
+  /** Until this time the reserve covers another renewal. */
+  readonly untilMs: number
+}
+
+export class Renewals {
+  private readonly backend: Backend
+  /** The last renewal of each lease, oldest first. */
+  private readonly last = new Map<number, Renewed>()
+
+  constructor(backend: Backend) {
+    this.backend = backend
+  }
+
+  /** Renews a lease. Resolves with its seconds to live; 0 if the lease does not exist. Throws NitroError. */
+  async renew(leases: Leases, id: number, timeoutMs: number): Promise<number> {
+    if (!Number.isSafeInteger(id) || id <= 0) return 0
+    const nowMs = this.backend.clock.monotonicMs()
+    const last = this.last.get(id)
+    try {
+      if (last !== undefined && last.by === leases && nowMs < last.untilMs) {
+        if ((await this.backend.leaseRemainingMs(id, timeoutMs)) >= last.seconds * 1000) return last.seconds
+      }
+      const ttlMs = await leases.keepAlive(id, { timeoutMs })
+      const seconds = secondsOf(ttlMs)
+      this.note(id, { by: leases, seconds, untilMs: nowMs + ttlMs - seconds * 1000 }, nowMs)
+      return seconds
+    } catch (error) {
+      if (isNitroError(error, 'LeaseNotFound')) return 0
+      throw error
+    }
+  }
+
+  private note(id: number, renewed: Renewed, nowMs: number): void {
+    this.last.delete(id)
+    if (renewed.untilMs > nowMs) this.last.set(id, renewed)
+    for (const [oldest, { untilMs }] of this.last) {
+      if (untilMs > nowMs) break
+      this.last.delete(oldest)
+    }
+  }
+}

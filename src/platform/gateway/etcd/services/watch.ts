@@ -1,0 +1,161 @@
+/** The Watch service. One stream can have many watchers. */
+import { SharedTurns } from '../../../../../base/index.ts'
+import type { Engine } from '../../../../api/index.ts'
+import type { Backend } from '../node/backend.ts'
+import type { DuplexCall } from '../rpc/call.ts'
+import { duplex, service } from '../rpc/methods.ts'
+import type { Method } from '../rpc/methods.ts'
+import { Openings } from './openings.ts'
+import { Outflow } from './outflow.ts'
+import { ProgressRound } from './progress-round.ts'
+import type { Decoded, Encodable } from '../schema/index.ts'
+import { Watcher, noWatcher, watchRequestOf } from './watcher.ts'
+
+export type WatchCall = DuplexCall<Decoded<'WatchRequest'>, Encodable<'WatchResponse'>>
+
+export interface WatchOptions {
+  /** Silence in milliseconds after which a watcher that asked for progress gets a progress mark. */
+  readonly progressMs: number
+}
+
+export function watchService(backend: Backend, { progressMs }: WatchOptions): readonly Method[] {
+  const options = { progressMs, turns: new SharedTurns(backend) }
+  return service('etcdserverpb.Watch', [
+    duplex('Watch', ['WatchRequest', 'WatchResponse'], ['/v3/watch'], async (call) => {
+      const { engine } = await backend.nodeFor(call)
+      await new WatchStream(backend, engine, call, options).run()
+    }),
+  ])
+}
+
+interface StreamOptions extends WatchOptions {
+  readonly turns: SharedTurns
+}
+
+class WatchStream {
+  private readonly backend: Backend
+  private readonly engine: Engine
+  private readonly call: WatchCall
+  private readonly options: StreamOptions
+  private readonly watchers = new Map<number, Watcher>()
+  private readonly openings: Openings
+  private readonly progress: ProgressRound
+  /** Ends the stream with an error. */
+  private fail: (error: unknown) => void = () => undefined
+  private nextId = 0
+  /** The newest store revision that was sent to any watcher of the stream. */
+  private told = 0
+
+  constructor(backend: Backend, engine: Engine, call: WatchCall, options: StreamOptions) {
+    this.backend = backend
+    this.engine = engine
+    this.call = call
+    this.options = options
+    const outflow = new Outflow(call, options.turns)
+    this.openings = new Openings((tell) => outflow.push(tell))
+    this.progress = new ProgressRound({
+      watchers: () => this.watchers.values(),
+      told: () => this.told,
+      newest: () => backend.position().revision,
+      answer: (revision) => call.send({ header: this.header(revision), watch_id: noWatcher }),
+    })
+  }
+
+  /** Serves the stream until the caller ends it. */
+  run(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const { call } = this
+      this.fail = (error) => {
+        this.closeAll()
+        reject(error)
+      }
+      call.signal.addEventListener('abort', () => {
+        this.closeAll()
+        resolve()
+      })
+      call.receive({
+        message: (message) => {
+          try {
+            this.message(message)
+          } catch (error) {
+            this.fail(error)
+          }
+        },
+        // The caller sends no more requests, but it still reads the answers.
+        end: () => {
+          if (this.watchers.size === 0) resolve()
+        },
+      })
+    })
+  }
+
+  private message({ create_request, cancel_request, progress_request }: Decoded<'WatchRequest'>): void {
+    if (create_request !== null) this.create(create_request)
+    else if (cancel_request !== null) this.cancel(cancel_request.watch_id)
+    else if (progress_request !== null) this.progress.ask()
+  }
+
+  private header(storeRevision?: number): Encodable<'ResponseHeader'> {
+    if (storeRevision === undefined) return this.backend.header()
+    const revision = Math.min(storeRevision, this.backend.position().revision)
+    this.told = Math.max(this.told, revision)
+    return this.backend.header(revision)
+  }
+
+  private create(request: Decoded<'WatchCreateRequest'>): void {
+    const { backend, call } = this
+    const wish = watchRequestOf(request, this.options)
+    const id = typeof wish === 'string' ? undefined : this.idFor(request.watch_id)
+    if (id === undefined || typeof wish === 'string') {
+      const cancel_reason = typeof wish === 'string' ? wish : duplicateId
+      const answer = { watch_id: noWatcher, created: true, canceled: true, cancel_reason }
+      return this.openings.next()(() => call.send({ header: backend.header(), ...answer }))
+    }
+    const watcher = new Watcher(id, request, {
+      header: (storeRevision) => this.header(storeRevision),
+      call,
+      opening: this.openings.next(),
+      progress: (revision) => this.progressed(watcher, revision),
+      over: () => this.over(watcher),
+      unavailable: (error) => this.fail(error),
+    })
+    this.watchers.set(id, watcher)
+    this.progress.joined(watcher)
+    // etcd's revision 1 is before the store's first revision, so the store can't report that it was compacted.
+    const start = (): void =>
+      watcher.start(this.engine, wish, request.start_revision === 1 ? backend.position().compactRevision : 0)
+    if (backend.isBehind) void backend.caughtUp().then(start)
+    else start()
+  }
+
+  /** The id of a new watcher: the requested id, or undefined if that is taken. If none was requested, the next free id. */
+  private idFor(wish: number): number | undefined {
+    if (wish !== 0) return this.watchers.has(wish) || !Number.isSafeInteger(wish) ? undefined : wish
+    while (this.watchers.has(this.nextId)) this.nextId++
+    return this.nextId++
+  }
+
+  private cancel(id: number): void {
+    const watcher = this.watchers.get(id)
+    if (watcher === undefined) return
+    watcher.cancel()
+    this.over(watcher)
+  }
+
+  private progressed(watcher: Watcher, revision: number): void {
+    if (this.progress.said(watcher, revision) || !watcher.wantsProgress) return
+    this.call.send({ header: this.header(revision), watch_id: watcher.id })
+  }
+
+  private over(watcher: Watcher): void {
+    this.watchers.delete(watcher.id)
+    this.progress.left(watcher)
+  }
+
+  private closeAll(): void {
+    for (const watcher of this.watchers.values()) watcher.close()
+    this.watchers.clear()
+  }
+}
+
+const duplicateId = 'mvcc: duplicate watch ID provided on the WatchStream'

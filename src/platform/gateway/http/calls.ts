@@ -1,0 +1,126 @@
+/** Calls of apps: finds their endpoints for the door, passes them on, and says why that can't be done. */
+import { NitroError, asNitroError, nearestName } from '../../../../base/index.ts'
+import { noHeaders, noService, settle, tokenOf, whenThere, firstWordOf } from '../../service/gateway.ts'
+import type { Arrival, Asker, Finder, Soon, Target } from '../../service/gateway.ts'
+import { isGranted, withLoginAsked } from './known/callers.ts'
+import type { Namespace } from './known/namespace.ts'
+import type { Located, Namespaces } from './known/namespaces.ts'
+import type { GatewayPorts } from './known/ports.ts'
+import { outageOf } from './known/service.ts'
+import type { GatewayMetrics } from './metrics.ts'
+import { forwardedFor } from './sites/headers.ts'
+import type { Traffic } from './traffic.ts'
+
+/** For calls whose caller and endpoint name no time. */
+const usualMs = 10_000
+
+export interface CallsOptions extends GatewayPorts {
+  readonly namespaces: Namespaces
+  readonly traffic: Traffic
+  readonly metrics: GatewayMetrics | undefined
+  readonly isBehindProxy: boolean
+  readonly callsMax: number
+}
+
+export class Calls implements Finder {
+  private readonly options: CallsOptions
+
+  constructor(options: CallsOptions) {
+    this.options = options
+  }
+
+  find(path: string, named: string | undefined, asker: Asker): Soon<Target> {
+    const typed = firstWordOf(path, named)
+    return whenThere(this.options.namespaces.locate(asker.header('nitro-namespace'), typed), (located) => {
+      const { namespace, service } = located
+      const refuse = async (error?: unknown): Promise<never> => {
+        const token = tokenOf(asker.header('authorization'))
+        throw withLoginAsked(await this.whyNot(located, typed, token, error).catch(asNitroError))
+      }
+      if (typed === '') return namespace.targets.find(path, named)
+      if (service?.kind !== 'app' || service.instances.length === 0) return refuse()
+      try {
+        const found = namespace.targets.find(path, named)
+        return found instanceof Promise ? found.catch(refuse) : found
+      } catch (error) {
+        return refuse(error)
+      }
+    })
+  }
+
+  /** Names of services and endpoints, and why one is down, are only told to who may call it. */
+  private async whyNot(
+    { namespace, service }: Located,
+    typed: string,
+    token: string | undefined,
+    error: unknown,
+  ): Promise<NitroError> {
+    const { callers, services } = namespace
+    if (service === undefined) {
+      const near = typed.length > 63 ? undefined : nearestName(typed.toLowerCase(), services.keys())
+      const isTold = near !== undefined && (await isGranted(() => callers.mustSee(token, near)).catch(() => false))
+      return noService(typed, isTold ? [near] : [])
+    }
+    await callers.mustSee(token, service.name)
+    if (service.kind === 'port') {
+      return new NitroError(
+        'EndpointNotFound',
+        `${service.name} is a website: it answers HTTP/1 below /${service.name}/`,
+      )
+    }
+    if (error === undefined) return outageOf(service, this.options.clock.wallMs())
+    return this.outageBehind(namespace, service.name, asNitroError(error)) ?? asNitroError(error)
+  }
+
+  /** The entry of an instance that was killed stays for some seconds, in which its runner knows better. */
+  private outageBehind(namespace: Namespace, name: string, error: NitroError): NitroError | undefined {
+    const service = namespace.services.get(name)
+    const isUnreached = error.executed === 'no' && (error.code === 'Unavailable' || error.code === 'ServiceNotFound')
+    if (!isUnreached || service?.wanted === undefined) return undefined
+    const isReady = service.instances.length > 0 && service.reports.some(({ state }) => state === 'ready')
+    return isReady ? undefined : outageOf(service, this.options.clock.wallMs())
+  }
+
+  /** Passes on a call whose endpoint was found. */
+  readonly take = (arrival: Arrival): void => {
+    const { namespaces, traffic, callsMax } = this.options
+    const fail = (error: unknown): void => arrival.fail(asNitroError(error), noHeaders)
+    if (traffic.calls >= callsMax)
+      return fail(new NitroError('Overloaded', `the gateway passes ${callsMax} calls on already`))
+    settle(
+      () => namespaces.of(arrival.head.headers.get('nitro-namespace')),
+      (namespace) => void this.pass(namespace, arrival),
+      fail,
+    )
+  }
+
+  private async pass(namespace: Namespace, arrival: Arrival): Promise<void> {
+    const { traffic, metrics, isBehindProxy } = this.options
+    const { head, shown } = arrival
+    const about = namespace.descriptions.endpoint(head.service, head.endpoint)
+    const isLong = about?.manyInputs === true || about?.manyOutputs === true
+    let outcome = 'ok'
+    traffic.callBegun()
+    try {
+      await namespace.forwarder.passOn(arrival, {
+        onBehalfOf: namespace.callers.stranger,
+        idempotent: about?.idempotent === true,
+        timeoutMs: about?.timeoutMs ?? (isLong ? undefined : usualMs),
+        from: forwardedFor(shown.remote, head.headers.get('x-forwarded-for'), isBehindProxy),
+      })
+    } catch (thrown) {
+      const error = withLoginAsked(await this.told(namespace, arrival, asNitroError(thrown)))
+      outcome = error.code
+      arrival.fail(error, noHeaders)
+    } finally {
+      metrics?.called(namespace.name, head.service, outcome)
+      traffic.callEnded()
+    }
+  }
+
+  private async told(namespace: Namespace, { head, shown }: Arrival, error: NitroError): Promise<NitroError> {
+    const outage = this.outageBehind(namespace, head.service, error)
+    if (outage === undefined) return error
+    return namespace.callers.mustSee(shown.token, head.service).then(() => outage, asNitroError)
+  }
+}

@@ -1,0 +1,159 @@
+/** The gateway's second port, from its start to its end. */
+import { isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Encryption, Listener, PageRules } from '../../../../net/index.ts'
+import { wsTransport } from '../../../../net/node.ts'
+import type { OpenPort } from '../../../../net/node.ts'
+import type { DashboardSettings } from '../../../api/index.ts'
+import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
+import type { HttpDoor, OwnPath } from '../../service/gateway.ts'
+import type { Calls } from './calls.ts'
+import { DashboardFront } from './dashboard/front.ts'
+import { Links } from './dashboard/links.ts'
+import { readsOnly } from './dashboard/reads-only.ts'
+import { Runners } from './dashboard/runners.ts'
+import { insightOf } from './insight.ts'
+import type { Namespaces } from './known/namespaces.ts'
+import type { GatewayPorts } from './known/ports.ts'
+import { encryptionOf, listenOn } from './listening.ts'
+import type { Certificate, IfInUse } from './listening.ts'
+import type { GatewayMetrics } from './metrics.ts'
+import type { Traffic } from './traffic.ts'
+
+/** What a gateway is told about its dashboard. */
+export interface DashboardOptions {
+  /** `host:port`. */
+  readonly listen: string
+  /** Default `fail`. With `wait`, the gateway starts without its dashboard. */
+  readonly ifInUse?: IfInUse | undefined
+  /** Has the files of the page. */
+  readonly folder: string
+  readonly isReadOnly?: boolean | undefined
+  /** That of the identity of the gateway's client: links go to members with it. */
+  readonly encryption?: Encryption | undefined
+}
+
+/** What the two ports of a gateway share. */
+export interface Shared extends GatewayPorts {
+  readonly names: ReadonlySet<string>
+  readonly certificate: (() => Certificate) | undefined
+  readonly isBehindProxy: boolean
+  readonly linksMax: number
+  readonly namespaces: Namespaces
+  readonly calls: Calls
+  readonly paths: ReadonlyMap<string, OwnPath>
+  readonly traffic: Traffic
+  readonly metrics: GatewayMetrics | undefined
+  readonly settings: () => Omit<DashboardSettings, 'readOnly'>
+}
+
+/** Beside the links: for files, calls, and telling a link that it is one too many. */
+const otherConnectionsMax = 1_000
+
+export class DashboardPort {
+  readonly links: Links
+  private readonly options: DashboardOptions
+  private readonly shared: Shared
+  private readonly door: HttpDoor
+  private readonly front: DashboardFront
+  private readonly ending = new AbortController()
+  private listener: Listener | undefined
+  private port: OpenPort | undefined
+  private runners: Runners | undefined
+  private waiting: Promise<void> | undefined
+
+  constructor(options: DashboardOptions, shared: Shared) {
+    const { folder, encryption, isReadOnly = false } = options
+    const { names, certificate, isBehindProxy, calls, traffic, metrics } = shared
+    // Not the domains of websites: whoever may deploy one chooses its name, and could point it at this port.
+    const hosts = { has: (name: string) => names.has(name) || certificate?.().covers(name) === true }
+    const pages: PageRules = {
+      allowOrigin: new Set(),
+      hosts,
+      isBehindProxy,
+      option: false,
+      hostsOption: '--server-name',
+    }
+    this.options = options
+    this.shared = shared
+    this.links = new Links({
+      ...shared,
+      encryption,
+      isReadOnly,
+      watch: (socket) => traffic.watch(socket),
+      counted: (outcome) => metrics?.linked(outcome),
+    })
+    this.door = bareDoor({
+      ...shared,
+      pages,
+      isDraining: () => traffic.isDraining,
+      codecs: forwardedCodecs,
+      limits: defaultLimits,
+      targets: isReadOnly ? readsOnly(calls) : calls,
+      take: calls.take,
+    })
+    this.front = new DashboardFront({
+      pages,
+      folder,
+      links: this.links,
+      door: this.door,
+      insight: insightOf(shared),
+      runners: () => (this.runners ??= new Runners(shared, this.ending.signal)),
+      settings: () => ({ ...shared.settings(), readOnly: isReadOnly }),
+      begin: (request, response) => traffic.begin(request, response),
+    })
+  }
+
+  /** Undefined while its port is waited for. */
+  get address(): string | undefined {
+    return this.listener?.address
+  }
+
+  /** Throws `AddressInUse`, `Unavailable`. */
+  async open(): Promise<void> {
+    const { ifInUse = 'fail' } = this.options
+    try {
+      await this.listen(ifInUse === 'wait' ? 'fail' : ifInUse)
+    } catch (error) {
+      if (ifInUse !== 'wait' || !isNitroError(error, 'AddressInUse')) throw error
+      this.waiting = this.listen('wait').catch((reason: unknown) => {
+        if (!this.ending.signal.aborted)
+          this.shared.logger.error({ reason: messageOf(reason) }, 'there is no dashboard')
+      })
+    }
+  }
+
+  private async listen(ifInUse: IfInUse): Promise<void> {
+    const { front, shared } = this
+    const { scheduler, clock, certificate, linksMax, logger } = shared
+    const { listen: address } = this.options
+    const transport = wsTransport({
+      // `mustBeGuarded` has decided about the address.
+      scheduler,
+      clock,
+      insecure: true,
+      http: front.http,
+      upgrade: front.upgrade,
+      webSocket: this.door.webSocket,
+      encryption: certificate && encryptionOf(address, certificate),
+      maxConnections: linksMax + otherConnectionsMax,
+      opened: (port) => {
+        this.port = port
+      },
+    })
+    this.listener = await listenOn(shared, transport, { address, ifInUse, signal: this.ending.signal, of: 'dashboard' })
+    logger.info({ address: this.address }, 'the dashboard listens')
+  }
+
+  stopAccepting(): void {
+    this.ending.abort()
+    this.port?.stopAccepting()
+  }
+
+  async close(): Promise<void> {
+    await this.waiting
+    await this.listener?.close()
+    this.links.close()
+    this.door.close()
+    await this.runners?.close()
+  }
+}

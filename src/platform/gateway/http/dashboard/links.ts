@@ -1,0 +1,165 @@
+/** Passes the links of pages on to members. The gateway does not look into them: the node decides who the page is, and what it may. */
+import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
+import { NitroError, asNitroError } from '../../../../../base/index.ts'
+import type { Timer } from '../../../../../base/index.ts'
+import type { Encryption } from '../../../../../net/index.ts'
+import { askForLink, joinLink, refuseLink, webSocketKey } from '../../../../../net/sockets/ws-pass.ts'
+import type { PassOnOptions } from '../../../../../net/sockets/ws-pass.ts'
+import { HttpError, pathAndQuery } from '../../../service/gateway.ts'
+import type { GatewayPorts } from '../known/ports.ts'
+import { Members } from './members.ts'
+import { visitorOf } from './visitor.ts'
+
+export interface LinksOptions extends GatewayPorts {
+  /** That of the gateway's identity. */
+  readonly encryption: Encryption | undefined
+  readonly linksMax: number
+  readonly isReadOnly: boolean
+  readonly isBehindProxy: boolean
+  /** Ends a socket that takes nothing for long, and all at the gateway's end. */
+  readonly watch: (socket: Socket) => void
+  /** Is told `ok`, or the code of an error. */
+  readonly counted: (outcome: string) => void
+}
+
+/** Below the two seconds after which a page gives up, so that it hears the reason. */
+const dialMs = 1_500
+/** How long a member may be silent before the next one is tried beside it. */
+const staggerMs = 250
+const keepAliveMs = 30_000
+/** When all links are taken, one address is sure of this part of them. */
+const shares = 10
+
+export class Links {
+  private readonly options: LinksOptions
+  private readonly members: Members
+  /** The sockets to members with the addresses of their pages, oldest first, and how many more are being opened. */
+  private readonly open = new Map<Socket, string>()
+  private opening = 0
+
+  constructor(options: LinksOptions) {
+    this.options = options
+    this.members = new Members(options)
+  }
+
+  get count(): number {
+    return this.open.size + this.opening
+  }
+
+  /** A member that hangs would keep its sockets open. */
+  close(): void {
+    for (const socket of this.open.keys()) socket.destroy()
+  }
+
+  /** Rejects with what is to be answered in HTTP; other refusals are told on the link, where pages can read them. */
+  async take(request: IncomingMessage, page: Socket, head: Buffer): Promise<void> {
+    const { scheduler, counted } = this.options
+    try {
+      const key = webSocketKey(request)
+      if (key === undefined) throw new NitroError('InvalidArgument', 'a link is a WebSocket of version 13, by GET')
+      const name = new URLSearchParams(pathAndQuery(request.url ?? '').query).get('member') ?? undefined
+      const addresses = await this.members.addressesOf(name)
+      if (addresses?.length === 0) throw noMember(name ?? '')
+      const refusal = await this.join({ request, page, head, key }, addresses).catch(asNitroError)
+      counted(refusal?.code ?? 'ok')
+      if (refusal !== undefined && !page.destroyed) refuseLink(page, key, refusal, scheduler)
+    } catch (error) {
+      counted(asNitroError(error).code)
+      throw error
+    }
+  }
+
+  private async join(
+    { request, page, head, key }: Asked,
+    addresses: readonly string[] | undefined,
+  ): Promise<undefined> {
+    const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch } = this.options
+    if (page.destroyed) throw gone()
+    if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
+    const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
+    if (this.count >= linksMax && !this.makeRoomFor(passed.from))
+      throw new NitroError('Overloaded', `the gateway passes ${linksMax} links on already`)
+    this.opening++
+    let node: Socket
+    try {
+      node = await firstOf(addresses, { scheduler, encryption, key, passed, timeoutMs: dialMs })
+    } finally {
+      this.opening--
+    }
+    this.open.set(node, passed.from)
+    node.once('close', () => this.open.delete(node))
+    if (page.destroyed) {
+      node.destroy()
+      throw gone()
+    }
+    // The two ends look after each other. This is for the day on which both vanish.
+    for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
+    joinLink(page, node, key, head)
+    return undefined
+  }
+
+  /**
+   * A link needs no login, so one machine could take them all. An address that has more than its share gives its newest link up for one
+   * that has less. Returns whether one has.
+   */
+  private makeRoomFor(from: string): boolean {
+    const share = Math.ceil(this.options.linksMax / shares)
+    const held = new Map<string, Socket[]>()
+    for (const [socket, address] of this.open)
+      if (held.get(address)?.push(socket) === undefined) held.set(address, [socket])
+    const most = [...held.values()].reduce((one, other) => (other.length > one.length ? other : one), [])
+    const newest = most.at(-1)
+    if (newest === undefined || most.length <= share || (held.get(from)?.length ?? 0) >= share) return false
+    return this.open.delete(newest.destroy())
+  }
+}
+
+interface Asked {
+  readonly request: IncomingMessage
+  readonly page: Socket
+  readonly head: Buffer
+  readonly key: string
+}
+
+/** The link of the member that agrees first. Throws why the best one did not. */
+function firstOf(addresses: readonly string[], options: PassOnOptions): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const race = new AbortController()
+    const errors: unknown[] = []
+    let started = 0
+    let failed = 0
+    let stagger: Timer | undefined
+    const won = (socket: Socket): void => {
+      if (race.signal.aborted) {
+        socket.destroy()
+        return
+      }
+      stagger?.cancel()
+      race.abort()
+      resolve(socket)
+    }
+    const next = (): void => {
+      stagger?.cancel()
+      const address = addresses[started]
+      if (address === undefined || race.signal.aborted) return
+      const at = started++
+      if (started < addresses.length) stagger = options.scheduler.after(staggerMs, next)
+      askForLink(address, { ...options, signal: race.signal }).then(won, (error: unknown) => {
+        errors[at] = error
+        if (++failed === addresses.length) reject(errors[0])
+        else next()
+      })
+    }
+    next()
+  })
+}
+
+function noMember(name: string): NitroError {
+  const message = `there is no member ${JSON.stringify(name.slice(0, 100))}`
+  return new HttpError('MemberUnknown', { code: 'notFound', status: 404 }, message)
+}
+
+function gone(): NitroError {
+  return new NitroError('Cancelled', 'the page has left')
+}

@@ -1,0 +1,160 @@
+/** What pages ask the runners, which no path of a call reaches: the output of a service, and what its instances take. */
+import { once } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { NitroError, asNitroError } from '../../../../../base/index.ts'
+import type { DashboardLogs, DashboardSilence, DashboardStats } from '../../../../api/index.ts'
+import { askLogs, askStats } from '../../../runner/asking.ts'
+import type { Asker, Silence } from '../../../runner/asking.ts'
+import { logsKey, noReader } from '../../../runner/codec.ts'
+import type { LogsQuestion, ServicePlace } from '../../../runner/codec.ts'
+import { headerOf, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
+import { withLoginAsked } from '../known/callers.ts'
+import { isName } from '../known/namespace.ts'
+import type { GatewayPorts } from '../known/ports.ts'
+import { Relays } from '../sites/relays.ts'
+import { visitorOf } from './visitor.ts'
+
+const timeoutMs = 3_000
+const tailUsual = 100
+const tailMax = 1_000
+/** Each holds a list of lines of every runner. */
+const questionsMax = 64
+const refusals: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty', 'InvalidAuthToken'])
+
+export class Runners {
+  private readonly ports: GatewayPorts
+  private readonly relays: Relays
+  private readonly ending: AbortSignal
+  private questions = 0
+
+  /** `ending` ends logs that are followed. */
+  constructor(ports: GatewayPorts, ending: AbortSignal) {
+    this.ports = ports
+    this.ending = ending
+    this.relays = new Relays(ports)
+  }
+
+  /** Rejects with what is to be answered. */
+  async answer(what: 'logs' | 'stats', request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const query = new URLSearchParams(pathAndQuery(request.url ?? '').query)
+    const place = { namespace: nameIn(query, 'namespace'), name: nameIn(query, 'name') }
+    // An answer without a body would follow in silence.
+    if (request.method === 'HEAD') query.delete('follow')
+    if (this.questions >= questionsMax) {
+      throw new NitroError('Overloaded', `the gateway passes ${questionsMax} questions on to runners already`)
+    }
+    this.questions++
+    try {
+      if (visitorOf(request, false).isPublic) await this.mustBeGuarded(place)
+      const token = tokenOf(headerOf(request, 'authorization'))
+      await this.mustBeReader(token, place)
+      const asker = await this.askerFor(token)
+      await (what === 'logs' ? this.logs(asker, questionOf(place, query), response) : stats(asker, place, response))
+    } catch (error) {
+      throw withLoginAsked(asNitroError(error))
+    } finally {
+      this.questions--
+    }
+  }
+
+  /** As members do for links. Whoever is nobody may read logs only while everybody may do everything. */
+  private async mustBeGuarded(place: ServicePlace): Promise<void> {
+    if (!(await this.ports.client.auth.allows('', 'read', logsKey(place), { timeoutMs }))) return
+    throw new NitroError('PermissionDenied', 'the dashboard serves other machines only while permissions are in force')
+  }
+
+  /** A runner that is away refuses nobody. Without this, anybody would hear of it, and could wait for it for ever. */
+  private async mustBeReader(token: string | undefined, place: ServicePlace): Promise<void> {
+    const { auth, identity } = this.ports.client
+    const stranger = identity === undefined ? '' : 'public'
+    const user = token === undefined ? stranger : (await auth.who(token, { timeoutMs })).user
+    if (!(await auth.allows(user, 'read', logsKey(place), { timeoutMs }))) throw noReader(user, place)
+  }
+
+  /** The runners ask again who may, also while a log is followed. As with every call, that is the login or `public`, never the gateway. */
+  private async askerFor(token: string | undefined): Promise<Asker> {
+    const { client } = this.ports
+    const stranger = client.identity === undefined ? {} : { 'nitrostate-user': 'public' }
+    const headers = token === undefined ? stranger : { authorization: `Bearer ${token}` }
+    return { app: await this.relays.runners(timeoutMs), store: client.store, timeoutMs, headers }
+  }
+
+  private async logs(asker: Asker, question: LogsQuestion, response: ServerResponse): Promise<void> {
+    const { clock, scheduler } = this.ports
+    const stop = new AbortController()
+    const { signal } = stop
+    const end = (): void => stop.abort()
+    if (response.destroyed || this.ending.aborted) end()
+    response.once('close', end)
+    this.ending.addEventListener('abort', end, { signal })
+    const begin = (): void => {
+      if (!response.headersSent) response.writeHead(200, { 'content-type': 'application/jsonl', ...noStore })
+    }
+    const send = (item: DashboardLogs): boolean => {
+      begin()
+      return response.write(`${JSON.stringify(item)}\n`)
+    }
+    const take = async (lines: Extract<DashboardLogs, { lines: unknown }>['lines']): Promise<void> => {
+      if (!send({ lines })) await once(response, 'drain', { signal })
+    }
+    const silent = (one: Silence): void => void send({ silent: silenceOf(one) })
+    // A service may have written nothing. Proxies end silent answers, and the page wants to know that it is heard.
+    const beat = (): void => {
+      if (response.writableLength === 0) send({ lines: [] })
+      timer = scheduler.after(beatMs, beat)
+    }
+    let timer = scheduler.after(timeoutMs, beat)
+    try {
+      await askLogs({ ...asker, clock, scheduler, signal, take, silent }, question)
+    } catch (thrown) {
+      if (!response.headersSent && !signal.aborted) throw thrown
+      const { code, message } = asNitroError(thrown)
+      if (!signal.aborted) send({ error: { code, message } })
+    } finally {
+      timer.cancel()
+      end()
+    }
+    begin()
+    response.end()
+  }
+
+  close(): Promise<void> {
+    return this.relays.close()
+  }
+}
+
+const beatMs = 15_000
+const noStore = { 'cache-control': 'no-store' }
+
+async function stats(asker: Asker, place: ServicePlace, response: ServerResponse): Promise<void> {
+  const asked = await askStats(asker, place)
+  const refusal = asked.silent.map(({ error }) => asNitroError(error)).find(({ code }) => refusals.has(code))
+  if (refusal !== undefined) throw refusal
+  const answer: DashboardStats = { stats: asked.stats, silent: asked.silent.map(silenceOf) }
+  response.writeHead(200, { 'content-type': 'application/json', ...noStore }).end(`${JSON.stringify(answer)}\n`)
+}
+
+function silenceOf({ host, error }: Silence): DashboardSilence {
+  const { code, message } = asNitroError(error)
+  return { host, message: code === 'ServiceNotFound' ? 'its runner is gone' : message }
+}
+
+function nameIn(query: URLSearchParams, field: 'namespace' | 'name'): string {
+  const name = query.get(field) ?? ''
+  if (isName(name)) return name
+  throw new NitroError(
+    'InvalidArgument',
+    `${field} is missing, or no name: ask as in ?namespace=default&name=helloworld`,
+  )
+}
+
+function questionOf(place: ServicePlace, query: URLSearchParams): LogsQuestion {
+  const count = (field: string, max = Number.MAX_SAFE_INTEGER): number | undefined => {
+    const text = query.get(field)
+    if (text === null) return undefined
+    if (/^\d+$/.test(text) && Number(text) <= max) return Number(text)
+    throw new NitroError('InvalidArgument', `${field} must be a whole number from 0 to ${max}`)
+  }
+  const [tail = tailUsual, since, instance] = [count('tail', tailMax), count('since'), count('instance')]
+  return { ...place, tail, since, instance, follow: query.has('follow') && query.get('follow') !== 'false' }
+}

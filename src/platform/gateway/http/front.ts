@@ -1,0 +1,118 @@
+/** Sends each request of HTTP/1 on its way: to a website, or to the door, which makes a call of it. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { NitroError } from '../../../../base/index.ts'
+import type { Clock } from '../../../../base/index.ts'
+import { hostNameOf, judgePage } from '../../../../net/index.ts'
+import type { PageRules } from '../../../../net/index.ts'
+import type { UpgradeHandler } from '../../../../net/node.ts'
+import { headerOf, isEncrypted, pathAndQuery, whenThere, firstWordOf } from '../../service/gateway.ts'
+import type { HttpDoor, OwnPath, Soon } from '../../service/gateway.ts'
+import type { Namespaces } from './known/namespaces.ts'
+import type { KnownService } from './known/service.ts'
+import type { GatewayMetrics } from './metrics.ts'
+import { refuse, responseOn } from './sites/visit.ts'
+import type { Sites } from './sites/sites.ts'
+import type { Traffic } from './traffic.ts'
+
+export interface FrontOptions {
+  readonly clock: Clock
+  readonly namespaces: Namespaces
+  readonly pages: PageRules
+  readonly paths: ReadonlyMap<string, OwnPath>
+  readonly door: Pick<HttpDoor, 'http'>
+  readonly sites: Sites
+  readonly traffic: Traffic
+  readonly metrics: GatewayMetrics | undefined
+}
+
+/** `prefix` is what the path of a website begins with here; undefined for requests that go to the door. */
+interface Route {
+  readonly service?: KnownService | undefined
+  readonly prefix?: string | undefined
+}
+
+const toDoor: Route = {}
+/** As proxies note that the caller has left before the answer. */
+const leftStatus = 499
+
+export class Front {
+  private readonly options: FrontOptions
+
+  constructor(options: FrontOptions) {
+    this.options = options
+  }
+
+  readonly http = (request: IncomingMessage, response: ServerResponse): void => {
+    const { door, sites } = this.options
+    const note = this.begin(request, response)
+    this.routed(request, ({ service, prefix }) => {
+      note(service)
+      if (service === undefined || prefix === undefined) door.http(request, response)
+      else sites.take({ request, response, prefix, head: undefined }, service)
+    })
+  }
+
+  readonly upgrade: UpgradeHandler = (request, socket, head, next) => {
+    const { pages, sites } = this.options
+    this.routed(request, ({ service, prefix }) => {
+      const verdict = judgePage(pages, { header: (name) => headerOf(request, name), isEncrypted: isEncrypted(request) })
+      if (prefix === undefined && verdict.passes) return next()
+      const response = responseOn(request, socket)
+      this.begin(request, response)(service)
+      if (!verdict.passes) refuse({ request, response }, new NitroError('PermissionDenied', verdict.message))
+      else if (service !== undefined && prefix !== undefined) sites.take({ request, response, prefix, head }, service)
+    })
+  }
+
+  /** Notes a request. The result is to be told whose it is. */
+  private begin(request: IncomingMessage, response: ServerResponse): (service: KnownService | undefined) => void {
+    const { traffic, metrics, clock } = this.options
+    if (metrics === undefined) {
+      traffic.begin(request, response)
+      return ignore
+    }
+    const sinceMs = clock.monotonicMs()
+    let whose: KnownService | undefined
+    traffic.begin(request, response, () => {
+      const status = response.headersSent || response.statusCode === 101 ? response.statusCode : leftStatus
+      metrics.answered(whose, status, clock.monotonicMs() - sinceMs)
+    })
+    return (service) => {
+      whose = service
+    }
+  }
+
+  /** Whatever is wrong with a request is told by the door, in the form that its caller knows. */
+  private routed(request: IncomingMessage, go: (route: Route) => void): void {
+    const run = (route: Route): void => {
+      if (!request.socket.destroyed) go(route)
+    }
+    let route: Soon<Route>
+    try {
+      route = this.route(request)
+    } catch {
+      route = toDoor
+    }
+    if (route instanceof Promise) route.then(run, () => run(toDoor)).catch(() => request.socket.destroy())
+    else run(route)
+  }
+
+  private route(request: IncomingMessage): Soon<Route> {
+    const { namespaces, paths } = this.options
+    const { domains } = namespaces
+    const { host = '' } = request.headers
+    const named = domains.isEmpty ? undefined : domains.at(hostNameOf(host.toLowerCase()) ?? '')
+    if (named !== undefined) return { service: named, prefix: '' }
+    const { path } = pathAndQuery(request.url ?? '/')
+    const endpoint = headerOf(request, 'micro-endpoint')
+    if (endpoint === undefined && paths.has(path)) return toDoor
+    const typed = firstWordOf(path, endpoint)
+    return whenThere(namespaces.locate(headerOf(request, 'nitro-namespace'), typed), ({ service }) => {
+      if (service?.kind !== 'port' || endpoint !== undefined) return { service }
+      const prefix = `/${typed}`
+      return /^[\w-]+$/.test(typed) && `${path}/`.startsWith(`${prefix}/`) ? { service, prefix } : { service }
+    })
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,253 @@
+/** A gateway from its start to its end. */
+import { NitroError, readOrigin } from '../../../../base/index.ts'
+import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
+import type { Listener, PageRules } from '../../../../net/index.ts'
+import { wsTransport } from '../../../../net/node.ts'
+import type { OpenPort } from '../../../../net/node.ts'
+import { defaultNamespace, ownNamespace } from '../../runner/codec.ts'
+import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
+import type { HttpDoor } from '../../service/gateway.ts'
+import { atMost, nextTurn } from '../../../waiting/index.ts'
+import { Calls } from './calls.ts'
+import { DashboardPort } from './dashboard-port.ts'
+import type { DashboardOptions, Shared } from './dashboard-port.ts'
+import { Front } from './front.ts'
+import { Namespaces, namespaceName } from './known/namespaces.ts'
+import type { GatewayPorts } from './known/ports.ts'
+import { encryptionOf, listenOn, mustBeGuarded } from './listening.ts'
+import type { Certificate, IfInUse } from './listening.ts'
+import { GatewayMetrics } from './metrics.ts'
+import { ownPaths } from './own-paths.ts'
+import { Sites } from './sites/sites.ts'
+import { Traffic } from './traffic.ts'
+
+/** Bounds of a gateway. */
+export interface GatewayLimits {
+  /** Further connections are closed at once. It is also the most calls that are under way. */
+  readonly connectionsMax: number
+  readonly namespacesMax: number
+  /** Links of the dashboard's pages. */
+  readonly linksMax: number
+  /** How long a caller may take nothing of its answer, and a website may be silent before its answer. */
+  readonly patienceMs: number
+  /** How long a request waits for a website that is said to be ready but can't be reached, as while its runner restarts. */
+  readonly reachMs: number
+}
+
+const usualLimits: GatewayLimits = {
+  connectionsMax: 10_000,
+  namespacesMax: 256,
+  linksMax: 1_000,
+  patienceMs: 60_000,
+  reachMs: 5_000,
+}
+
+const gatewayUser = 'nitro/gateway'
+
+/** The client stays its owner's to close. */
+export interface GatewayOptions extends GatewayPorts {
+  /** `host:port`. */
+  readonly listen: string
+  /** Default `fail`. */
+  readonly ifInUse?: IfInUse | undefined
+  /** What `GET /` tells. */
+  readonly version: string
+  /** That of requests without `Nitro-Namespace`. Default `default`. */
+  readonly namespace?: string | undefined
+  /** The host whose runner runs on this very machine. Its websites are reached without that runner. */
+  readonly host?: string | undefined
+  /** Host names by which callers know this gateway, besides `localhost` and those of the certificate. */
+  readonly names?: readonly string[] | undefined
+  readonly allowOrigin?: readonly string[] | undefined
+  /** Is asked at each new connection. */
+  readonly certificate?: (() => Certificate) | undefined
+  /** A proxy encrypts, and what it says in `X-Forwarded-*` is believed. */
+  readonly isBehindProxy?: boolean | undefined
+  /** Where `/metrics` is answered. Default: nowhere. */
+  readonly metricsListen?: string | undefined
+  /** Default: there is none. */
+  readonly dashboard?: DashboardOptions | undefined
+  readonly limits?: Partial<GatewayLimits> | undefined
+  /** Ends the wait for the port. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface Gateway {
+  readonly address: string
+  readonly metricsAddress: string | undefined
+  /** Undefined without a dashboard, and while its port is waited for. */
+  readonly dashboardAddress: string | undefined
+  /** Gives the port up, lets what is under way go on for at most `graceMs`, and ends it then. */
+  close(graceMs: number): Promise<void>
+}
+
+/** Resolves when the gateway listens. Throws `InvalidArgument`, `InsecureAddress`, `AddressInUse`, `PermissionDenied`. */
+export async function startGateway(options: GatewayOptions): Promise<Gateway> {
+  const { client, listen, certificate, isBehindProxy = false } = options
+  const user = client.identity?.user
+  if (user !== undefined && user !== gatewayUser) {
+    const remedy = `on a member, "nitrostate invite --service ${gatewayUser}" prints an invite for --invite`
+    throw new NitroError('PermissionDenied', `the gateway must be the user ${gatewayUser}, not ${user}: ${remedy}`)
+  }
+  const namespace = namespaceName(options.namespace ?? defaultNamespace, '--namespace')
+  if (namespace === ownNamespace) {
+    throw new NitroError('InvalidArgument', `the namespace ${ownNamespace} is the product's own, and is not served`)
+  }
+  const guards = { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined }
+  mustBeGuarded(listen, guards)
+  const dashboard = options.dashboard && apartFrom(listen, options.dashboard)
+  if (dashboard !== undefined) mustBeGuarded(dashboard.listen, guards)
+  const allowOrigin = new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, '--allow-origin')))
+  const gateway = new RunningGateway({ ...options, namespace, dashboard }, allowOrigin)
+  try {
+    await gateway.open()
+  } catch (error) {
+    await gateway.close(0)
+    throw error
+  }
+  return gateway
+}
+
+/** The dashboard's port is opened first, and must not take that of calls. Throws `InvalidArgument`. */
+function apartFrom(listen: string, dashboard: DashboardOptions): DashboardOptions {
+  const { host, port } = parseAddress(dashboard.listen)
+  if (port === 0 || port !== parseAddress(listen).port) return dashboard
+  if (dashboard.ifInUse === 'other') return { ...dashboard, listen: formatAddress(host, 0) }
+  const message = `calls and the dashboard can't both have port ${port}: give --dashboard-listen another one, or off`
+  throw new NitroError('InvalidArgument', message)
+}
+
+class RunningGateway implements Gateway {
+  address = ''
+  metricsAddress: string | undefined
+  private readonly options: GatewayOptions
+  private readonly limits: GatewayLimits
+  private readonly metrics: GatewayMetrics | undefined
+  private readonly namespaces: Namespaces
+  private readonly traffic: Traffic
+  private readonly sites: Sites
+  private readonly door: HttpDoor
+  private readonly front: Front
+  private readonly listeners: Listener[] = []
+  private readonly shared: Shared
+  private dashboard: DashboardPort | undefined
+  private port: OpenPort | undefined
+  private closing: Promise<void> | undefined
+
+  constructor(options: GatewayOptions, allowOrigin: ReadonlySet<string>) {
+    const { client, clock, scheduler, random, logger, certificate, host, version, isBehindProxy = false } = options
+    const ports = { client, clock, scheduler, random, logger }
+    const limits = { ...usualLimits, ...options.limits }
+    const names = new Set(options.names?.map((name) => name.toLowerCase()))
+    const open = { connections: () => this.port?.connections() ?? 0, links: () => this.dashboard?.links.count ?? 0 }
+    const metrics = (options.metricsListen ?? options.dashboard) === undefined ? undefined : new GatewayMetrics(open)
+    const namespaces = new Namespaces(ports, { ...limits, names, home: options.namespace ?? defaultNamespace })
+    const traffic = new Traffic(scheduler, limits.patienceMs)
+    const isDraining = (): boolean => traffic.isDraining
+    const isOurs = (name: string): boolean =>
+      names.has(name) || namespaces.domains.at(name) !== undefined || certificate?.().covers(name) === true
+    const pages: PageRules = {
+      allowOrigin,
+      isBehindProxy,
+      hosts: { has: isOurs },
+      option: '--allow-origin',
+      hostsOption: '--server-name',
+    }
+    const paths = ownPaths({ namespaces, version, isDraining })
+    const calls = new Calls({ ...ports, namespaces, traffic, metrics, isBehindProxy, callsMax: limits.connectionsMax })
+    this.options = options
+    this.limits = limits
+    this.metrics = metrics
+    this.namespaces = namespaces
+    this.traffic = traffic
+    this.sites = new Sites({ ...ports, ...limits, namespaces, pages, host, isDraining })
+    this.door = bareDoor({
+      clock,
+      scheduler,
+      pages,
+      paths,
+      isDraining,
+      targets: calls,
+      take: calls.take,
+      codecs: forwardedCodecs,
+      limits: defaultLimits,
+    })
+    this.front = new Front({ clock, namespaces, pages, paths, door: this.door, sites: this.sites, traffic, metrics })
+    this.shared = {
+      ...ports,
+      names,
+      certificate,
+      isBehindProxy,
+      linksMax: limits.linksMax,
+      namespaces,
+      calls,
+      paths,
+      traffic,
+      metrics,
+      settings: () => ({ version, namespace: namespaces.home.name, ...this.servicesPlace() }),
+    }
+  }
+
+  get dashboardAddress(): string | undefined {
+    return this.dashboard?.address
+  }
+
+  private servicesPlace(): Pick<ReturnType<Shared['settings']>, 'services'> {
+    if (this.address === '') return {}
+    const { host, port } = parseAddress(this.address)
+    return { services: { port, isLoopback: isLoopback(host), isEncrypted: this.options.certificate !== undefined } }
+  }
+
+  async open(): Promise<void> {
+    const { options, front, door, metrics } = this
+    const { scheduler, clock, certificate, metricsListen, listen: address } = options
+    const { ifInUse = 'fail', signal = new AbortController().signal } = options
+    // `mustBeGuarded` has decided about the address of calls, and whoever names one for metrics means it.
+    const common = { scheduler, clock, insecure: true }
+    if (metrics !== undefined && metricsListen !== undefined) {
+      const transport = wsTransport({ ...common, http: metrics.http, maxConnections: 64 })
+      const listener = await listenOn(options, transport, { address: metricsListen, ifInUse, signal })
+      this.listeners.push(listener)
+      this.metricsAddress = listener.address
+    }
+    // First, so that people can look at the cluster while the other port is waited for.
+    if (options.dashboard !== undefined) {
+      this.dashboard = new DashboardPort(options.dashboard, this.shared)
+      await this.dashboard.open()
+    }
+    const transport = wsTransport({
+      ...common,
+      http: front.http,
+      upgrade: front.upgrade,
+      http2: door.http2,
+      webSocket: door.webSocket,
+      encryption: certificate && encryptionOf(address, certificate),
+      maxConnections: this.limits.connectionsMax,
+      opened: (port) => {
+        this.port = port
+      },
+    })
+    const listener = await listenOn(options, transport, { address, ifInUse, signal })
+    this.listeners.push(listener)
+    this.address = listener.address
+  }
+
+  close(graceMs: number): Promise<void> {
+    return (this.closing ??= this.end(graceMs))
+  }
+
+  private async end(graceMs: number): Promise<void> {
+    const { scheduler } = this.options
+    this.port?.stopAccepting()
+    this.dashboard?.stopAccepting()
+    const drained = this.traffic.drain()
+    this.door.drain()
+    await atMost(scheduler, graceMs, drained)
+    // The last answers of HTTP/2 and WebSockets leave at the end of their turn.
+    await nextTurn(scheduler)
+    await Promise.all([...this.listeners.map((one) => one.close()), this.dashboard?.close()])
+    this.door.close()
+    this.traffic.close()
+    await Promise.all([this.sites.close(), this.namespaces.close()])
+  }
+}

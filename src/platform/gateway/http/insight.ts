@@ -1,0 +1,50 @@
+/** What the gateway itself knows of services, and tells to pages whose user may know of them: their endpoints, and their requests. */
+import { NitroError, asNitroError, isNitroError } from '../../../../base/index.ts'
+import type { DashboardTraffic } from '../../../api/index.ts'
+import { noService } from '../../service/gateway.ts'
+import type { Insight } from './dashboard/front.ts'
+import { isGranted, withLoginAsked } from './known/callers.ts'
+import { isName } from './known/namespace.ts'
+import type { Namespaces } from './known/namespaces.ts'
+import { buckets } from './metrics.ts'
+import type { GatewayMetrics } from './metrics.ts'
+import { callable, mapped } from './own-paths.ts'
+
+export interface InsightOptions {
+  readonly namespaces: Namespaces
+  readonly metrics: GatewayMetrics | undefined
+}
+
+export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
+  const endpoints = async (typed: string | undefined, name: string, token: string | undefined): Promise<object> => {
+    if (!isName(name))
+      throw new NitroError('InvalidArgument', 'name is missing, or no name: ask as in ?name=helloworld')
+    const { namespace, service } = await namespaces.locate(typed, name)
+    await namespace.callers.mustSee(token, service?.name ?? name)
+    if (service?.kind !== 'app') throw noService(name, [])
+    const description = await callable(namespace, service.name, token)
+    if (description === undefined) throw new NitroError('Unavailable', `${name} does not tell its endpoints`)
+    return description
+  }
+  const traffic = async (typed: string | undefined, token: string | undefined): Promise<DashboardTraffic> => {
+    const boundsMs = buckets.filter(Number.isFinite).map((seconds) => seconds * 1000)
+    try {
+      const { name: namespace, services, callers } = await namespaces.of(typed)
+      const called = [...services.keys()].flatMap((name) => {
+        const counts = metrics?.countsOf({ namespace, name })
+        return counts === undefined ? [] : { name, counts }
+      })
+      const seen = async (one: (typeof called)[number]): Promise<typeof one | undefined> =>
+        (await isGranted(() => callers.mustSee(token, one.name))) ? one : undefined
+      return { boundsMs, services: await mapped(called, seen) }
+    } catch (error) {
+      if (isNitroError(error, 'ServiceNotFound')) return { boundsMs, services: [] }
+      throw error
+    }
+  }
+  return (what, query, token) => {
+    const typed = query.get('namespace') ?? undefined
+    const answer = what === 'traffic' ? traffic(typed, token) : endpoints(typed, query.get('name') ?? '', token)
+    return answer.catch((error: unknown) => Promise.reject(withLoginAsked(asNitroError(error))))
+  }
+}

@@ -1,0 +1,87 @@
+/** A copy of the keys below a prefix. It is read from whichever node answers, so it needs no majority, and stays when none does. */
+import { messageOf } from '../../../../../base/index.ts'
+import type { Entry, FollowItem } from '../../../../api/index.ts'
+import { Pauses } from '../../../service/gateway.ts'
+import type { GatewayPorts } from './ports.ts'
+
+export interface MirrorOptions<T> {
+  readonly prefix: string
+  /** What is kept of an entry whose key is PREFIX NAME, or PREFIX NAME `/` REST. If it throws, the entry is left out. */
+  readonly read: (entry: Entry, name: string, rest: string) => T
+  /** Is called for each name below which something has changed. */
+  readonly changed: (name: string) => void
+  readonly signal: AbortSignal
+}
+
+const nothing: ReadonlyMap<string, never> = new Map<string, never>()
+
+export class Mirror<T> {
+  /** Resolves when the keys were read for the first time. */
+  readonly first: Promise<void>
+  revision = 0
+  private readonly options: MirrorOptions<T>
+  private readonly byName = new Map<string, Map<string, T>>()
+
+  constructor(ports: GatewayPorts, options: MirrorOptions<T>) {
+    this.options = options
+    this.first = new Promise((resolve) => void this.follow(ports, resolve))
+  }
+
+  /** By the rest of their keys. */
+  of(name: string): ReadonlyMap<string, T> {
+    return this.byName.get(name) ?? nothing
+  }
+
+  private async follow(ports: GatewayPorts, known: () => void): Promise<void> {
+    const { prefix, signal } = this.options
+    const pauses = new Pauses(ports)
+    let isTold = false
+    while (!signal.aborted) {
+      try {
+        for await (const item of ports.client.store.follow({ prefix }, { signal, consistency: 'committed' })) {
+          this.take(item)
+          pauses.reset()
+          isTold = false
+          known()
+        }
+        return
+      } catch (error) {
+        if (signal.aborted) return
+        const facts = { keys: prefix.slice('\0n'.length), reason: messageOf(error) }
+        if (!isTold) ports.logger.warn(facts, 'cannot follow the cluster; what is known stays in use')
+        isTold = true
+      }
+      await pauses.wait(signal)
+    }
+  }
+
+  private take(item: FollowItem): void {
+    if (item.type === 'reset') return
+    const names = new Set<string>(item.type === 'state' ? this.byName.keys() : [])
+    if (item.type === 'state') {
+      this.byName.clear()
+      for (const entry of item.entries) names.add(this.set(entry.keyText(), entry))
+    } else {
+      for (const event of item.events) {
+        if (event.type !== 'emit') names.add(this.set(event.keyText(), event.type === 'put' ? event.entry : undefined))
+      }
+    }
+    this.revision = item.revision
+    for (const name of names) this.options.changed(name)
+  }
+
+  private set(key: string, entry: Entry | undefined): string {
+    const [name = '', ...more] = key.slice(this.options.prefix.length).split('/')
+    const rest = more.join('/')
+    const group = this.byName.get(name) ?? new Map<string, T>()
+    group.delete(rest)
+    try {
+      if (entry !== undefined) group.set(rest, this.options.read(entry, name, rest))
+    } catch {
+      // Whoever may deploy can write anything here.
+    }
+    if (group.size === 0) this.byName.delete(name)
+    else this.byName.set(name, group)
+    return name
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * The namespaces that a gateway follows: its own and those that were added from the start, so that their services can be called when the
+ * cluster fails. Others, of apps that no runner has started, follow from their first call, if they have a service.
+ */
+import { NitroError } from '../../../../../base/index.ts'
+import { defaultNamespace, namespacesPrefix, ownNamespace, runsInKey } from '../../../runner/codec.ts'
+import { serviceName, servicesPrefix, whenThere } from '../../../service/gateway.ts'
+import type { Soon } from '../../../service/gateway.ts'
+import { atMost, nextTurn } from '../../../../waiting/index.ts'
+import { Domains } from './domains.ts'
+import { Mirror } from './mirror.ts'
+import { Namespace, isName } from './namespace.ts'
+import type { GatewayPorts } from './ports.ts'
+import { Pulse } from './pulse.ts'
+import { isServed } from './service.ts'
+import type { KnownService } from './service.ts'
+
+/** How long a request waits for the first answer of the cluster about its namespace. */
+const firstMs = 5_000
+/** How long a request for a service that seems to be missing waits for news, and how long none does after that was in vain. */
+const newsMs = 300
+const silentMs = 3_000
+/** News of this age are not asked for again, so wrong paths can't keep the cluster busy. */
+const freshMs = 5
+
+export interface NamespacesOptions {
+  /** That of requests which name none. */
+  readonly home: string
+  readonly namespacesMax: number
+  /** Host names of the gateway itself. */
+  readonly names: ReadonlySet<string>
+}
+
+/** Where a request goes. */
+export interface Located {
+  readonly namespace: Namespace
+  readonly service: KnownService | undefined
+}
+
+export class Namespaces {
+  readonly home: Namespace
+  readonly domains: Domains
+  private readonly ports: GatewayPorts
+  private readonly namespacesMax: number
+  private readonly stop = new AbortController()
+  private readonly followed = new Map<string, Namespace>()
+  private readonly probes = new Map<string, Promise<Namespace>>()
+  private readonly listed: Mirror<true>
+  private readonly pulse: Pulse
+  private news: Promise<void> | undefined
+  private noNewsUntilMs = -Infinity
+
+  constructor(ports: GatewayPorts, { home, namespacesMax, names }: NamespacesOptions) {
+    this.ports = ports
+    this.namespacesMax = namespacesMax
+    this.domains = new Domains(names)
+    this.pulse = new Pulse(ports, this.stop.signal, () => this.followed.forEach((one) => one.calmed()))
+    this.home = this.follow(home)
+    this.add(defaultNamespace)
+    this.listed = new Mirror<true>(ports, {
+      prefix: namespacesPrefix,
+      signal: this.stop.signal,
+      read: () => true,
+      changed: (name) => {
+        if (this.listed.of(name).size > 0 && isName(name) && name !== ownNamespace) this.add(name)
+      },
+    })
+  }
+
+  /** The namespace of the header `Nitro-Namespace`. Throws `InvalidArgument`, `ServiceNotFound`, `Unavailable`, `Overloaded`. */
+  of(typed: string | undefined): Soon<Namespace> {
+    const namespace = typed === undefined ? this.home : (this.followed.get(typed) ?? this.other(typed))
+    return whenThere(namespace, (one) => (one.isKnown ? one : this.untilKnown(one)))
+  }
+
+  /** Finds a service by its name as it was typed. Whoever has just started one does not have to wait until a watch has told of it. */
+  locate(typedNamespace: string | undefined, typed: string): Soon<Located> {
+    return whenThere(this.of(typedNamespace), (namespace) => {
+      const look = (): Located => ({ namespace, service: namespace.named(typed) })
+      const located = look()
+      return isServed(located.service) ? located : whenThere(this.catchUp(), look)
+    })
+  }
+
+  private other(typed: string): Soon<Namespace> {
+    const name = namespaceName(typed, 'Nitro-Namespace')
+    const known = this.followed.get(name) ?? this.probes.get(name)
+    if (known !== undefined) return known
+    // The endpoints of runners are not for the web.
+    if (name === ownNamespace) throw noNamespace(name)
+    if (this.probes.size >= this.namespacesMax) throw new NitroError('Overloaded', 'too many namespaces are asked for')
+    const probe = this.probe(name).finally(() => this.probes.delete(name))
+    this.probes.set(name, probe)
+    return probe
+  }
+
+  private async probe(name: string): Promise<Namespace> {
+    const range = {
+      prefix: servicesPrefix(name),
+      countOnly: true,
+      consistency: 'committed',
+      timeoutMs: firstMs,
+    } as const
+    const { count } = await this.ports.client.store.range(range).catch((cause: unknown) => {
+      throw silent(name, cause)
+    })
+    const namespace = count === 0 ? this.followed.get(name) : this.add(name)
+    if (namespace !== undefined) return namespace
+    if (count === 0) throw noNamespace(name)
+    throw new NitroError('LimitExceeded', `a gateway serves at most ${this.namespacesMax} namespaces`)
+  }
+
+  /** Undefined if there is no room. */
+  private add(name: string): Namespace | undefined {
+    const known = this.followed.get(name)
+    if (known !== undefined || this.stop.signal.aborted) return known
+    if (this.followed.size >= this.namespacesMax) this.dropEmpty()
+    if (this.followed.size < this.namespacesMax) return this.follow(name)
+    this.ports.logger.warn({ namespace: name }, `a gateway serves at most ${this.namespacesMax} namespaces`)
+    return undefined
+  }
+
+  private dropEmpty(): void {
+    for (const [name, one] of this.followed) {
+      const isKept = one === this.home || name === defaultNamespace || this.listed.of(name).size > 0
+      if (isKept || !one.isKnown || one.services.size > 0) continue
+      this.followed.delete(name)
+      void one.close()
+    }
+  }
+
+  private follow(name: string): Namespace {
+    const namespace = new Namespace(this.ports, name, this.pulse, (before, now) => this.domains.changed(before, now))
+    this.followed.set(name, namespace)
+    return namespace
+  }
+
+  private async untilKnown(namespace: Namespace): Promise<Namespace> {
+    if (await atMost(this.ports.scheduler, firstMs, namespace.first)) return namespace
+    throw silent(namespace.name)
+  }
+
+  /** The answer to a read through the leader comes behind the events of all that was written before it. */
+  private catchUp(): Soon<void> {
+    const { client, clock, scheduler } = this.ports
+    if (clock.monotonicMs() < this.noNewsUntilMs) return undefined
+    return (this.news ??= atMost(scheduler, newsMs, client.store.get(runsInKey, { timeoutMs: newsMs })).then(
+      async (isAnswered) => {
+        await nextTurn(scheduler)
+        this.noNewsUntilMs = clock.monotonicMs() + (isAnswered ? freshMs : silentMs)
+        this.news = undefined
+      },
+    ))
+  }
+
+  async close(): Promise<void> {
+    this.stop.abort()
+    await Promise.all([...this.followed.values()].map((one) => one.close()))
+  }
+}
+
+/** The canonical form. Throws `InvalidArgument`, which says where the name was given. */
+export function namespaceName(typed: string, where: string): string {
+  try {
+    return serviceName(typed)
+  } catch {
+    throw new NitroError(
+      'InvalidArgument',
+      `${where} has up to 63 letters, digits and dashes, and begins with a letter`,
+    )
+  }
+}
+
+function noNamespace(name: string): NitroError {
+  return new NitroError('ServiceNotFound', `the namespace ${name} has no services here`, { retryable: false })
+}
+
+function silent(name: string, cause?: unknown): NitroError {
+  const message = `the cluster has not told this gateway about the namespace ${name}`
+  return new NitroError('Unavailable', message, { executed: 'no', cause })
+}

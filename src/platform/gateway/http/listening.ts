@@ -1,0 +1,71 @@
+/** Opens the port of a gateway. */
+import { NitroError, isNitroError } from '../../../../base/index.ts'
+import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
+import type { Credentials, Encryption, Listener, ListenerCredentials, Transport } from '../../../../net/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import type { GatewayPorts } from './known/ports.ts'
+
+/** A certificate that browsers know, with its key. */
+export interface Certificate extends Credentials {
+  /** Whether it is for a host name. */
+  covers(host: string): boolean
+}
+
+/** What is done if the port is in use: `wait` until it is free, take an `other` one, or `fail`. */
+export type IfInUse = 'fail' | 'wait' | 'other'
+
+const againMs = 1_000
+
+/** Throws `InsecureAddress` if others could read what is sent to an address, or could call without being asked who they are. */
+export function mustBeGuarded(
+  address: string,
+  { isEncrypted, hasIdentity }: { readonly isEncrypted: boolean; readonly hasIdentity: boolean },
+  danger = 'call every service',
+): void {
+  if (isLoopback(parseAddress(address).host) || (isEncrypted && hasIdentity)) return
+  const why = hasIdentity
+    ? 'logins and calls would travel in plain text; give --cert-file and --key-file, or --insecure behind a proxy that encrypts'
+    : `the gateway has no identity, so everybody could ${danger}; on a member, ` +
+      '"nitrostate invite --service nitro/gateway" prints an invite for --invite'
+  throw new NitroError('InsecureAddress', `will not listen on ${address}: ${why}`, { details: { address } })
+}
+
+/** Shows the certificate that counts at each moment. On loopback plain text is taken, too. */
+export function encryptionOf(address: string, certificate: () => Certificate): Encryption {
+  const plain = isLoopback(parseAddress(address).host) ? 'also' : 'never'
+  let shown: (ListenerCredentials & { readonly of: Certificate }) | undefined
+  const listener = (): ListenerCredentials => {
+    const of = certificate()
+    if (shown?.of !== of) shown = { of, key: of.key, certificates: of.certificates, authorities: [] }
+    return shown
+  }
+  return { accepts: () => plain, dials: () => 'never', listener, isPublic: true }
+}
+
+interface Opening {
+  readonly address: string
+  readonly ifInUse: IfInUse
+  readonly signal: AbortSignal
+  /** Whose port it is, for the log. */
+  readonly of?: 'gateway' | 'dashboard'
+}
+
+/** Throws `AddressInUse`, `Unavailable`, or the reason of the signal. */
+export async function listenOn(
+  { scheduler, logger }: Pick<GatewayPorts, 'scheduler' | 'logger'>,
+  transport: Transport,
+  { address, ifInUse, signal, of = 'gateway' }: Opening,
+): Promise<Listener> {
+  const listen = (at: string): Promise<Listener> => transport.listen(at, (link) => link.close())
+  for (let isTold = false; ; isTold = true) {
+    signal.throwIfAborted()
+    try {
+      return await listen(address)
+    } catch (error) {
+      if (!isNitroError(error, 'AddressInUse') || ifInUse === 'fail') throw error
+      if (ifInUse === 'other') return listen(formatAddress(parseAddress(address).host, 0))
+      if (!isTold) logger.warn({ address }, `the port of the ${of} is in use; it goes on trying`)
+      await pause(scheduler, againMs, signal)
+    }
+  }
+}

@@ -1,0 +1,111 @@
+/** Sends a request to one instance of a website, and its answer back. Bodies are streamed both ways, and nobody holds them. */
+import { request as httpRequest } from 'node:http'
+import type { Agent, IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import type { Scheduler, Timer } from '../../../../../base/index.ts'
+import { endToEnd, hasBody } from './headers.ts'
+import type { Visit } from './visit.ts'
+
+/**
+ * - `over`: the answer has begun, or the caller has left.
+ * - `unsent`: the program has got nothing.
+ * - `broken`: it may have got the request, and gave no answer.
+ * - `garbled`: its answer is no HTTP, or has too long a head.
+ * - `late`: it gave none in time; `stalled`: the caller's body did not go on.
+ */
+export type Outcome = 'over' | 'unsent' | 'broken' | 'garbled' | 'late' | 'stalled'
+
+export interface Sending {
+  readonly visit: Visit
+  readonly path: string
+  readonly headers: readonly string[]
+  readonly scheduler: Scheduler
+  /** How long nothing may happen before the answer. */
+  readonly patienceMs: number
+  readonly isDraining: () => boolean
+}
+
+/** Callers that vanish without a word would keep their WebSockets for ever. */
+const probeMs = 60_000
+
+export function send(
+  agent: Agent,
+  { visit, path, headers, scheduler, patienceMs, isDraining }: Sending,
+): Promise<Outcome> {
+  const { request, response, head } = visit
+  return new Promise((resolve) => {
+    const outgoing = httpRequest({ agent, method: request.method, path, headers, setHost: false })
+    let isSent = false
+    let timer: Timer
+    const settle = (outcome: Outcome): void => {
+      timer.cancel()
+      resolve(outcome)
+    }
+    const giveUp = (outcome: Outcome): void => {
+      response.off('close', ended)
+      request.unpipe(outgoing)
+      outgoing.destroy()
+      settle(outcome)
+    }
+    const ended = (): void => {
+      if (response.writableFinished && outgoing.writableEnded) return
+      giveUp('over')
+      request.resume()
+    }
+    const wait = (): void => {
+      const { bytesRead } = request.socket
+      timer = scheduler.after(patienceMs, () => {
+        if (!request.complete && request.socket.bytesRead > bytesRead) wait()
+        else giveUp(request.complete || outgoing.writableNeedDrain ? 'late' : 'stalled')
+      })
+    }
+    const fail = (error?: NodeJS.ErrnoException): void => {
+      if (response.headersSent) return
+      if (error === undefined || error.code?.startsWith('HPE_') === true) giveUp('garbled')
+      else giveUp(isSent ? 'broken' : 'unsent')
+    }
+    wait()
+    response.once('close', ended)
+    outgoing.on('error', fail)
+    outgoing.once('socket', () => {
+      isSent = true
+      if (head === undefined && hasBody(request)) request.pipe(outgoing)
+      else outgoing.end()
+    })
+    outgoing.once('response', (answer) => (passBack(visit, answer, isDraining()) ? settle('over') : fail()))
+    outgoing.once('upgrade', (answer, socket, first) => {
+      if (head !== undefined) join(visit, answer, socket, first)
+      else socket.destroy()
+      settle(head === undefined ? 'broken' : 'over')
+    })
+  })
+}
+
+/** False for an answer that HTTP does not allow. */
+function passBack({ response }: Visit, answer: IncomingMessage, isLast: boolean): boolean {
+  const { statusCode = 0 } = answer
+  if (statusCode < 200) return false
+  try {
+    response.writeHead(statusCode, [...endToEnd(answer), ...(isLast ? ['Connection', 'close'] : [])])
+  } catch {
+    return false
+  }
+  if (answer.headers['content-length'] === undefined) response.flushHeaders()
+  // The caller must not take a part for the whole.
+  answer.on('error', () => response.destroy())
+  answer.pipe(response)
+  return true
+}
+
+function join({ request, response, head }: Visit, answer: IncomingMessage, program: Duplex, first: Buffer): void {
+  const { socket } = request
+  const lines = [...endToEnd(answer), 'Connection', 'Upgrade', 'Upgrade', 'websocket']
+  const text = lines.map((one, at) => (at % 2 === 0 ? `${one}: ` : `${one}\r\n`)).join('')
+  response.statusCode = 101
+  socket.setKeepAlive(true, probeMs)
+  socket.write(Buffer.concat([Buffer.from(`HTTP/1.1 101 Switching Protocols\r\n${text}\r\n`, 'latin1'), first]))
+  if (head !== undefined && head.length > 0) program.write(head)
+  socket.once('close', () => program.destroy())
+  program.once('close', () => socket.destroySoon())
+  socket.pipe(program).pipe(socket)
+}

@@ -1,0 +1,174 @@
+/** Websites, which are services that listen on `PORT`: who may visit one, and which instance gets a request. */
+import { setMaxListeners } from 'node:events'
+import { maxHeaderSize } from 'node:http'
+import { NitroError, asNitroError } from '../../../../../base/index.ts'
+import { judgePage } from '../../../../../net/index.ts'
+import type { PageRules } from '../../../../../net/index.ts'
+import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
+import { pause } from '../../../../waiting/index.ts'
+import { isGranted, withLoginAsked } from '../known/callers.ts'
+import { lapsedMs } from '../known/namespace.ts'
+import type { Namespace } from '../known/namespace.ts'
+import type { Namespaces } from '../known/namespaces.ts'
+import type { GatewayPorts } from '../known/ports.ts'
+import { outageOf } from '../known/service.ts'
+import type { KnownService, Reported } from '../known/service.ts'
+import { hasBody, requestHeaders } from './headers.ts'
+import { Relays } from './relays.ts'
+import { send } from './sending.ts'
+import type { Outcome, Sending } from './sending.ts'
+import { isNavigation, refuse } from './visit.ts'
+import type { Visit } from './visit.ts'
+import { Way } from './way.ts'
+import type { WayOptions } from './way.ts'
+
+/** The endpoint that the right to visit a website is named by. */
+const siteEndpoint = 'call'
+/** An instance that could not be reached is tried again after the first time if there is no other, and else after the second. */
+const roundMs = 100
+const outMs = 5_000
+/** These change nothing (RFC 9110, section 9.2.1), so they may be sent a second time. A third could kill a third instance. */
+const safeMethods: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+export interface SitesOptions extends GatewayPorts {
+  readonly namespaces: Namespaces
+  readonly pages: PageRules
+  readonly host: string | undefined
+  readonly patienceMs: number
+  readonly reachMs: number
+  readonly isDraining: () => boolean
+}
+
+export class Sites {
+  private readonly options: SitesOptions
+  private readonly wayOptions: WayOptions
+  /** An instance that starts anew has another report, and so another way. Idle connections of the old one end by themselves. */
+  private readonly ways = new WeakMap<Reported, Way>()
+  private readonly stop = new AbortController()
+  private turn = 0
+
+  constructor(options: SitesOptions) {
+    this.options = options
+    this.wayOptions = { ...options, relays: new Relays(options) }
+    setMaxListeners(0, this.stop.signal)
+  }
+
+  /** Answers a visit. Never throws. */
+  take(visit: Visit, service: KnownService): void {
+    visit.request.on('error', () => undefined)
+    visit.response.on('error', () => undefined)
+    this.answer(visit, service).catch((error: unknown) => refuse(visit, withLoginAsked(asNitroError(error))))
+  }
+
+  private async answer(visit: Visit, service: KnownService): Promise<void> {
+    const { namespaces, pages, scheduler, patienceMs, isDraining } = this.options
+    const { request, response, prefix, head } = visit
+    mustNotBeForeign(pages, visit)
+    const namespace = await namespaces.of(service.namespace)
+    const user = await admitted(namespace, service.name, visit)
+    const { path, query } = pathAndQuery(request.url ?? '/')
+    const search = request.url?.includes('?') === true ? `?${query}` : ''
+    // A page that is shown at `/site` would take its relative links for other services.
+    if (path === prefix && isNavigation(request)) {
+      response.writeHead(307, { location: `${path}/${search}` }).end()
+      return
+    }
+    const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
+    await this.pass(namespace, service, {
+      visit,
+      scheduler,
+      patienceMs,
+      isDraining,
+      path: (path.slice(prefix.length) || '/') + search,
+      headers: requestHeaders(request, forwarding),
+    })
+  }
+
+  private async pass(namespace: Namespace, first: KnownService, sending: Sending): Promise<void> {
+    const { clock, scheduler, reachMs } = this.options
+    const { request } = sending.visit
+    /** The instance that has got the request and gone away. */
+    let broken: Way | undefined
+    let untilMs: number | undefined
+    while (!request.socket.destroyed) {
+      const service = namespace.services.get(first.name)
+      const ways = service === undefined ? [] : this.waysTo(service)
+      if (ways.length === 0 || this.stop.signal.aborted || clock.monotonicMs() >= (untilMs ?? Infinity)) {
+        throw broken === undefined ? outageOf(service ?? first, clock.wallMs()) : failureOf('broken', first.name)
+      }
+      const way =
+        this.choose(ways.filter((one) => one !== broken && one.mayBeTried(outMs))) ??
+        this.choose(ways.filter((one) => one.mayBeTried(roundMs)))
+      const outcome = way === undefined ? 'unsent' : await this.sendBy(way, sending)
+      if (outcome === 'over') return
+      const mayRepeat = outcome === 'broken' && safeMethods.has(request.method) && !hasBody(request)
+      if (mayRepeat && broken === undefined) broken = way
+      else if (outcome !== 'unsent') throw failureOf(outcome, first.name)
+      untilMs ??= clock.monotonicMs() + reachMs
+      if (way === undefined) await pause(scheduler, roundMs, this.stop.signal)
+    }
+  }
+
+  private async sendBy(way: Way, sending: Sending): Promise<Outcome> {
+    way.underWay++
+    try {
+      return await send(way, sending)
+    } finally {
+      way.underWay--
+    }
+  }
+
+  private waysTo({ listening, lapsed, wanted }: KnownService): readonly Way[] {
+    const sinceMs = this.options.clock.monotonicMs() - lapsedMs
+    const isLastHope = listening.length === 0 && wanted?.running === true
+    const reports = isLastHope ? lapsed.filter(({ atMs }) => atMs > sinceMs).map(({ report }) => report) : listening
+    return reports.map((report) => {
+      let way = this.ways.get(report)
+      if (way === undefined) {
+        way = new Way(this.wayOptions, report)
+        this.ways.set(report, way)
+      }
+      return way
+    })
+  }
+
+  /** The one with the fewest requests, and of those each in turn. */
+  private choose(from: readonly Way[]): Way | undefined {
+    let best: Way | undefined
+    this.turn = (this.turn + 1) % 2 ** 30
+    for (let at = 0; at < from.length; at++) {
+      const way = from[(this.turn + at) % from.length] as Way
+      if (best === undefined || way.underWay < best.underWay) best = way
+    }
+    return best
+  }
+
+  close(): Promise<void> {
+    this.stop.abort()
+    return this.wayOptions.relays.close()
+  }
+}
+
+function mustNotBeForeign(pages: PageRules, visit: Visit): void {
+  const { request } = visit
+  const verdict = judgePage(pages, { header: (name) => headerOf(request, name), isEncrypted: isEncrypted(request) })
+  if (verdict.passes || (verdict.rule === 'Sec-Fetch-Site' && isNavigation(request))) return
+  throw new NitroError('PermissionDenied', verdict.message)
+}
+
+/** The user of the caller's login. Undefined for a website that everybody may visit, since it may have logins of its own. */
+async function admitted({ callers }: Namespace, name: string, { request }: Visit): Promise<string | undefined> {
+  if (await isGranted(() => callers.admit(undefined, name, siteEndpoint))) return undefined
+  return callers.admit(tokenOf(request.headers.authorization), name, siteEndpoint)
+}
+
+function failureOf(outcome: Outcome, name: string): NitroError {
+  if (outcome === 'stalled')
+    return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the body did not go on')
+  if (outcome === 'late') return new NitroError('Timeout', `${name} did not answer in time`, { executed: 'maybe' })
+  const what =
+    outcome === 'garbled'
+      ? `gave an answer that is no HTTP/1, or has more than ${maxHeaderSize >> 10} KiB of headers`
+      : 'went away before it answered'
+  return new NitroError('ConnectionClosed', `the instance of ${name} ${what}`, { executed: 'maybe' })
+}

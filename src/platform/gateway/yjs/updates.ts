@@ -1,0 +1,78 @@
+/** Checks of updates. Yjs trusts its input, and an update that throws halfway leaves a `Y.Doc` broken. */
+import * as Y from 'yjs'
+import { NitroError } from '../../../../base/index.ts'
+
+/** How deep the objects and arrays of a value may be nested. */
+const depthMax = 256
+
+/** Throws unless Yjs could have written this update. */
+export function checkUpdate(update: Uint8Array): void {
+  const { structs, ds: deleteSet } = Y.decodeUpdate(update)
+  const deletions = [...deleteSet.clients.values()].flat()
+  const isValid =
+    structs.every((struct, index) => follows(struct, structs[index - 1]) && isValidStruct(struct)) &&
+    deletions.every(({ clock, len }) => isValidRange(clock, len))
+  if (!isValid) {
+    throw new NitroError('MalformedFrame', 'an update that contradicts itself, or has a value that cannot be kept')
+  }
+}
+
+/** Yjs writes clients in descending order, and the structs of one client without gaps. */
+function follows(struct: Y.AbstractStruct, previous: Y.AbstractStruct | undefined): boolean {
+  const { client, clock } = struct.id
+  if (previous === undefined) return client <= Number.MAX_SAFE_INTEGER
+  if (previous.id.client === client) return clock === previous.id.clock + previous.length
+  return client < previous.id.client
+}
+
+function isValidStruct(struct: Y.AbstractStruct): boolean {
+  const { client, clock } = struct.id
+  if (struct instanceof Y.Item && !valuesIn(struct).every((value) => isPlain(value, depthMax))) return false
+  if (!isValidRange(clock, struct.length)) return false
+  // A struct can't depend on itself, or on a later struct of its own client.
+  return dependenciesOf(struct).every((id) => id.client !== client || id.clock < clock)
+}
+
+function isValidRange(clock: number, length: number): boolean {
+  return length > 0 && Number.isSafeInteger(clock + length)
+}
+
+/** The application's values in an item, other than text and nested types. */
+export function valuesIn({ content }: Y.Item): unknown[] {
+  if (content instanceof Y.ContentString || content instanceof Y.ContentType) return []
+  if (content instanceof Y.ContentDoc) return [content.doc.guid, content.opts]
+  if (content instanceof Y.ContentFormat) return [content.key, content.value]
+  return content.getContent()
+}
+
+/** Yjs reads some values that it can't write again: very deep ones, and objects to which a key `__proto__` gives another class. */
+function isPlain(value: unknown, depthLeft: number): boolean {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return true
+  const isData = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype
+  return isData && depthLeft > 0 && Object.values(value).every((inner) => isPlain(inner, depthLeft - 1))
+}
+
+/** The ids of an item's neighbours and parent. Yjs must have these before it can apply the item. */
+function dependenciesOf(struct: Y.AbstractStruct): Y.ID[] {
+  if (!(struct instanceof Y.Item)) return []
+  return [struct.origin, struct.rightOrigin, struct.parent].filter((id) => id instanceof Y.ID)
+}
+
+/** Whether a checked update starts exactly where the document ends, and refers to nothing that the document lacks. */
+export function continues(doc: Y.Doc, update: Uint8Array): boolean {
+  const { structs, ds: deleteSet } = Y.decodeUpdate(update)
+  // The next clock of each client, after the structs so far.
+  const nextClocks = new Map<number, number>()
+  const nextClockOf = (client: number): number => nextClocks.get(client) ?? Y.getState(doc.store, client)
+  for (const struct of structs) {
+    const { client, clock } = struct.id
+    const isGap = !(struct instanceof Y.Item || struct instanceof Y.GC)
+    if (isGap || clock !== nextClockOf(client)) return false
+    if (dependenciesOf(struct).some((id) => id.clock >= nextClockOf(id.client))) return false
+    nextClocks.set(client, clock + struct.length)
+  }
+  for (const [client, deletions] of deleteSet.clients) {
+    if (deletions.some(({ clock, len }) => clock + len > nextClockOf(client))) return false
+  }
+  return true
+}

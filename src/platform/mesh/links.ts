@@ -1,0 +1,128 @@
+/** The links of a mesh: dialing, accepting, and the hello in which both ends name the mesh and themselves. */
+import { NitroError, asNitroError, equalBytes, hex, memberFrames, utf8 } from '../../../base/index.ts'
+import type { Gossip } from '../../../net/gossip/index.ts'
+import { acceptSession, clientHello, connectSession } from '../../../net/index.ts'
+import type { Hello, Link, Session, Transport } from '../../../net/index.ts'
+import type { MeshSettings } from './options.ts'
+
+export const idBytes = 8
+/** Once for the connection, and once for the handshake. */
+const timeoutMs = 5_000
+
+/** What differs between Node and web pages. */
+export interface MeshPlace {
+  readonly transport: Transport
+  /** A guest dials only the addresses that it was given. */
+  readonly isGuest: boolean
+  /** Why an address is not dialed. */
+  shuns?(address: string): NitroError | undefined
+  /** Why the other end of a link is a stranger. */
+  judge?(link: Link): NitroError | undefined
+  close?(): void
+}
+
+export class MeshLinks {
+  /** Why the last attempt at an address of `join` has failed. */
+  readonly reasons = new Map<string, NitroError>()
+  private readonly settings: MeshSettings
+  private readonly place: MeshPlace
+  private readonly gossip: Gossip
+  private readonly hello: Hello
+  /** Ends what is on its way to being a link. */
+  private readonly attempts = new Set<() => void>()
+  private readonly ends = new Set<Promise<unknown>>()
+  private isClosed = false
+
+  constructor(settings: MeshSettings, place: MeshPlace, id: Uint8Array, gossip: Gossip) {
+    this.settings = settings
+    this.place = place
+    this.gossip = gossip
+    this.hello = { ...clientHello('mesh', id), protocolMin: 2, role: 'device', extra: utf8(settings.name) }
+  }
+
+  /** Never rejects. */
+  async dial(address: string): Promise<void> {
+    const { scheduler, join, logger } = this.settings
+    try {
+      const shunned = this.place.shuns?.(address)
+      if (shunned !== undefined) throw shunned
+      const dialing = new AbortController()
+      const link = await this.attempt(this.place.transport.dial(address, { timeoutMs, signal: dialing.signal }), () =>
+        dialing.abort(),
+      )
+      const verify = (theirs: Hello): NitroError | undefined => this.judge(theirs, link)
+      const session = await this.attempt(connectSession(link, this.hello, { scheduler, timeoutMs, verify }), () =>
+        link.close(),
+      )
+      this.reasons.delete(address)
+      this.gossip.dialed(address, this.adopt(session))
+    } catch (thrown) {
+      this.gossip.dialed(address, undefined)
+      if (this.isClosed || !join.includes(address)) return
+      const error = asNitroError(thrown)
+      if (this.reasons.get(address)?.code !== error.code)
+        logger.warn({ address, code: error.code, reason: error.message }, 'no link to a member of the mesh')
+      this.reasons.set(address, error)
+    }
+  }
+
+  /** Never rejects. */
+  async accept(link: Link): Promise<void> {
+    const { scheduler, logger } = this.settings
+    // The handshake tells clients and apps that they have come to the wrong place.
+    const answer = (theirs: Hello): Hello | NitroError =>
+      (theirs.role === 'device' ? this.judge(theirs, link) : undefined) ?? this.hello
+    try {
+      this.adopt(await this.attempt(acceptSession(link, { scheduler, timeoutMs, answer }), () => link.close()))
+    } catch (thrown) {
+      logger.debug({ remote: link.remote, reason: asNitroError(thrown).message }, 'refused a link to the mesh')
+    }
+  }
+
+  private attempt<T>(work: Promise<T>, end: () => void): Promise<T> {
+    if (this.isClosed) end()
+    this.attempts.add(end)
+    return work.finally(() => this.attempts.delete(end))
+  }
+
+  private judge({ extra, startId, formatMin, formatMax }: Hello, link: Link): NitroError | undefined {
+    const stranger = this.place.judge?.(link)
+    if (stranger !== undefined) return stranger
+    if (!equalBytes(extra, this.hello.extra))
+      return new NitroError('PermissionDenied', 'the two ends name different meshes')
+    if (formatMin > this.hello.formatMax || formatMax < this.hello.formatMin || startId.length !== idBytes)
+      return new NitroError('UnsupportedVersion', 'the two ends have releases whose meshes do not meet')
+    return this.gossip.refusal(hex(startId))
+  }
+
+  /** Returns the id of the other end. */
+  private adopt(session: Session): string {
+    const id = hex(session.remote.startId)
+    const send = (frame: Uint8Array): boolean => {
+      session.hold()
+      const isTaken = session.send(memberFrames.gossip, frame)
+      session.flush()
+      return isTaken
+    }
+    const end: Promise<unknown> = new Promise((resolve) => session.onClose(resolve)).then(() => this.ends.delete(end))
+    this.ends.add(end)
+    const linked = this.gossip.link({
+      id,
+      isDialed: !session.hasDialed,
+      wire: { send, close: (error) => session.close(error) },
+    })
+    session.start({
+      message: (kind, payload) => (kind === memberFrames.gossip ? linked.frame(payload) : linked.damaged()),
+      close: () => linked.closed(),
+    })
+    return id
+  }
+
+  /** Resolves when the links have ended, which the mesh has closed. */
+  async close(): Promise<void> {
+    this.isClosed = true
+    for (const end of this.attempts) end()
+    this.place.close?.()
+    await Promise.all(this.ends)
+  }
+}

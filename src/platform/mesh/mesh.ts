@@ -1,0 +1,218 @@
+/** The mesh that a program holds. */
+import { NitroError, checkObject, checkTimeout, hex, messageOf, silentLogger, stackOf } from '../../../base/index.ts'
+import type { Value } from '../../../base/index.ts'
+import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
+import type { GossipContext, GossipProtocol, Line, MeshMember } from '../../../net/gossip/index.ts'
+import { isPermanentRefusal, parseAddress } from '../../../net/index.ts'
+import type { Link, Listener } from '../../../net/index.ts'
+import { requestRules } from '../../api/codec.ts'
+import type { Presence, PresenceChange, RequestOptions } from '../../api/index.ts'
+import { atMost, pause } from '../../waiting/index.ts'
+import { MeshLinks, idBytes } from './links.ts'
+import type { MeshPlace } from './links.ts'
+import { invalid } from './options.ts'
+import type { MeshSettings } from './options.ts'
+
+/** Processes that find each other and gossip, without a leader, a majority or a disk. */
+export interface Mesh {
+  /** The id of this process among the members. */
+  readonly id: string
+  /** The bound `host:port`; empty without `listen`. */
+  readonly address: string
+  /** What each member shows of itself, for as long as it lives. */
+  readonly presence: Presence
+  /** Internal: what `connect` takes of it. */
+  readonly line: Line
+  /**
+   * Resolves when another member is known. Throws the refusal when all addresses of `join` have refused (`PermissionDenied`,
+   * `EncryptionRequired` ...), and `Unavailable` with each one's reason after 10 s or `timeoutMs`. The mesh goes on trying.
+   */
+  joined(options?: RequestOptions): Promise<void>
+  /** The members, this one first. It is advice: others may see it differently for some seconds, and during a partition. */
+  members(): MeshMember[]
+  /** Tells of members that come, are found dead or leave. Returns a function that ends it. */
+  watch(listener: (member: MeshMember) => void): () => void
+  /**
+   * Sends a value of at most 1 MiB to the subscribers in all members, also in this one. They get a publisher's messages once and in order,
+   * unless they are away for over a minute. Throws `LimitExceeded`, `NotCanonical`, `Overloaded`, `Closed`.
+   */
+  publish(topic: string, value: Value): void
+  /** Listens to a topic; `from` is the id of the publisher. Returns a function that ends it. */
+  subscribe(topic: string, listener: (value: Value, from: string) => void): () => void
+  /** One of the option `protocols`, as its handlers get it. Throws `InvalidArgument` for any other. */
+  protocol<State, Message>(protocol: GossipProtocol<State, Message>): GossipContext<State, Message>
+  /** Says goodbye to the others, and closes links and port. */
+  close(): Promise<void>
+  [Symbol.asyncDispose](): Promise<void>
+}
+
+const lookMs = 10
+const partingMs = 1_000
+
+export async function openMeshAt(place: MeshPlace, settings: MeshSettings): Promise<Mesh> {
+  let mesh: OpenMesh | undefined
+  let listener: Listener | undefined
+  // Whoever comes that early dials again.
+  const accept = (link: Link): void => (mesh === undefined ? link.close() : void mesh.links.accept(link))
+  try {
+    if (settings.listen !== undefined)
+      listener = await place.transport.listen(settings.listen, accept, { exclusive: true })
+    mesh = new OpenMesh(place, settings, listener)
+    return mesh
+  } catch (error) {
+    place.close?.()
+    await listener?.close()
+    throw error
+  }
+}
+
+class OpenMesh implements Mesh {
+  readonly id: string
+  readonly address: string
+  readonly presence: Presence
+  readonly line: Line
+  readonly links: MeshLinks
+  private readonly settings: MeshSettings
+  private readonly listener: Listener | undefined
+  private readonly gossip: Gossip
+  private readonly watchers = new Set<(member: MeshMember) => void>()
+  private readonly topics = new Map<string, Set<(value: Value, from: string) => void>>()
+  private closing: Promise<void> | undefined
+
+  constructor(place: MeshPlace, settings: MeshSettings, listener: Listener | undefined) {
+    const id = settings.random.bytes(idBytes)
+    this.id = hex(id)
+    this.address = listener?.address ?? ''
+    this.settings = settings
+    this.listener = listener
+    const shown = new Map<string, Value>()
+    const onlookers = new Set<(change: PresenceChange) => void>()
+    const gossip = new Gossip({
+      ...settings,
+      id: this.id,
+      address: settings.advertise ?? dialable(this.address),
+      isGuest: place.isGuest,
+      dial: (address) => void this.links.dial(address),
+      guard: (run) => this.guard(run),
+      memberChanged: (member) => this.tell(this.watchers, member),
+      published: (topic, value, from) => this.tell(this.topics.get(topic) ?? [], value, from),
+      shown: (member, value) => {
+        if (value === undefined) shown.delete(member)
+        else shown.set(member, value)
+        this.tell(onlookers, { id: member, value })
+      },
+    })
+    this.gossip = gossip
+    this.presence = {
+      id: this.id,
+      set: (value) => gossip.show(value),
+      others: () => new Map(shown),
+      watch: (onlooker) => listen(onlookers, onlooker),
+    }
+    this.line = gossip.relay.line('mesh')
+    this.links = new MeshLinks(settings, place, id, gossip)
+    gossip.start()
+  }
+
+  private tell<Given extends unknown[]>(listeners: Iterable<(...given: Given) => void>, ...given: Given): void {
+    for (const listener of [...listeners]) this.guard(() => listener(...given))
+  }
+
+  private guard(run: () => unknown): void {
+    try {
+      const result = run()
+      if (result instanceof Promise) result.catch((error: unknown) => this.failed(error))
+    } catch (error) {
+      this.failed(error)
+    }
+  }
+
+  private failed(error: unknown): void {
+    const { logger } = this.settings
+    if (logger === silentLogger) void Promise.reject(error)
+    else logger.error({ reason: messageOf(error), stack: stackOf(error) }, 'a handler of the mesh has failed')
+  }
+
+  async joined(options: RequestOptions = {}): Promise<void> {
+    checkObject(options, 'what joined is given', '{ timeoutMs: 5000 }')
+    requestRules.check(options, 'joined')
+    const { timeoutMs = 10_000, signal } = options
+    const { clock, scheduler, join } = this.settings
+    const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs)
+    const others = join.filter((address) => address !== this.address)
+    for (this.checkOpen(); this.members().length === 1; this.checkOpen()) {
+      signal?.throwIfAborted()
+      const reasons = others.map((address) => this.links.reasons.get(address))
+      if (reasons[0] !== undefined && reasons.every(isRefusal)) throw reasons[0]
+      if (clock.monotonicMs() >= untilMs) {
+        const lines = others.map((address, at) => `; ${address}: ${reasons[at]?.message ?? 'no answer yet'}`)
+        throw new NitroError('Unavailable', `no other member of the mesh was met${lines.join('')}`)
+      }
+      await pause(scheduler, lookMs)
+    }
+  }
+
+  private checkOpen(): void {
+    if (this.closing !== undefined) throw new NitroError('Closed', 'the mesh was closed')
+  }
+
+  members(): MeshMember[] {
+    return this.gossip.list()
+  }
+
+  watch(listener: (member: MeshMember) => void): () => void {
+    return listen(this.watchers, listener)
+  }
+
+  publish(topic: string, value: Value): void {
+    this.checkOpen()
+    checkName(topic, 'a topic')
+    this.gossip.publish(topic, value)
+  }
+
+  subscribe(topic: string, listener: (value: Value, from: string) => void): () => void {
+    checkName(topic, 'a topic')
+    const listeners = this.topics.get(topic) ?? new Set()
+    const end = listen(listeners, listener)
+    this.topics.set(topic, listeners)
+    return () => {
+      end()
+      if (this.topics.get(topic)?.size === 0) this.topics.delete(topic)
+    }
+  }
+
+  protocol<State, Message>(protocol: GossipProtocol<State, Message>): GossipContext<State, Message> {
+    checkObject(protocol, 'a protocol', 'what defineGossip returns')
+    const running = this.gossip.running(protocol)
+    if (running !== undefined) return running as GossipContext<State, Message>
+    throw invalid(`the protocol ${protocol.name} does not run here: give it to openMesh in protocols`)
+  }
+
+  close(): Promise<void> {
+    // Not at once: a handler may call this in the middle of the mesh's work.
+    this.closing ??= Promise.resolve().then(async () => {
+      this.gossip.close()
+      await atMost(this.settings.scheduler, partingMs, this.links.close())
+      await this.listener?.close()
+    })
+    return this.closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}
+
+function listen<T>(listeners: Set<T>, listener: T): () => void {
+  checkHandler(listener, 'a listener')
+  listeners.add(listener)
+  return () => void listeners.delete(listener)
+}
+
+function dialable(address: string): string {
+  return address === '' || ['0.0.0.0', '::'].includes(parseAddress(address).host) ? '' : address
+}
+
+function isRefusal(error: NitroError | undefined): boolean {
+  return error !== undefined && (error.code === 'PermissionDenied' || isPermanentRefusal(error))
+}

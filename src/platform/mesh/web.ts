@@ -1,0 +1,22 @@
+/** Meshes in web pages. Bundlers take this list in place of `index.ts`, by the condition `browser`. */
+import { webTransport } from '../../../net/index.ts'
+import { openMeshAt } from './mesh.ts'
+import type { Mesh } from './mesh.ts'
+import { checkMeshOptions, invalid } from './options.ts'
+import type { MeshOptions } from './options.ts'
+
+export * from './everywhere.ts'
+
+/**
+ * Makes a web page a guest of the members in `join`, which must list its origin in `allowOrigin`. Resolves at once: `joined` waits for a
+ * link. Throws `InvalidArgument`.
+ */
+export async function openMesh(options: MeshOptions): Promise<Mesh> {
+  const settings = checkMeshOptions(options)
+  if (options.listen !== undefined || options.identity !== undefined)
+    throw invalid(
+      'a web page can neither listen nor have an identity: join a member that has its origin in allowOrigin',
+    )
+  const transport = options.ports?.transport ?? webTransport({ scheduler: settings.scheduler })
+  return openMeshAt({ transport, isGuest: true }, settings)
+}

@@ -1,0 +1,91 @@
+/** The endpoints `logs` and `stats` of the app `nitro/runner`. Both tell of a service only to those who may read its {@link logsKey}. */
+import { NitroError } from '../../../base/index.ts'
+import type { Auth } from '../../api/index.ts'
+import { many, type } from '../service/index.ts'
+import type { Context, Many, Schema } from '../service/index.ts'
+import type { RunningHost } from './host/host.ts'
+import { isName } from './host/placements.ts'
+import { noReader } from './state/asking.ts'
+import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
+import { logsKey } from './state/keys.ts'
+import type { ServicePlace } from './state/model.ts'
+import type { SystemMachine } from './system/machine.ts'
+
+/** Each holds a file and a block of every instance. */
+const readersMax = 32
+/** How long a reader may go on without the cluster being asked again. */
+const allowedMs = 5_000
+
+/** Only a call that is known to have many answers may last as long as its caller wants. */
+export const askedEndpoints: {
+  readonly logs: { readonly output: Many<Schema<readonly LogLine[]>> }
+  readonly stats: object
+} = {
+  logs: { output: many(type<readonly LogLine[]>()) },
+  stats: {},
+}
+
+export interface AnsweringOptions {
+  readonly auth: Pick<Auth, 'allows'>
+  readonly host: Pick<RunningHost, 'stats'>
+  readonly machine: Pick<SystemMachine, 'readLogs'>
+  readonly monotonicMs: () => number
+}
+
+export interface Answers {
+  readonly logs: (input: unknown, context: Context) => AsyncIterable<readonly LogLine[]>
+  readonly stats: (input: unknown, context: Context) => Promise<readonly InstanceStats[]>
+}
+
+export function answersOf({ auth, host, machine, monotonicMs }: AnsweringOptions): Answers {
+  let readers = 0
+  const admit = async (service: ServicePlace, { user = '', signal }: Context): Promise<number> => {
+    if (await auth.allows(user, 'read', logsKey(service), { signal })) return monotonicMs() + allowedMs
+    throw noReader(user, service)
+  }
+  return {
+    async *logs(input, context) {
+      const question = questionOf(input)
+      let untilMs = await admit(question, context)
+      if (readers >= readersMax)
+        throw new NitroError('Overloaded', `this runner has ${readersMax} readers of logs already`)
+      readers++
+      try {
+        for await (const lines of machine.readLogs(question, context.signal)) {
+          if (monotonicMs() > untilMs) untilMs = await admit(question, context)
+          yield lines
+        }
+      } finally {
+        readers--
+      }
+    },
+    async stats(input, context) {
+      const service = serviceOf(input)
+      await admit(service, context)
+      return host.stats(service)
+    },
+  }
+}
+
+function wrong(member: string, what: string): NitroError {
+  return new NitroError('InvalidArgument', `${member} must be ${what}`)
+}
+
+function serviceOf(input: unknown): ServicePlace {
+  const { namespace, name } = Object(input) as Record<string, unknown>
+  if (typeof namespace !== 'string' || !isName(namespace)) throw wrong('namespace', 'the name of a namespace')
+  if (typeof name !== 'string' || !isName(name)) throw wrong('name', 'the name of a service')
+  return { namespace, name }
+}
+
+function questionOf(input: unknown): LogsQuestion {
+  const given = Object(input) as Record<string, unknown>
+  const count = (member: string): number | undefined => {
+    const value = given[member] ?? undefined
+    if (value === undefined || (Number.isSafeInteger(value) && (value as number) >= 0))
+      return value as number | undefined
+    throw wrong(member, 'a whole number, 0 or more')
+  }
+  const [instance, since, tail = 0] = [count('instance'), count('since'), count('tail')]
+  return { ...serviceOf(input), instance, since, tail, follow: given['follow'] === true }
+}

@@ -1,0 +1,238 @@
+/** Asks all runners about a service: what its instances take, and what they have written. */
+import { isNitroError } from '../../../base/index.ts'
+import type { Clock, Scheduler } from '../../../base/index.ts'
+import type { Store } from '../../api/index.ts'
+import type { App, CallOptions } from '../service/index.ts'
+import { pause } from '../../waiting/index.ts'
+import { valueOf } from './deploy/reading.ts'
+import { runnerService } from './state/asking.ts'
+import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
+import { hostsPrefix } from './state/keys.ts'
+import type { ServicePlace } from './state/model.ts'
+import { readHost } from './state/values.ts'
+
+export interface Asker {
+  /** An app of the namespace `nitro`. */
+  readonly app: Pick<App, 'call' | 'callMany'>
+  readonly store: Pick<Store, 'range'>
+  /** For each runner: for its stats, and for each list of the lines that it has. */
+  readonly timeoutMs: number
+  /** Such as a login. */
+  readonly headers?: CallOptions['headers']
+}
+
+export type OfHost<T> = T & { readonly host: string }
+
+/** A runner that gave no answer. */
+export interface Silence {
+  readonly host: string
+  readonly error: unknown
+}
+
+/** Between two looks for runners that are new, or back. */
+const againMs = 1_000
+
+/** The addresses of runners by their hosts. That of a runner which has died is there until its lease ends. */
+type Addresses = Map<string, string>
+
+async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSignal): Promise<void> {
+  const { entries } = await store.range({ prefix: hostsPrefix, consistency: 'committed', signal })
+  into.clear()
+  for (const entry of entries) {
+    const host = valueOf(readHost, entry)
+    if (host !== undefined) into.set(entry.keyText().slice(hostsPrefix.length), host.address)
+  }
+}
+
+/** By the registry, which says whose certificate to expect there. A runner that was refused its name has an entry too, but no host. */
+function to(host: string, addresses: Addresses, { headers }: Asker): CallOptions {
+  return { headers, where: ({ address }) => address === addresses.get(host) }
+}
+
+/** Throws only if the runners can't be listed. */
+export async function askStats(
+  asker: Asker,
+  { namespace, name }: ServicePlace,
+): Promise<{ readonly stats: readonly OfHost<InstanceStats>[]; readonly silent: readonly Silence[] }> {
+  const stats: OfHost<InstanceStats>[] = []
+  const silent: Silence[] = []
+  const addresses: Addresses = new Map()
+  const ask = async (host: string): Promise<void> => {
+    try {
+      const options = { ...to(host, addresses, asker), timeoutMs: asker.timeoutMs, idempotent: true }
+      const answer = await asker.app.call<readonly InstanceStats[]>(
+        runnerService,
+        'stats',
+        { namespace, name },
+        options,
+      )
+      stats.push(...answer.map((one) => ({ ...one, host })))
+    } catch (error) {
+      silent.push({ host, error })
+    }
+  }
+  await readAddresses(asker, addresses)
+  await Promise.all([...addresses.keys()].map(ask))
+  return { stats, silent }
+}
+
+export interface LogsAsker extends Asker {
+  readonly clock: Pick<Clock, 'wallMs'>
+  readonly scheduler: Scheduler
+  readonly signal: AbortSignal
+  /** The next lines come when it has resolved. */
+  readonly take: (lines: readonly OfHost<LogLine>[]) => Promise<void>
+  /** Is told once each time that a runner stops answering. */
+  readonly silent: (silence: Silence) => void
+}
+
+/**
+ * Gives `take` the lines that are there, merged by time, and with `follow` those that come, until the signal aborts. A runner that was away
+ * is asked for what was missed. Resolves with the number of runners that were asked. Throws if the asker may not read.
+ */
+export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise<number> {
+  const stop = new AbortController()
+  const signal = AbortSignal.any([asker.signal, stop.signal])
+  const feeds = new Map<string, Feed>()
+  const addresses: Addresses = new Map()
+  const added = (): readonly Feed[] =>
+    [...addresses.keys()].flatMap((host) => {
+      if (feeds.has(host)) return []
+      const feed = new Feed(host, to(host, addresses, asker), { ...asker, signal }, question)
+      feeds.set(host, feed)
+      return feed
+    })
+  try {
+    await readAddresses(asker, addresses, signal)
+    const first = added()
+    await merge(first, asker.take)
+    const follow = (feed: Feed): void => void feed.follow().catch((error: unknown) => stop.abort(error))
+    if (question.follow) first.forEach(follow)
+    while (question.follow && !signal.aborted) {
+      await pause(asker.scheduler, againMs, signal)
+      // Runners go on while the cluster is away, and so does their reader.
+      await readAddresses(asker, addresses, signal).catch(() => undefined)
+      added().forEach(follow)
+    }
+    stop.signal.throwIfAborted()
+    return feeds.size
+  } finally {
+    stop.abort()
+  }
+}
+
+async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<void> {
+  let heads = await Promise.all(feeds.map(async (feed) => ({ feed, lines: await feed.next() })))
+  for (;;) {
+    heads = heads.filter(({ lines }) => lines.length > 0)
+    if (heads.length === 0) return
+    // No runner has a line yet to come that is older than the last which it has given.
+    const safeAt = Math.min(...heads.map(({ lines }) => lines.at(-1)?.at ?? 0))
+    await take(
+      heads.flatMap(({ lines }) => lines.filter(({ at }) => at <= safeAt)).sort((one, other) => one.at - other.at),
+    )
+    heads = await Promise.all(
+      heads.map(async ({ feed, lines }) => {
+        const left = lines.filter(({ at }) => at > safeAt)
+        return { feed, lines: left.length > 0 ? left : await feed.next() }
+      }),
+    )
+  }
+}
+
+/** The lines of one runner, over as many calls as it takes. */
+class Feed {
+  private readonly host: string
+  private readonly options: CallOptions
+  private readonly asker: LogsAsker
+  private readonly beganAt: number
+  /** What the next call asks. */
+  private question: LogsQuestion
+  private call: { readonly answers: AsyncIterator<readonly LogLine[]>; readonly stop: AbortController } | undefined
+  /** For each instance, how many lines of the time `question.since` were given, and how many of those this call has yet to repeat. */
+  private given = new Map<number, number>()
+  private repeated = new Map<number, number>()
+  private hasLines = false
+  /** Whether this call has given all lines that were there when it began, and whether any call has. */
+  private isCaughtUp = false
+  private wasCaughtUp = false
+  private isSilent = false
+
+  constructor(host: string, options: CallOptions, asker: LogsAsker, question: LogsQuestion) {
+    this.host = host
+    this.options = options
+    this.asker = asker
+    this.question = question
+    this.beganAt = asker.clock.wallMs()
+  }
+
+  async follow(): Promise<void> {
+    const { scheduler, signal, take } = this.asker
+    while (!signal.aborted) {
+      const lines = await this.next()
+      if (lines.length > 0) await take(lines)
+      else if (this.call === undefined) await pause(scheduler, againMs, signal)
+    }
+  }
+
+  /** None when the runner has given all that was there, or does not answer. */
+  async next(): Promise<readonly OfHost<LogLine>[]> {
+    const { host, asker } = this
+    try {
+      const { done, value } = await this.answer()
+      if (done === true) this.call = undefined
+      this.isSilent = false
+      if (done !== true && value.length > 0) {
+        const lines = value.filter((line) => this.isNew(line)).map((line) => ({ ...line, host }))
+        return lines.length > 0 ? lines : await this.next()
+      }
+      if (done !== true) this.caughtUp()
+    } catch (error) {
+      if (asker.signal.aborted) return []
+      if (isNitroError(error) && ['PermissionDenied', 'UserEmpty', 'InvalidAuthToken'].includes(error.code)) throw error
+      this.call = undefined
+      if (!this.isSilent) asker.silent({ host, error })
+      this.isSilent = true
+    }
+    return []
+  }
+
+  private async answer(): Promise<IteratorResult<readonly LogLine[], unknown>> {
+    const { app, scheduler, timeoutMs, signal } = this.asker
+    if (this.call === undefined) {
+      const stop = new AbortController()
+      const options = { ...this.options, signal: AbortSignal.any([signal, stop.signal]) }
+      const answers = app.callMany<readonly LogLine[]>(runnerService, 'logs', this.question, options)
+      this.call = { answers: answers[Symbol.asyncIterator](), stop }
+      this.repeated = new Map(this.given)
+      this.isCaughtUp = false
+    }
+    const { answers, stop } = this.call
+    const late = (): void => stop.abort(new Error(`no answer within ${timeoutMs} ms`))
+    const timer = this.isCaughtUp ? undefined : scheduler.after(timeoutMs, late)
+    return answers.next().finally(() => timer?.cancel())
+  }
+
+  private isNew({ at, instance }: LogLine): boolean {
+    if (!this.hasLines || at > (this.question.since ?? 0)) this.goOnAt(at)
+    const left = this.repeated.get(instance) ?? 0
+    if (left > 0) this.repeated.set(instance, left - 1)
+    else if (at === this.question.since) this.given.set(instance, (this.given.get(instance) ?? 0) + 1)
+    return left === 0
+  }
+
+  /** `tail` may have left out lines of the last line's time, which a later call must not bring. */
+  private caughtUp(): void {
+    const { since = 0 } = this.question
+    if (!this.wasCaughtUp) this.goOnAt(this.hasLines ? since + 1 : Math.max(since, Math.floor(this.beganAt)))
+    this.isCaughtUp = true
+    this.wasCaughtUp = true
+  }
+
+  private goOnAt(since: number): void {
+    this.question = { ...this.question, since, tail: Number.MAX_SAFE_INTEGER }
+    this.given = new Map()
+    this.repeated = new Map()
+    this.hasLines = true
+  }
+}

@@ -1,0 +1,106 @@
+/** What people ask for, and what a service is afterwards. Whatever they do not mention stays as it was. */
+import { NitroError, isServiceName } from '../../../../base/index.ts'
+import { ownNamespace } from '../state/keys.ts'
+import type { Release, ServicePlace, Source, Wanted } from '../state/model.ts'
+import { bytesOf, readRelease, readWanted, runLimits } from '../state/values.ts'
+
+export interface Change {
+  readonly instances?: Wanted['instances'] | undefined
+  readonly running?: boolean | undefined
+  readonly single?: boolean | undefined
+  /** Replaces all labels. */
+  readonly on?: Wanted['on'] | undefined
+  readonly memoryMb?: number | undefined
+  /** Empty for none. */
+  readonly domain?: string | undefined
+  /** A kept release to go back to. Other changes of the release build on that one. */
+  readonly to?: number | undefined
+  /** Makes a new release although nothing differs, so that all instances are replaced. */
+  readonly restart?: boolean | undefined
+  readonly source?: Source | undefined
+  readonly kind?: Release['kind'] | undefined
+  /** Empty for what the code itself says. */
+  readonly command?: readonly string[] | undefined
+  /** Is added to the variables; null removes one. */
+  readonly env?: Readonly<Record<string, string | null>> | undefined
+  /** Empty for none. */
+  readonly health?: string | undefined
+}
+
+/** A release, without who made it and when. */
+export type Recipe = Omit<Release, 'by' | 'at'>
+
+/** Names of roles of a namespace, and of what its topics count as. */
+const takenNames = ['service', 'developer', 'topics']
+const domain = /^(?=.{1,253}$)[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/
+/** The runner sets these. */
+const ownVariables = /^NITROSTATE_(?:IDENTITY|ENDPOINTS|APP_(?:NAME|NAMESPACE|IDENTITY|ENDPOINTS|INSTANCE))$/
+
+function refuse(message: string): never {
+  throw new NitroError('InvalidArgument', message)
+}
+
+/** Throws `InvalidArgument` unless a service of this name can be run. */
+export function checkPlace({ namespace, name }: ServicePlace): void {
+  if (namespace === ownNamespace) refuse(`the namespace ${ownNamespace} belongs to the product`)
+  if (takenNames.includes(name)) refuse(`"${name}" is a reserved word: give the service another name with --name`)
+  if (isServiceName(`${namespace}/${name}`)) return
+  refuse(`"${name}" is no name of a service, which has up to 63 letters, digits and dashes, and begins with a letter`)
+}
+
+/** Throws `InvalidArgument`, and `RequestTooLarge`. */
+export function recipeAfter(before: Recipe | undefined, change: Change): Recipe {
+  const { source = before?.source, kind = before?.kind ?? 'app', command = before?.command } = change
+  if (source === undefined) refuse('the release that this builds on is not kept: "nitrostate run" makes a new one')
+  const variables = Object.entries({ ...before?.env, ...change.env }).sort(([a], [b]) => (a < b ? -1 : 1))
+  for (const [name, value] of Object.entries(change.env ?? {})) if (value !== null) checkVariable(name, value)
+  const env = Object.fromEntries(variables.filter((one): one is [string, string] => one[1] !== null))
+  const health = (change.health ?? (kind === 'port' ? before?.health : '')) || undefined
+  if (health !== undefined && !/^\/[!-~]*$/.test(health)) refuse(`health is a path such as /healthz, not "${health}"`)
+  if (health !== undefined && kind === 'worker') refuse('a worker has no port, so its health can not be asked for')
+  if (health !== undefined && kind === 'app')
+    refuse('an app is ready when it has registered; a health path needs --kind port')
+  if (kind === 'port' && typeof change.env?.['PORT'] === 'string')
+    refuse('PORT is set by the runner, since instances run side by side; a --kind worker may have a port of its own')
+  if (command?.[0] === '') refuse('the command begins with an empty word')
+  const recipe = { kind, source, command: command?.length === 0 ? undefined : command, env, health }
+  const bytes = bytesOf({ ...recipe, by: '', at: 0 })
+  readRelease(bytes)
+  if (bytes.length <= runLimits.releaseBytesMax) return recipe
+  const message = `variables and command have more than ${runLimits.releaseBytesMax >> 10} KiB: keep long values in the settings`
+  throw new NitroError('RequestTooLarge', message)
+}
+
+function checkVariable(name: string, value: string): void {
+  if (!/^[a-z_]\w*$/i.test(name)) refuse(`"${name}" is no name of a variable: it has letters, digits and underscores`)
+  if (ownVariables.test(name)) refuse(`${name} is set by the runner`)
+  if (value.includes('\0')) refuse(`the value of ${name} has a zero byte`)
+  if (value === 'config:') refuse(`${name} refers to no setting: write its path, as in config:db.url`)
+}
+
+export function isSameRecipe(one: Recipe, other: Recipe): boolean {
+  const textOf = ({ kind, source, command, env, health }: Recipe): string =>
+    JSON.stringify([kind, source, command, health, Object.entries(env).sort(([a], [b]) => (a < b ? -1 : 1))])
+  return textOf(one) === textOf(other)
+}
+
+/** Throws `InvalidArgument`. */
+export function wantedAfter(
+  before: Wanted | undefined,
+  change: Change,
+  release: number,
+  kind: Release['kind'],
+): Wanted {
+  const { single = before?.single ?? false, running = before?.running ?? true } = change
+  const { on = before?.on ?? {}, memoryMb = before?.memoryMb ?? 0 } = change
+  const { instances = single ? 1 : (before?.instances ?? 1) } = change
+  if (single && instances !== 1) refuse('a single service has one instance; --no-single allows more')
+  const name = (change.domain ?? (kind === 'port' ? before?.domain : ''))?.toLowerCase() || undefined
+  if (name !== undefined && !domain.test(name)) refuse(`the domain is a name such as shop.example, not "${name}"`)
+  if (change.domain !== undefined && /^(?:localhost|[\d.]+)$/.test(name ?? ''))
+    refuse(`${name} is an address of the gateway itself: the domain is a name such as shop.example or shop.localhost`)
+  if (name !== undefined && kind !== 'port') refuse('only a program that listens on PORT has a domain: see --kind')
+  const wanted = { ...before, release, instances, running, single, on, memoryMb, domain: name }
+  readWanted(bytesOf(wanted))
+  return wanted
+}

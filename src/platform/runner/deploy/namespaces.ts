@@ -1,0 +1,77 @@
+/** Namespaces, and the role of those who deploy in one. */
+import { NitroError, isNitroError, isServiceName, prefixEnd } from '../../../../base/index.ts'
+import type { Access, PermissionInput } from '../../../api/index.ts'
+import { del, keys } from '../../../store/index.ts'
+import * as at from '../state/keys.ts'
+import type { DeployPorts } from './ports.ts'
+import { below } from './reading.ts'
+import { dropUnnamed } from './upload.ts'
+
+export const developerRole = (namespace: string): string => `${namespace}/developer`
+
+/**
+ * Whoever deploys can run any code as a service of the namespace, so the role has what those have, too. Progress and reports stay the
+ * runners' to write, and of the runners only logs and figures may be asked: their relay leads to all namespaces.
+ */
+function developerPermissions(namespace: string): readonly PermissionInput[] {
+  const all =
+    (access: Access) =>
+    (key: string): PermissionInput => ({ access, key, rangeEnd: prefixEnd(key) })
+  const own = `\0n${namespace}/`
+  const product = `\0n${at.ownNamespace}/`
+  const deployed = [at.wantedPrefix, at.allReleasesPrefix, at.sourcesPrefix, at.claimsPrefix, at.removedPrefix]
+  const kept = ['settings/', 'streams/', 'records/'].map((part) => own + part)
+  const seen = [at.hostsPrefix, at.drainedPrefix, at.placedPrefix(), at.namespacesPrefix, `${product}services/runner/`]
+  const single = [at.runsInKey, `${product}calls/runner/logs`, `${product}calls/runner/stats`]
+  return [
+    all('readwrite')(`${namespace}/`),
+    ...[...deployed.map((prefixOf) => prefixOf(namespace)), ...kept].map(all('write')),
+    ...[own, ...seen].map(all('read')),
+    ...single.map((key): PermissionInput => ({ access: 'read', key })),
+  ]
+}
+
+function check(namespace: string): void {
+  if (isServiceName(`${namespace}/any`) && namespace !== at.ownNamespace) return
+  const why =
+    namespace === at.ownNamespace ? 'belongs to the product' : 'has other than small letters, digits and dashes'
+  throw new NitroError('InvalidArgument', `the namespace "${namespace}" ${why}`)
+}
+
+/** Makes a namespace and its role, or what is missing of them. Needs root. */
+export async function addNamespace({ client: { auth, store } }: DeployPorts, namespace: string): Promise<void> {
+  check(namespace)
+  const role = developerRole(namespace)
+  await auth.roleAdd(role).catch((error: unknown) => {
+    if (!isNitroError(error, 'RoleExists')) throw error
+  })
+  for (const permission of developerPermissions(namespace)) await auth.roleGrantPermission(role, permission)
+  if (namespace !== at.defaultNamespace) await store.putIfAbsent(at.namespacesPrefix + namespace, '')
+}
+
+/** In the order of their names, the default one first. */
+export async function readNamespaces({ client }: DeployPorts): Promise<readonly string[]> {
+  return [...new Set([at.defaultNamespace, ...(await below(client.store, at.namespacesPrefix)).keys()])]
+}
+
+/** Removes a namespace without services, and its role. What its services have stored stays. Throws `NotFound`, `InvalidArgument`. */
+export async function removeNamespace({ client: { auth, store } }: DeployPorts, namespace: string): Promise<void> {
+  check(namespace)
+  if (namespace === at.defaultNamespace)
+    throw new NitroError('InvalidArgument', 'the default namespace is always there')
+  const { succeeded, results } = await store
+    .txn()
+    .if(keys({ prefix: at.wantedPrefix(namespace) }).missing(), keys({ prefix: at.reportsPrefix(namespace) }).missing())
+    .then(del(at.namespacesPrefix + namespace))
+    .commit()
+  if (!succeeded) {
+    const message = `services still run in ${namespace}: "nitrostate services --namespace ${namespace}" lists what to remove first`
+    throw new NitroError('InvalidArgument', message)
+  }
+  const hadRole = await auth.roleDelete(developerRole(namespace)).then(
+    () => true,
+    (error: unknown) => (isNitroError(error, 'RoleNotFound') ? false : Promise.reject(error)),
+  )
+  if (results[0].deleted === 0 && !hadRole) throw new NitroError('NotFound', `there is no namespace ${namespace}`)
+  await dropUnnamed(store, namespace)
+}

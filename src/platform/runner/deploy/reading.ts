@@ -1,0 +1,127 @@
+/** What the keys say of the services of a namespace. Values that can't be read count as missing: whoever deploys can write anything. */
+import { NitroError, isNitroError } from '../../../../base/index.ts'
+import type { Entry, ReadOptions, Store } from '../../../api/index.ts'
+import {
+  progressKey,
+  progressPrefix,
+  releasesPrefix,
+  reportedAt,
+  reportsPrefix,
+  wantedKey,
+  wantedPrefix,
+} from '../state/keys.ts'
+import type { InstancePlace, Progress, Release, Report, ServicePlace, Wanted } from '../state/model.ts'
+import { readProgress, readRelease, readReport, readWanted } from '../state/values.ts'
+
+export type Instance = InstancePlace & Report
+
+/** A service, as far as its keys tell. */
+export interface ServiceState extends ServicePlace {
+  readonly wanted: Wanted | undefined
+  /** At which what is wanted was written; 0 if nothing is. */
+  readonly revision: number
+  /** May still answer an earlier revision. */
+  readonly progress: Progress | undefined
+  /** In the order of their numbers. */
+  readonly instances: readonly Instance[]
+}
+
+export function valueOf<T>(read: (bytes: Uint8Array) => T, entry: Entry | undefined): T | undefined {
+  try {
+    return entry && read(entry.value)
+  } catch (error) {
+    if (isNitroError(error, 'InvalidArgument')) return undefined
+    throw error
+  }
+}
+
+/** The entries below a prefix, by the rest of their keys. */
+export async function below(store: Store, prefix: string, options?: ReadOptions): Promise<ReadonlyMap<string, Entry>> {
+  const entries = new Map<string, Entry>()
+  for await (const entry of store.entries({ prefix, ...options }))
+    entries.set(entry.keyText().slice(prefix.length), entry)
+  return entries
+}
+
+export async function readService(store: Store, service: ServicePlace, options?: ReadOptions): Promise<ServiceState> {
+  // In this order, the reports are no older than what the progress says of them.
+  const progress = await store.get(progressKey(service), options)
+  const [wanted, reports] = await Promise.all([
+    store.get(wantedKey(service), options),
+    below(store, reportsPrefix(service.namespace, service.name), options),
+  ])
+  return stateOf(service, wanted, progress, instancesOf(reports.values()))
+}
+
+/** In the order of their names. */
+export async function readServices(
+  store: Store,
+  namespace: string,
+  options?: ReadOptions,
+): Promise<readonly ServiceState[]> {
+  const all = (prefix: string): ReturnType<typeof below> => below(store, prefix, options)
+  const [wanted, progress, reports] = await Promise.all([
+    all(wantedPrefix(namespace)),
+    all(progressPrefix(namespace)),
+    all(reportsPrefix(namespace)),
+  ])
+  return servicesIn(namespace, { wanted, progress, reports })
+}
+
+/** The services that the entries of a namespace tell of. Each map is as {@link below} gives it. */
+export function servicesIn(
+  namespace: string,
+  { wanted, progress, reports }: Readonly<Record<'wanted' | 'progress' | 'reports', ReadonlyMap<string, Entry>>>,
+): readonly ServiceState[] {
+  const instances = new Map([...wanted.keys()].map((name) => [name, [] as Instance[]]))
+  for (const instance of instancesOf(reports.values())) instances.get(instance.name)?.push(instance)
+  return [...instances].map(([name, own]) => stateOf({ namespace, name }, wanted.get(name), progress.get(name), own))
+}
+
+function stateOf(
+  { namespace, name }: ServicePlace,
+  wanted: Entry | undefined,
+  progressEntry: Entry | undefined,
+  instances: readonly Instance[],
+): ServiceState {
+  const progress = valueOf(readProgress, progressEntry)
+  // Otherwise it is of a removed service of the same name.
+  const isOwn = wanted !== undefined && (progress?.revision ?? 0) >= wanted.createRevision
+  return {
+    namespace,
+    name,
+    instances,
+    wanted: valueOf(readWanted, wanted),
+    revision: wanted?.modRevision ?? 0,
+    progress: isOwn ? progress : undefined,
+  }
+}
+
+function instancesOf(entries: Iterable<Entry>): readonly Instance[] {
+  const instances = [...entries].flatMap((entry) => {
+    const place = reportedAt(entry.keyText())
+    const report = valueOf(readReport, entry)
+    return place === undefined || report === undefined ? [] : [{ ...report, ...place }]
+  })
+  return instances.sort((a, b) => a.instance - b.instance)
+}
+
+/** The releases that are kept, by their numbers, oldest first. */
+export async function readReleases(
+  store: Store,
+  service: ServicePlace,
+  options?: ReadOptions,
+): Promise<ReadonlyMap<number, Release | undefined>> {
+  const entries = [...(await below(store, releasesPrefix(service), options))].filter(([rest]) =>
+    /^[1-9]\d{0,14}$/.test(rest),
+  )
+  const releases = entries.map(([rest, entry]) => [Number(rest), valueOf(readRelease, entry)] as const)
+  return new Map(releases.sort(([a], [b]) => a - b))
+}
+
+export function noSuchService({ namespace, name }: ServicePlace): NitroError {
+  return new NitroError(
+    'NotFound',
+    `no service ${name} is run in the namespace ${namespace}; "nitrostate services" lists them`,
+  )
+}

@@ -1,0 +1,124 @@
+/**
+ * Packed folders in the cluster: how they get there without troubling the leader, and how they go when no release names them.
+ *
+ * An upload first writes a claim on a lease, and the release is written only while that claim is there. A source is deleted only if it has
+ * no claim and no release was written since all were read. So a release never names a source that is gone, and what an upload has left that
+ * broke off is deleted by the next one.
+ */
+import { NitroError } from '../../../../base/index.ts'
+import type { Condition, Store } from '../../../api/index.ts'
+import { del, key, keys } from '../../../store/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import { allReleasesPrefix, claimsPrefix, pieceKey, sourcePrefix, sourcesPrefix } from '../state/keys.ts'
+import { readRelease } from '../state/values.ts'
+import type { DeployPorts, UploadPorts } from './ports.ts'
+import { valueOf } from './reading.ts'
+
+/** A folder as one compressed archive. */
+export interface Packed {
+  readonly bytes: Uint8Array
+  /** SHA-256 of the bytes, in hex. */
+  readonly hash: string
+}
+
+export interface UploadOptions {
+  readonly pieceBytes?: number | undefined
+  /** Is told how many bytes are there. */
+  readonly sent?: ((bytes: number) => void) | undefined
+}
+
+/** Keeps a source that no release names yet. */
+export interface Claim {
+  /** For the transaction that writes the release. */
+  readonly holds: Condition
+  /** Throws `LeaseLost` if it holds no longer. */
+  check(): Promise<void>
+  close(): Promise<void>
+}
+
+const pacing = { pieceBytes: 64 << 10, lateMsMax: 50, askEveryMs: 100, patienceMs: 60_000 } as const
+const claimTtlMs = 60_000
+
+/** Writes the pieces that are missing, one at a time. Throws `Overloaded` if the leader is late for a minute. */
+export async function upload(
+  ports: UploadPorts,
+  namespace: string,
+  { bytes, hash }: Packed,
+  { pieceBytes = pacing.pieceBytes, sent }: UploadOptions = {},
+): Promise<Claim> {
+  const { client, signal } = ports
+  const session = await client.session({ ttl: claimTtlMs })
+  const close = async (): Promise<void> => session[Symbol.asyncDispose]()
+  try {
+    const claim = claimsPrefix(namespace, hash) + session.lease
+    await client.store.put(claim, '', { lease: session.lease, signal })
+    const there = await client.store.range({ prefix: sourcePrefix(namespace, hash), keysOnly: true, signal })
+    const present = new Set(there.entries.map((entry) => entry.keyText()))
+    for (let at = 0; at < bytes.length; at += pieceBytes) {
+      const piece = pieceKey(namespace, hash, at / pieceBytes)
+      if (!present.has(piece)) {
+        if (at > 0) await leaderOnTime(ports)
+        await client.store.put(piece, bytes.subarray(at, at + pieceBytes), { signal })
+      }
+      sent?.(Math.min(bytes.length, at + pieceBytes))
+    }
+    const check = async (): Promise<void> => {
+      if ((await client.store.get(claim, { signal })) !== undefined) return
+      throw new NitroError('LeaseLost', 'the upload was cut off from the cluster for too long: run it again')
+    }
+    return { holds: key(claim).exists(), check, close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+/** Clients move to the leader, so the node that answers is the leader, unless something stands between them. */
+async function leaderOnTime({ client, clock, scheduler, signal }: DeployPorts): Promise<void> {
+  const endMs = clock.monotonicMs() + pacing.patienceMs
+  for (;;) {
+    const { lateMs, name } = await client.admin.status({ signal })
+    if (lateMs < pacing.lateMsMax) return
+    if (clock.monotonicMs() >= endMs) {
+      const message = `${name} has been late for a minute, last by ${Math.round(lateMs)} ms, so the upload could cost an election`
+      throw new NitroError('Overloaded', message)
+    }
+    await pause(scheduler, pacing.askEveryMs)
+  }
+}
+
+/** The pieces of a source in order, one in memory at a time. Whoever reads them compares the hash. */
+export async function* piecesOf(
+  store: Store,
+  namespace: string,
+  hash: string,
+  signal?: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  for (let number = 0; ; number++) {
+    const piece = await store.get(pieceKey(namespace, hash, number), { signal })
+    if (piece === undefined) return
+    yield piece.value
+  }
+}
+
+/** Deletes the sources of a namespace that no release names and nobody uploads. What others get in the way of is left for the next time. */
+export async function dropUnnamed(store: Store, namespace: string): Promise<void> {
+  const releases = { prefix: allReleasesPrefix(namespace) }
+  const { revision } = await store.range({ ...releases, countOnly: true })
+  const prefix = sourcesPrefix(namespace)
+  const unnamed = new Set<string>()
+  for await (const piece of store.entries({ prefix, keysOnly: true, revision })) {
+    unnamed.add(piece.keyText().slice(prefix.length).split('/', 1).join(''))
+  }
+  for await (const entry of store.entries({ ...releases, revision })) {
+    const source = valueOf(readRelease, entry)?.source
+    if (source !== undefined && 'folder' in source) unnamed.delete(source.folder)
+  }
+  for (const hash of unnamed) {
+    await store
+      .txn()
+      .if(keys(releases).mod.lt(revision + 1), keys({ prefix: claimsPrefix(namespace, hash) }).missing())
+      .then(del({ prefix: sourcePrefix(namespace, hash) }))
+      .commit()
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * One host: it runs what is placed on it, and nothing else.
+ *
+ * Services outlive their runner. The next one adopts the processes of the records, and kills all others that carry the id of its
+ * directory: those were started in the instant before a crash, or are what a dead service has left.
+ */
+import { isNitroError, messageOf } from '../../../../base/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import type { InstanceStats } from '../state/asking.ts'
+import { hostsPrefix, placedKey, reportKey } from '../state/keys.ts'
+import type { Host, InstancePlace, Placed, Report, ServicePlace } from '../state/model.ts'
+import { tagOf } from './environment.ts'
+import type { AppHosts } from './environment.ts'
+import { Instance, inOrder } from './instance.ts'
+import type { Ending, Surroundings } from './instance.ts'
+import { fetchRelease } from './launch.ts'
+import { Placements, onlyKey } from './placements.ts'
+import type { HostPorts, InstanceRecord, Usage } from './ports.ts'
+import { Presence } from './presence.ts'
+import { Registry } from './registry.ts'
+import { followKeys, retryMs } from './follow-keys.ts'
+
+/** Between two looks at the memory of services, and between two searches for strays. */
+const weighMs = 2_000
+const sweepMs = 60_000
+/** Somebody waits for the end of a development cluster. */
+const withRunner: Ending = { noticeMs: 0, graceMs: 3_000 }
+
+export interface HostOptions extends HostPorts {
+  readonly name: string
+  /** What the host's key says. */
+  readonly host: Host
+  readonly apps: AppHosts
+}
+
+export interface RunningHost {
+  /** Resolves when the host is known to the cluster. Rejects with `DuplicateName`, or with the cluster's refusal. */
+  readonly entered: Promise<void>
+  /** The last reports of the instances of a service. */
+  reports(service: ServicePlace): readonly { readonly instance: number; readonly report: Report }[]
+  stats(service: ServicePlace): readonly InstanceStats[]
+  /** Services go on, unless `endsServices` is set. */
+  close(options?: { readonly endsServices?: boolean | undefined }): Promise<void>
+}
+
+/** Adopts what runs, and follows the cluster until it is closed. */
+export function startHost(options: HostOptions): RunningHost {
+  return new OneHost(options)
+}
+
+class OneHost implements RunningHost {
+  readonly entered: Promise<void>
+  private readonly ports: HostOptions
+  private readonly presence: Presence
+  private readonly placements: Placements
+  private readonly around: Surroundings
+  /** By the keys of their placements. */
+  private readonly instances = new Map<string, Instance>()
+  private readonly lives = new Set<Promise<void>>()
+  /** For each instance, the time of the placement whose release it is known to run. */
+  private readonly checkedAt = new WeakMap<Instance, number>()
+  private readonly stop = new AbortController()
+  /** Whether this runner has the host's name; undefined until that is known. */
+  private isNamed: boolean | undefined
+  private isTidy = false
+  private isTidying = false
+
+  constructor(options: HostOptions) {
+    const { name, host, apps, machine } = options
+    const { signal } = this.stop
+    let onEntered: (() => void) | undefined
+    this.ports = options
+    this.placements = new Placements(options, () => this.settle())
+    this.presence = new Presence(options, {
+      name,
+      host,
+      named: (isOurs) => {
+        this.isNamed = isOurs
+        this.settle()
+        onEntered?.()
+      },
+    })
+    this.around = {
+      ports: options,
+      registry: new Registry(options),
+      apps,
+      mayStart: () =>
+        this.isNamed === true && this.placements.mayStart && this.placements.all !== undefined && !this.isTidying,
+      freePort: () => machine.probes.freePort(new Set([...this.instances.values()].map(({ port }) => port))),
+      report: (place, report) => this.report(place, report),
+    }
+    // The directory may have been that of a host of another name.
+    for (const record of machine.records.all()) {
+      const place = { ...record.place, host: name }
+      this.add(place, record.placed, { ...record, place })
+    }
+    this.entered = new Promise((resolve, reject) => {
+      onEntered = resolve
+      this.presence.keep().then(resolve, reject)
+    })
+    this.sweep()
+    void this.placements.follow(name, signal)
+    void followKeys(options, onlyKey(hostsPrefix + name), signal, () => this.presence.doubt())
+    void this.every(weighMs, () => this.weigh())
+    void this.every(sweepMs, () => this.sweep())
+  }
+
+  private add(place: InstancePlace, placed: Placed, record?: InstanceRecord): void {
+    const key = placedKey(place)
+    const instance = new Instance(this.around, place, placed, record)
+    this.instances.set(key, instance)
+    this.checkedAt.set(instance, placed.at)
+    const life = instance.run().then(() => {
+      this.lives.delete(life)
+      this.instances.delete(key)
+      this.isTidy = false
+      this.settle()
+    })
+    this.lives.add(life)
+  }
+
+  /** Ends what is not placed here, and begins what is. An instance that ends is followed by the next of its number when it is gone. */
+  private settle(): void {
+    this.count()
+    if (this.stop.signal.aborted || this.isNamed === undefined || this.placements.all === undefined) return
+    const all = this.isNamed ? this.placements.all : undefined
+    for (const [key, instance] of this.instances) {
+      const placed = all?.get(key)?.placed
+      if (placed === undefined || !isAlike(placed, instance.placed)) instance.end(inOrder)
+      else if (this.checkedAt.get(instance) !== placed.at) void this.checkRelease(instance, placed.at)
+    }
+    for (const [key, { place, placed }] of all ?? []) if (!this.instances.has(key)) this.add(place, placed)
+    void this.tidy()
+    for (const instance of this.instances.values()) if (instance.group === undefined) instance.wake()
+  }
+
+  /** A service that was removed and run again while this host did not look has other code under the same number. */
+  private async checkRelease(instance: Instance, at: number): Promise<void> {
+    const { signal } = this.stop
+    this.checkedAt.set(instance, at)
+    while (instance.release !== undefined && !instance.isEnding && !signal.aborted) {
+      try {
+        const release = await fetchRelease(this.ports, instance.place, instance.placed.release, signal)
+        if (JSON.stringify(release) !== JSON.stringify(instance.release) && !signal.aborted) instance.end(inOrder)
+        break
+      } catch (error) {
+        if (isNitroError(error, 'BuildFailed')) break
+        await pause(this.ports.scheduler, retryMs, signal)
+      }
+    }
+    if (!instance.isEnding && !signal.aborted && this.checkedAt.get(instance) === at) instance.standFor(at)
+  }
+
+  /** Gives back the disk of releases that no instance has. Meanwhile nothing is prepared that it does not know of. */
+  private async tidy(): Promise<void> {
+    const { preparer, logger } = this.ports
+    if (this.isTidy || this.isTidying) return
+    this.isTidy = true
+    this.isTidying = true
+    const used = [...this.instances.values()].map(({ place, placed }) => ({ place, number: placed.release }))
+    await preparer.keepOnly(used).catch((error: unknown) => {
+      logger.warn({ reason: messageOf(error) }, 'cannot delete releases that are no longer run')
+    })
+    this.isTidying = false
+    this.settle()
+  }
+
+  private report(place: InstancePlace, report: Report | undefined): void {
+    const { logger } = this.ports
+    const { namespace, instance } = place
+    const { state = 'gone', pid } = report ?? {}
+    logger.info(
+      { service: `${namespace}/${place.name}`, instance, instancePid: pid || undefined },
+      `the instance is ${state}`,
+    )
+    this.presence.report(reportKey(place), report)
+    this.count()
+  }
+
+  private count(): void {
+    const ready = [...this.instances.values()].filter(({ report }) => report?.state === 'ready')
+    this.ports.metrics.set('nitrostate_runner_instances', this.instances.size)
+    this.ports.metrics.set('nitrostate_runner_instances_ready', ready.length)
+  }
+
+  private async every(ms: number, run: () => void): Promise<void> {
+    const { scheduler, logger } = this.ports
+    const { signal } = this.stop
+    for (;;) {
+      await pause(scheduler, ms, signal)
+      if (signal.aborted) return
+      try {
+        run()
+      } catch (error) {
+        logger.error({ reason: messageOf(error) }, 'cannot look at the processes of this machine')
+      }
+    }
+  }
+
+  /** Kills the processes of this directory that belong to no instance. */
+  private sweep(): void {
+    const { machine, logger, metrics } = this.ports
+    const own = [...this.instances.values()].flatMap(({ place, startId }) =>
+      startId === undefined ? [] : tagOf(machine.id, place, startId),
+    )
+    for (const { pid, tag } of machine.processes.tagged()) {
+      if (!tag.startsWith(`${machine.id}/`) || own.includes(tag)) continue
+      logger.warn({ instancePid: pid, instance: tag }, 'a process that belongs to no instance is killed')
+      metrics.add('nitrostate_runner_strays_total')
+      machine.processes.kill(pid)
+    }
+  }
+
+  private weigh(): void {
+    const limited = [...this.instances.values()].filter(({ placed }) => placed.memoryMb > 0)
+    for (const [instance, { memoryMb }] of this.usageOf(limited)) {
+      if (memoryMb > instance.placed.memoryMb) instance.outgrew(memoryMb)
+    }
+  }
+
+  private usageOf(instances: readonly Instance[]): readonly (readonly [Instance, Usage])[] {
+    const groups = instances.flatMap(({ group }) => (group ? { group: group.pid, isUnderLock: group.isUnderLock } : []))
+    if (groups.length === 0) return []
+    const usages = this.ports.machine.processes.usage(groups)
+    return instances.flatMap((instance) => {
+      const usage = instance.group && usages.get(instance.group.pid)
+      return usage === undefined ? [] : [[instance, usage] as const]
+    })
+  }
+
+  private of({ namespace, name }: ServicePlace): readonly Instance[] {
+    return [...this.instances.values()].filter(({ place }) => place.namespace === namespace && place.name === name)
+  }
+
+  reports(service: ServicePlace): ReturnType<RunningHost['reports']> {
+    return this.of(service).flatMap(({ place, report }) => (report ? { instance: place.instance, report } : []))
+  }
+
+  stats(service: ServicePlace): readonly InstanceStats[] {
+    return this.usageOf(this.of(service)).map(([{ place }, usage]) => ({ instance: place.instance, ...usage }))
+  }
+
+  async close({ endsServices = false }: { readonly endsServices?: boolean | undefined } = {}): Promise<void> {
+    this.stop.abort()
+    for (const instance of this.instances.values()) {
+      if (endsServices) instance.end(withRunner)
+      else instance.leave()
+    }
+    await Promise.all(this.lives)
+    await this.presence.close(endsServices)
+  }
+}
+
+function isAlike(one: Placed, other: Placed): boolean {
+  return one.release === other.release && one.single === other.single && one.memoryMb === other.memoryMb
+}

@@ -1,0 +1,346 @@
+/**
+ * The life of one instance on its host, from its placement until its last process is gone.
+ *
+ *     installing ─→ (waiting) ─→ starting ─→ ready ─→ ending
+ *       ↕   ↑                       │          │
+ *   unbuilt └────── crashing ←──────┴──────────┘
+ *
+ * It has one process group at most: the next one starts when nothing of the last is left.
+ */
+import { hex, isNitroError, messageOf } from '../../../../base/index.ts'
+import { Bell, pause } from '../../../waiting/index.ts'
+import type { End, InstancePlace, Placed, Release, Report } from '../state/model.ts'
+import { tagOf, tagVariable } from './environment.ts'
+import type { AppHosts } from './environment.ts'
+import { Group, endText, lives } from './group.ts'
+import { fetchRelease, launch } from './launch.ts'
+import type { HostPorts, InstanceLog, InstanceRecord } from './ports.ts'
+import type { Prepared } from './preparing.ts'
+import { Readiness } from './readiness.ts'
+import type { Registry } from './registry.ts'
+
+const pauseMsMin = 500
+const pauseMsMax = 60_000
+/** After a life of this length the pauses begin anew. */
+const goodMs = 60_000
+/** Between two looks at a process that starts or ends, and at one that is adopted or waits for its lock. */
+const lookMs = 100
+const rareLookMs = 500
+/** A start that takes longer has its last lines reported. */
+const slowMs = 30_000
+const startIdBytes = 6
+
+/** How a process is ended. */
+export interface Ending {
+  /** From the report to SIGTERM, in which gateways stop sending requests to a port. */
+  readonly noticeMs: number
+  /** From SIGTERM to SIGKILL. */
+  readonly graceMs: number
+}
+
+/** Longer than the 10 s for which an app lets its calls end. */
+export const inOrder: Ending = { noticeMs: 1_000, graceMs: 15_000 }
+/** What has outgrown its memory may grow on. */
+const outgrown: Ending = { noticeMs: 0, graceMs: 2_000 }
+
+/** What an instance has from its host. */
+export interface Surroundings {
+  readonly ports: HostPorts
+  readonly registry: Registry
+  readonly apps: AppHosts
+  /** Whether processes may be started. An instance that waits for that is told by `wake`. */
+  mayStart(): boolean
+  freePort(): Promise<number>
+  report(place: InstancePlace, report: Report | undefined): void
+}
+
+export class Instance {
+  readonly place: InstancePlace
+  readonly placed: Placed
+  /** Undefined until it was read. */
+  release: Release | undefined
+  /** The last one, if there was one. */
+  report: Report | undefined
+  /** While there is a process. */
+  group: Group | undefined
+  /** The value of `PORT`, from the moment it is chosen; 0 for none. */
+  port = 0
+  /** From before a process is prepared until it is gone, so that it is never taken for a stray. */
+  startId: string | undefined
+  private readonly around: Surroundings
+  private readonly log: InstanceLog
+  private readonly bell: Bell
+  private readonly stop = new AbortController()
+  private record: InstanceRecord | undefined
+  private placedAt: number
+  private ending: Ending | undefined
+  private isLeft = false
+  private isOutgrown = false
+  private restarts: number
+  private last: End | undefined
+  /** Of the last failure; they are reported until a process is ready. */
+  private lines: readonly string[] | undefined
+  private pauseMs = pauseMsMin
+
+  /** With a record it adopts the process, if that still runs. */
+  constructor(around: Surroundings, place: InstancePlace, placed: Placed, record?: InstanceRecord) {
+    const { ports } = around
+    this.around = around
+    this.place = place
+    this.placed = placed
+    this.placedAt = placed.at
+    this.record = record
+    this.release = record?.release
+    this.restarts = record?.restarts ?? 0
+    this.last = record?.last
+    this.log = ports.machine.openLog(place)
+    this.bell = new Bell(ports.scheduler)
+    if (record === undefined) return
+    if (lives(ports.machine.processes, record.mark)) {
+      this.group = new Group(ports, record)
+      this.port = record.port
+      this.startId = record.startId
+      this.log.say(`process ${record.mark.pid} was adopted`)
+      ports.metrics.add('nitrostate_runner_adoptions_total')
+    } else {
+      this.log.flush()
+      this.log.say(`process ${record.mark.pid} has ended while no runner ran`)
+      this.last = { code: null, signal: null, at: ports.clock.wallMs() }
+      this.restarts++
+    }
+  }
+
+  get isEnding(): boolean {
+    return this.ending !== undefined
+  }
+
+  /** Ends the process, and with it `run`. A later call can make that quicker. */
+  end(ending: Ending): void {
+    if (this.ending === undefined || ending.graceMs < this.ending.graceMs) this.ending = ending
+    this.stop.abort()
+    this.bell.ring()
+  }
+
+  /** Ends `run`, and leaves the process to the next runner. */
+  leave(): void {
+    this.isLeft = true
+    this.stop.abort()
+    this.bell.ring()
+  }
+
+  wake(): void {
+    this.bell.ring()
+  }
+
+  /** It runs the code of a later placement, too, so its reports answer that one. */
+  standFor(placedAt: number): void {
+    this.placedAt = placedAt
+    if (this.report !== undefined) this.tell(this.report.state, this.report.address)
+  }
+
+  /** Restarts a process that takes more than it may. */
+  outgrew(memoryMb: number): void {
+    if (this.isOutgrown || this.isEnding) return
+    this.isOutgrown = true
+    this.log.say(
+      `the process takes ${Math.ceil(memoryMb)} MiB and may take ${this.placed.memoryMb}, so it is restarted`,
+    )
+    this.around.ports.metrics.add('nitrostate_runner_memory_restarts_total')
+    this.bell.ring()
+  }
+
+  /** Never rejects. */
+  async run(): Promise<void> {
+    const { machine, scheduler, logger } = this.around.ports
+    const { signal } = this.stop
+    while (!this.isLeft && (this.group !== undefined || !signal.aborted)) {
+      try {
+        if (this.group !== undefined && this.record !== undefined) await this.attend(this.group, this.record)
+        else if (this.around.mayStart()) await this.start()
+        else await this.bell.sleep()
+      } catch (error) {
+        logger.error({ ...this.place, reason: messageOf(error) }, 'cannot look after an instance, and tries again')
+        await pause(scheduler, pauseMsMin)
+      }
+    }
+    this.log.close(!this.isLeft)
+    if (this.isLeft) return
+    this.keep(() => machine.records.remove(this.place))
+    this.around.report(this.place, undefined)
+  }
+
+  private async start(): Promise<void> {
+    const { ports, apps } = this.around
+    const { place, placed } = this
+    this.log.begin()
+    const startId = hex(ports.random.bytes(startIdBytes))
+    this.startId = startId
+    const [release, prepared] = (await this.prepare(startId)) ?? []
+    if (release === undefined || prepared === undefined) return
+    try {
+      const port = release.kind === 'port' ? await this.around.freePort() : 0
+      this.port = port
+      if (this.stop.signal.aborted || !this.around.mayStart()) return
+      this.log.say(`starting release ${placed.release}`)
+      const { ended, mark } = await launch(ports, { place, placed, release, prepared, apps, port, startId })
+      const record = { place, placed, release, mark, startId, port, restarts: this.restarts, last: this.last }
+      this.group = new Group(ports, record, ended, this.bell.ring)
+      this.note(record)
+      ports.metrics.add('nitrostate_runner_starts_total')
+    } catch (error) {
+      this.log.say(`cannot start: ${messageOf(error)}`)
+      await this.failed('crashing')
+    }
+  }
+
+  /** Undefined after a failure and its pause. */
+  private async prepare(startId: string): Promise<readonly [Release, Prepared] | undefined> {
+    const { ports } = this.around
+    const { place, placed } = this
+    const { signal } = this.stop
+    if (this.report === undefined) this.tell('installing')
+    try {
+      this.release ??= await fetchRelease(ports, place, placed.release, signal)
+      const release = this.release
+      const say = (line: string): void => this.log.say(line)
+      const marks = { [tagVariable]: tagOf(ports.machine.id, place, startId) }
+      return [release, await ports.preparer.prepare({ place, number: placed.release, release, signal, say, marks })]
+    } catch (error) {
+      if (signal.aborted) return undefined
+      for (const line of messageOf(error).split('\n')) this.log.say(line)
+      if (!isNitroError(error, 'BuildFailed')) await this.failed(this.last === undefined ? 'installing' : 'crashing')
+      else {
+        // A registry that was away may be back.
+        this.pauseMs = pauseMsMax
+        await this.failed('unbuilt')
+      }
+      return undefined
+    }
+  }
+
+  private async failed(state: Report['state']): Promise<void> {
+    const { pauseMs } = this
+    this.lines = this.log.lastLines()
+    this.tell(state)
+    this.pauseMs = Math.min(2 * pauseMs, pauseMsMax)
+    await pause(this.around.ports.scheduler, pauseMs, this.stop.signal)
+  }
+
+  /** Stays with a process until nothing of it is left, or the runner leaves. */
+  private async attend(group: Group, record: InstanceRecord): Promise<void> {
+    const { clock, metrics } = this.around.ports
+    const sinceMs = clock.monotonicMs()
+    const isOn = (): boolean => !this.stop.signal.aborted && !this.isOutgrown && group.end() === undefined
+    const ready = record.ready ?? (await this.untilReady(group, record, isOn))
+    if (ready !== undefined && isOn()) {
+      this.lines = undefined
+      this.tell('ready', ready.address, ready.at)
+    }
+    while (isOn()) await this.bell.sleep(group.isAdopted ? rareLookMs : undefined)
+    await this.finish(group, ready?.address ?? '')
+    const end = group.end()
+    if (this.isLeft || end === undefined) return
+    this.group = undefined
+    this.startId = undefined
+    this.isOutgrown = false
+    this.last = end
+    this.log.flush()
+    this.log.say(`process ${group.pid} ${endText(end)}`)
+    if (this.isEnding) return
+    this.restarts++
+    metrics.add('nitrostate_runner_crashes_total')
+    if (clock.monotonicMs() - sinceMs >= goodMs) this.pauseMs = pauseMsMin
+    await this.failed('crashing')
+  }
+
+  private async untilReady(
+    group: Group,
+    record: InstanceRecord,
+    isOn: () => boolean,
+  ): Promise<InstanceRecord['ready']> {
+    const { ports, registry } = this.around
+    const readiness = new Readiness(ports, registry, record, group, this.bell.ring)
+    let slowAtMs = ports.clock.monotonicMs() + slowMs
+    try {
+      while (isOn()) {
+        const stand = await readiness.look()
+        if (stand.state === 'ready') {
+          const ready = { at: ports.clock.wallMs(), address: stand.address }
+          this.note({ ...record, ready })
+          return ready
+        }
+        const isSlow = stand.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
+        if (isSlow) this.log.say(readiness.awaited())
+        if (isSlow) {
+          this.lines = this.log.lastLines()
+          slowAtMs = Infinity
+        }
+        if (isSlow || this.report?.state !== stand.state) this.tell(stand.state)
+        await this.bell.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)
+      }
+      return undefined
+    } finally {
+      readiness.close()
+    }
+  }
+
+  /** Ends the group in order if its leader still runs, and leaves nothing of it. */
+  private async finish(group: Group, address: string): Promise<void> {
+    const { clock } = this.around.ports
+    const how = (): Ending => (this.isOutgrown ? outgrown : (this.ending ?? inOrder))
+    const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
+      const sinceMs = clock.monotonicMs()
+      while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(lookMs)
+    }
+    const hasEnded = (): boolean => group.end() !== undefined
+    if (!this.isLeft && !hasEnded()) {
+      this.tell(this.isEnding ? 'ending' : 'crashing', address)
+      if (this.port !== 0 && address !== '') await until(hasEnded, () => how().noticeMs)
+      if (!this.isLeft) group.askToEnd()
+      await until(
+        () => group.isGone(),
+        () => how().graceMs,
+      )
+    }
+    while (!this.isLeft) {
+      group.kill()
+      if (group.isGone()) return
+      await this.bell.sleep(lookMs)
+    }
+  }
+
+  private note(record: InstanceRecord): void {
+    this.record = record
+    this.keep(() => this.around.ports.machine.records.write(record))
+  }
+
+  /** A full disk stops no service. A process without a record is not adopted, but ended and started again. */
+  private keep(change: () => void): void {
+    try {
+      change()
+    } catch (error) {
+      this.around.ports.logger.error(
+        { ...this.place, reason: messageOf(error) },
+        'cannot keep the record of an instance',
+      )
+    }
+  }
+
+  private tell(state: Report['state'], address = '', at?: number): void {
+    const { report: before, group, restarts, last, lines } = this
+    const since = at ?? (before?.state === state ? before.since : this.around.ports.clock.wallMs())
+    this.report = {
+      state,
+      since,
+      release: this.placed.release,
+      placedAt: this.placedAt,
+      pid: group?.pid ?? 0,
+      address,
+      restarts,
+      adopted: group?.isAdopted ?? false,
+      last,
+      lines,
+    }
+    this.around.report(this.place, this.report)
+  }
+}

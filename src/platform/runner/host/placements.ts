@@ -1,0 +1,82 @@
+/** What the cluster says that a host is to run. */
+import { messageOf, text } from '../../../../base/index.ts'
+import { mayRunIn, placedAt, placedPrefix, runsInKey } from '../state/keys.ts'
+import type { InstancePlace, Placed } from '../state/model.ts'
+import { readPlaced } from '../state/values.ts'
+import type { HostPorts } from './ports.ts'
+import { followKeys } from './follow-keys.ts'
+
+/** Names become paths and parts of variables, and whoever may deploy can write any. */
+export const isName = (name: string): boolean => /^[a-z][a-z\d-]{0,62}$/.test(name)
+
+/** The range of one key. */
+export const onlyKey = (key: string): { readonly start: string; readonly end: string } => ({
+  start: key,
+  end: `${key}\0`,
+})
+
+export interface Placement {
+  readonly place: InstancePlace
+  readonly placed: Placed
+}
+
+export class Placements {
+  /** By their keys. Undefined until the cluster has answered: nothing is started or ended on a guess. */
+  all: ReadonlyMap<string, Placement> | undefined
+  /** False in a restored backup, and until that is known. */
+  mayStart = false
+  private readonly ports: HostPorts
+  private readonly changed: () => void
+
+  constructor(ports: HostPorts, changed: () => void) {
+    this.ports = ports
+    this.changed = changed
+  }
+
+  /** Resolves when the signal has aborted. */
+  async follow(host: string, signal: AbortSignal): Promise<void> {
+    await Promise.all([this.followPlaced(host, signal), this.followRunsIn(signal)])
+  }
+
+  private followPlaced(host: string, signal: AbortSignal): Promise<void> {
+    const all = new Map<string, Placement>()
+    return followKeys(this.ports, { prefix: placedPrefix(host) }, signal, (changes, isAll) => {
+      if (isAll) all.clear()
+      for (const [key, value] of changes) {
+        const placement = value && this.read(key, value)
+        if (placement === undefined) all.delete(key)
+        else all.set(key, placement)
+      }
+      this.all = all
+      this.changed()
+    })
+  }
+
+  private read(key: string, value: Uint8Array): Placement | undefined {
+    const place = placedAt(key)
+    let reason = 'it names no instance'
+    try {
+      if (place !== undefined && isName(place.namespace) && isName(place.name))
+        return { place, placed: readPlaced(value) }
+    } catch (error) {
+      reason = messageOf(error)
+    }
+    this.ports.logger.warn({ key, reason }, 'a placement is left out')
+    return undefined
+  }
+
+  private followRunsIn(signal: AbortSignal): Promise<void> {
+    const { client, logger } = this.ports
+    return followKeys(this.ports, onlyKey(runsInKey), signal, async (changes) => {
+      const [, value] = changes.at(-1) ?? []
+      this.mayStart = mayRunIn((await client.admin.status({ signal })).clusterId, value && text(value))
+      if (!this.mayStart) {
+        logger.warn(
+          {},
+          'this cluster is a restored backup, so nothing is started until "nitrostate service host resume"',
+        )
+      }
+      this.changed()
+    })
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * What the cluster knows of a host: its key and its reports. They live on one lease, and are written anew when that was lost.
+ *
+ * A lease is not revoked when a runner stops. The keys stay for its time to live, in which the next runner of the directory moves them to
+ * its own lease, so nobody sees a host go that is only restarted.
+ */
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Session } from '../../../api/index.ts'
+import { Bell, pause } from '../../../waiting/index.ts'
+import { valueOf } from '../deploy/reading.ts'
+import { hostsPrefix, mayRunIn, runsInKey } from '../state/keys.ts'
+import type { Host, Report } from '../state/model.ts'
+import { bytesOf, readHost } from '../state/values.ts'
+import type { HostPorts } from './ports.ts'
+import { retryMs } from './follow-keys.ts'
+
+/** A host is lost this long after its last sign. */
+export const hostTtlMs = 15_000
+/** A name that another runner has had for this long is not that of a dead one. */
+const nameWaitMs = 2 * hostTtlMs
+const writesAtOnceMax = 64
+/** How long the last writes may take. */
+const leaveMs = 2_000
+
+export interface PresenceOptions {
+  readonly name: string
+  readonly host: Host
+  /** Is told whether this runner has the name, or another one has. */
+  readonly named: (isOurs: boolean) => void
+}
+
+export class Presence {
+  private readonly ports: HostPorts
+  private readonly options: PresenceOptions
+  private readonly reports = new Map<string, Report>()
+  /** Keys whose value in the cluster may be another than that in `reports`. */
+  private readonly unwritten = new Set<string>()
+  private readonly stop = new AbortController()
+  private readonly bell: Bell
+  private session: Session | undefined
+  private hasEntered = false
+  private isInDoubt = false
+  private isOut = false
+  /** Since when another runner is known to have the name. */
+  private takenSinceMs: number | undefined
+
+  constructor(ports: HostPorts, options: PresenceOptions) {
+    this.ports = ports
+    this.options = options
+    this.bell = new Bell(ports.scheduler)
+  }
+
+  /** Undefined deletes the report. */
+  report(key: string, report: Report | undefined): void {
+    if (report === undefined) this.reports.delete(key)
+    else this.reports.set(key, report)
+    this.unwritten.add(key)
+    this.bell.ring()
+  }
+
+  /** Keeps the keys until `close`. Rejects if the name can't be had at first: `DuplicateName`, or the cluster's refusal. */
+  async keep(): Promise<void> {
+    const { signal } = this.stop
+    while (!signal.aborted) {
+      try {
+        await this.step()
+        this.isOut = false
+      } catch (error) {
+        if (signal.aborted || isNitroError(error, 'Closed')) return
+        if (isNitroError(error, 'LeaseNotFound')) await this.dropSession()
+        else if (!this.hasEntered && !this.passes(error)) throw error
+        if (!this.isOut)
+          this.ports.logger.warn(
+            { reason: messageOf(error) },
+            'this host is not known to the cluster, and keeps trying',
+          )
+        this.isOut = true
+        await pause(this.ports.scheduler, retryMs, signal)
+      }
+    }
+  }
+
+  private passes(error: unknown): boolean {
+    if (!isNitroError(error, 'DuplicateName')) {
+      return isNitroError(error) && (error.retryable || ['Timeout', 'LeaseLost', 'SessionEvicted'].includes(error.code))
+    }
+    return this.ports.clock.monotonicMs() - (this.takenSinceMs ?? 0) < nameWaitMs
+  }
+
+  private async step(): Promise<void> {
+    const { session } = this
+    if (session === undefined || session.leftMs === 0) return this.enter()
+    if (this.isInDoubt) return this.checkKey(session)
+    if (this.unwritten.size === 0) return this.bell.sleep()
+    const keys = [...this.unwritten].slice(0, writesAtOnceMax)
+    const results = await Promise.allSettled(keys.map((key) => this.write(key, session.lease)))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
+  }
+
+  private async write(key: string, lease: number): Promise<void> {
+    const { store } = this.ports.client
+    const report = this.reports.get(key)
+    this.unwritten.delete(key)
+    try {
+      await (report === undefined ? store.delete(key) : store.put(key, bytesOf(report), { lease }))
+    } catch (error) {
+      this.unwritten.add(key)
+      throw error
+    }
+  }
+
+  /** Takes the host's name, on a new lease. */
+  private async enter(): Promise<void> {
+    const { client, machine } = this.ports
+    const { signal } = this.stop
+    const { name, host, named } = this.options
+    const key = hostsPrefix + name
+    this.session = undefined
+    const found = await client.store.get(key, { signal })
+    // What can't be read is no runner's.
+    const holder = valueOf(readHost, found)
+    if (holder !== undefined && !this.isOurs(holder)) throw await this.refusal(holder)
+    const session = await client.session({ ttl: hostTtlMs })
+    try {
+      signal.throwIfAborted()
+      const value = bytesOf({ ...host, runner: machine.id })
+      const { succeeded } = await client.store.putIfRevision(key, value, found?.modRevision ?? 0, {
+        lease: session.lease,
+      })
+      if (!succeeded) throw new NitroError('Unavailable', `the key of the host ${name} has just changed`)
+    } catch (error) {
+      await session[Symbol.asyncDispose]()
+      throw error
+    }
+    session.signal.addEventListener('abort', this.bell.ring)
+    this.session = session
+    this.hasEntered = true
+    this.takenSinceMs = undefined
+    for (const one of this.reports.keys()) this.unwritten.add(one)
+    named(true)
+  }
+
+  private isOurs({ runner }: Host): boolean {
+    const { machine } = this.ports
+    return runner === machine.id || (runner !== undefined && runner === machine.formerId && !this.hasEntered)
+  }
+
+  private async refusal({ address }: Host): Promise<NitroError> {
+    const { clock, logger } = this.ports
+    const { name, named } = this.options
+    if (this.takenSinceMs === undefined && !this.hasEntered && (await this.isRestored())) {
+      // Its lease ends by itself. If it does not, the runner is alive, and `keep` gives up.
+      this.isOut = true
+      logger.info({ name }, 'the backup has a runner of this name; waiting until its lease has ended')
+    }
+    this.takenSinceMs ??= clock.monotonicMs()
+    if (this.hasEntered) named(false)
+    const message = `the runner at ${address} is the host ${name}: give this one another --name, or stop that one`
+    return new NitroError('DuplicateName', message, { details: { name } })
+  }
+
+  private async isRestored(): Promise<boolean> {
+    const { admin, store } = this.ports.client
+    const { signal } = this.stop
+    const [{ clusterId }, runsIn] = await Promise.all([admin.status({ signal }), store.get(runsInKey, { signal })])
+    return !mayRunIn(clusterId, runsIn?.text())
+  }
+
+  /** Is called when the host's key has changed: somebody may have deleted it, or taken it over. */
+  doubt(): void {
+    this.isInDoubt = true
+    this.bell.ring()
+  }
+
+  private async checkKey({ lease }: Session): Promise<void> {
+    this.isInDoubt = false
+    try {
+      const found = await this.ports.client.store.get(hostsPrefix + this.options.name, { signal: this.stop.signal })
+      if (found?.lease !== lease) await this.dropSession()
+    } catch (error) {
+      this.isInDoubt = true
+      throw error
+    }
+  }
+
+  private async dropSession(): Promise<void> {
+    const { session } = this
+    this.session = undefined
+    await session?.close({ timeoutMs: leaveMs }).catch(() => undefined)
+  }
+
+  /** `isForGood` takes the keys away at once. Otherwise they go some time after the client was closed. */
+  async close(isForGood: boolean): Promise<void> {
+    this.stop.abort()
+    this.bell.ring()
+    if (isForGood) await this.dropSession()
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The part that every runner takes in planning: it campaigns, and plans while it leads.
+ *
+ * Whatever goes wrong ends the term. So a write of unknown outcome is either in the state that the next planner reads, or refused by its
+ * guard, and after an outage all waits begin anew.
+ */
+import { isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
+import type { Leader } from '../../../api/index.ts'
+import type { Client } from '../../../client/index.ts'
+import { Bell, pause } from '../../../waiting/index.ts'
+import { plannerElection } from '../state/keys.ts'
+import { Following } from './following.ts'
+import { Picture } from './picture.ts'
+import { plan } from './plan.ts'
+import type { Step } from './situation.ts'
+import { claim, partsOf, removal, write } from './writing.ts'
+
+export interface PlannerOptions {
+  readonly client: Pick<Client, 'sync' | 'admin'> & { readonly store: Pick<Client['store'], 'follow' | 'txn'> }
+  /** The name of this runner's host. */
+  readonly host: string
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly logger: Logger
+  readonly metrics: Metrics
+  /** Ends the campaign, or the term. */
+  readonly signal: AbortSignal
+}
+
+/** Shorter than a host's lease, so that the next planner is there to see the host of this one go. */
+const leaderTtlMs = 10_000
+const retryMs = 1_000
+/** Changes that come within this time get one plan. */
+const gatherMs = 20
+/** After a plan the planner rests this many times as long as the plan took, so that its runner has time for other work. */
+const restFactor = 4
+
+/** Resolves when `signal` has aborted or the client is closed, and this runner leads no longer. Never rejects. */
+export async function runPlanner(options: PlannerOptions): Promise<void> {
+  const { client, host, scheduler, logger, metrics, signal } = options
+  let lastReason = ''
+  while (!signal.aborted) {
+    let leader: Leader | undefined
+    try {
+      leader = await client.sync.leader(plannerElection, { ttl: leaderTtlMs, label: host, value: host, signal })
+      lastReason = ''
+      logger.info({ token: leader.token }, 'this runner plans for the cluster')
+      metrics.set('nitrostate_runner_is_planner', 1)
+      await lead(leader, options)
+    } catch (error) {
+      if (signal.aborted || isNitroError(error, 'Closed')) return
+      const reason = messageOf(error)
+      if (reason !== lastReason) logger.warn({ reason }, 'this runner does not plan, and campaigns again')
+      lastReason = reason
+    } finally {
+      metrics.set('nitrostate_runner_is_planner', 0)
+      metrics.set('nitrostate_runner_services_failed', 0)
+      await leader?.[Symbol.asyncDispose]()
+    }
+    await pause(scheduler, retryMs, signal)
+  }
+}
+
+/** Plans until the term is over, and throws why it is. */
+async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
+  const { client, host, clock, scheduler, logger, metrics } = options
+  const term = new AbortController()
+  const { signal } = term
+  const ends = [leader.signal, options.signal]
+  const end = (): void => term.abort(ends.find(({ aborted }) => aborted)?.reason)
+  for (const one of ends) one.addEventListener('abort', end)
+  if (ends.some(({ aborted }) => aborted)) end()
+  const changes = new Bell(scheduler)
+  const picture = new Picture(host, clock.monotonicMs())
+  const { store } = client
+  const following = new Following(picture, {
+    store,
+    clock,
+    onChange: () => changes.ring(),
+    onError: (error) => term.abort(error),
+  })
+  const pen = { store, leader, signal, wrote: following.wrote.bind(following) }
+  try {
+    let clusterId = ''
+    let askedAt = -1
+    for (let againAtMs = Infinity, restMs = gatherMs; ;) {
+      await changes.sleep(againAtMs - clock.monotonicMs(), signal)
+      await pause(scheduler, restMs, signal)
+      // A backup has the planner's lease, so a term can go on in the restored cluster, which has another id.
+      while (askedAt !== picture.runsInNews) {
+        askedAt = picture.runsInNews
+        clusterId = (await client.admin.status({ signal })).clusterId
+      }
+      signal.throwIfAborted()
+      changes.forget()
+      againAtMs = Infinity
+      if (!following.catchUp()) continue
+      const now = { monotonicMs: clock.monotonicMs(), wallMs: Math.round(clock.wallMs()) }
+      const situation = picture.situation(clusterId, host)
+      const planned = plan(situation, now)
+      againAtMs = planned.againAtMs
+      restMs = Math.min(retryMs, Math.max(gatherMs, (clock.monotonicMs() - now.monotonicMs) * restFactor))
+      const failed = situation.services.filter(({ progress }) => progress?.state === 'failed')
+      metrics.set('nitrostate_runner_services_failed', failed.length)
+      const steps = planned.steps.map((step) => ({
+        step,
+        parts: partsOf(step, picture.namespaces.has(step.namespace)),
+      }))
+      const chores = [...(picture.runsIn === undefined ? [claim(clusterId)] : []), ...[...picture.junk].map(removal)]
+      const written = await write([...chores, ...steps.flatMap(({ parts }) => parts)], pen)
+      for (const { step, parts } of steps) if (parts.every((part) => written.has(part))) tell(step, logger, metrics)
+    }
+  } finally {
+    following.close()
+    for (const one of ends) one.removeEventListener('abort', end)
+  }
+}
+
+function tell({ namespace, name, add, remove, progress }: Step, logger: Logger, metrics: Metrics): void {
+  const service = `${namespace}/${name}`
+  const hostsOf = (places: Step['remove']): string[] => [...new Set(places.map(({ host }) => host))]
+  metrics.add('nitrostate_runner_placements_total', add.length)
+  if (progress?.failure) logger.warn({ service, reason: progress.failure.message }, 'a service is not as it is wanted')
+  if (remove.length > 0) logger.info({ service, count: remove.length, hosts: hostsOf(remove) }, 'instances are to end')
+  if (add.length > 0) logger.info({ service, count: add.length, hosts: hostsOf(add) }, 'instances are placed')
+}

@@ -1,0 +1,57 @@
+/** The command that starts a release. */
+import { existsSync, statSync } from 'node:fs'
+import { delimiter, join, resolve } from 'node:path'
+import { NitroError } from '../../../../base/index.ts'
+import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
+
+const usual = [
+  'service',
+  'server',
+  'index',
+  'main',
+  'app',
+  'src/service',
+  'src/server',
+  'src/index',
+  'src/main',
+].flatMap((name) => ['ts', 'js', 'mjs'].map((end) => `${name}.${end}`))
+
+/** `node` is the one that runs this; other programs are looked for in `path`. Throws `BuildFailed`, `InvalidArgument`. */
+export async function commandIn(
+  directory: string,
+  given: readonly string[] | undefined,
+  path: string,
+): Promise<readonly string[]> {
+  const [program = '', ...args] = given ?? (await ownCommand(directory))
+  if (program !== 'node') {
+    const places = program.includes('/') ? [''] : path.split(delimiter)
+    if (places.some((place) => existsSync(resolve(directory, place, program)))) return [program, ...args]
+    throw new NitroError('BuildFailed', `there is no command ${program}, neither in the packages nor on this host`)
+  }
+  const [file = ''] = args
+  if (/^[^-].*\.[cm]?ts$/.test(file) && !('typescript' in process.features && process.features.typescript)) {
+    const message = `Node ${process.versions.node} of this host can't run ${file}: TypeScript needs Node 22.18, or a "build" script`
+    throw new NitroError('BuildFailed', message)
+  }
+  return [process.execPath, ...args]
+}
+
+/** Without npm, and if possible without a shell, so that the process that gets signals and is measured is the program. */
+async function ownCommand(directory: string): Promise<readonly string[]> {
+  const manifest = (await readObject(directory, 'package.json')) ?? {}
+  const start = scriptOf(manifest, 'start')
+  if (start !== undefined) {
+    return /^(?!(?:exec|cd|\.) )[\w@./-]+(?: +[\w@%+=:,./-]+)*$/.test(start)
+      ? start.split(/ +/)
+      : ['/bin/sh', '-c', start]
+  }
+  const { bin, main } = manifest
+  const programs = typeof bin === 'string' ? [bin] : Object.values(objectOf(bin))
+  const named = [...(programs.length === 1 ? programs : []), main].filter((one) => typeof one === 'string')
+  const files = [...named.flatMap((one) => [one, `${one}.js`]), ...usual]
+  const file = files.find((one) => statSync(join(directory, one), { throwIfNoEntry: false })?.isFile() === true)
+  if (file !== undefined) return ['node', file.startsWith('-') ? `./${file}` : file]
+  const remedy =
+    'give package.json a "start" script, call the file service.ts or service.js, or name the command after --'
+  throw new NitroError('BuildFailed', `nothing says how the code is started: ${remedy}`)
+}

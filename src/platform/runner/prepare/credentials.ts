@@ -1,0 +1,126 @@
+/** What a service is given of the cluster: an identity of its own, and the settings that its variables refer to. */
+import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { NitroError, isNitroError } from '../../../../base/index.ts'
+import type { Client } from '../../../client/index.ts'
+import { withMembers } from '../../../client/members.ts'
+import { connect, keepIdentity } from '../../../client/environment/index.ts'
+import { createApp } from '../../service/index.ts'
+import type { Preparation } from '../host/preparing.ts'
+import type { ServicePlace } from '../state/model.ts'
+import { Turns } from './turns.ts'
+
+const reference = 'config:'
+/** How long a start waits for the cluster's word on an identity that is there. */
+const askMs = 2_000
+
+export class Credentials {
+  private readonly client: Client
+  private readonly given: readonly string[]
+  private endpoints: readonly string[]
+  private readonly directory: string
+  private readonly turns = new Turns(1)
+
+  constructor(client: Client, endpoints: readonly string[], directory: string) {
+    this.client = client
+    this.given = endpoints
+    this.endpoints = endpoints
+    this.directory = directory
+  }
+
+  /** The variables of a release, and those by which apps, `connect` and the command line find the cluster. */
+  async variablesOf(preparation: Preparation): Promise<Readonly<Record<string, string>>> {
+    const { namespace, name } = preparation.place
+    const [identity] = await Promise.all([this.identityOf(preparation), this.learnMembers(preparation)])
+    const endpoints = this.endpoints.join(',')
+    return {
+      ...(await this.filledIn(preparation, identity)),
+      NITROSTATE_APP_NAME: name,
+      NITROSTATE_APP_NAMESPACE: namespace,
+      NITROSTATE_APP_ENDPOINTS: endpoints,
+      NITROSTATE_ENDPOINTS: endpoints,
+      ...(identity === undefined ? {} : { NITROSTATE_APP_IDENTITY: identity, NITROSTATE_IDENTITY: identity }),
+    }
+  }
+
+  /** The cluster may have grown since the runner began. While it is away, what is known stays. */
+  private async learnMembers({ signal }: Preparation): Promise<void> {
+    const members = await this.client.admin.members({ signal, timeoutMs: askMs }).catch(() => [])
+    this.endpoints = withMembers(this.given, this.endpoints, members, this.client.endpoint)
+  }
+
+  /** The instances of a service share one file. Undefined on a cluster without an authority. */
+  private identityOf({ place, signal }: Preparation): Promise<string | undefined> {
+    const file = fileOf(place)
+    const path = join(this.directory, file)
+    const service = `${place.namespace}/${place.name}`
+    return this.turns.take(file, signal, async () => {
+      const isThere = existsSync(path)
+      if (!isThere && !(await this.hasAuthority(signal))) return undefined
+      try {
+        await keepIdentity(this.client, service, path, isThere ? { signal, timeoutMs: askMs } : { signal })
+        return path
+      } catch (error) {
+        if (!isNitroError(error, 'PermissionDenied')) throw error
+        const why = 'it is not nitro/runner, or that service is root, or a role of this name is meant for others'
+        throw new NitroError('BuildFailed', `this runner may not invite ${service}: ${why}`, { cause: error })
+      }
+    })
+  }
+
+  /** Services of a cluster in plain text also start while it is away. */
+  private async hasAuthority(signal: AbortSignal): Promise<boolean> {
+    if (this.client.identity !== undefined) return true
+    try {
+      return (await this.client.trust.status({ signal, timeoutMs: askMs })).trust !== ''
+    } catch (error) {
+      if (isNitroError(error) && error.retryable) return false
+      throw error
+    }
+  }
+
+  /** Settings are read as the service, so that a release gets nothing that its service may not read. */
+  private async filledIn(
+    { place, release, signal }: Preparation,
+    identity: string | undefined,
+  ): Promise<Readonly<Record<string, string>>> {
+    const references = Object.entries(release.env).filter(([, value]) => value.startsWith(reference))
+    if (references.length === 0) return release.env
+    const own = identity === undefined ? undefined : await connect({ identity, endpoints: this.endpoints, signal })
+    const app = createApp({ cluster: own ?? this.client, namespace: place.namespace, name: place.name })
+    try {
+      const filled = { ...release.env }
+      for (const [variable, value] of references) {
+        const path = value.slice(reference.length)
+        filled[variable] = textOf(await app.settings().get(path, { signal }), variable, `${place.name} ${path}`)
+      }
+      return filled
+    } catch (error) {
+      const isFinal = isNitroError(error, 'PermissionDenied') || isNitroError(error, 'DataCorrupt')
+      throw isFinal ? new NitroError('BuildFailed', `a setting can't be read: ${error.message}`) : error
+    } finally {
+      await app.close()
+      await own?.close()
+    }
+  }
+
+  /** Deletes the identities of all other services. */
+  keepOnly(services: readonly ServicePlace[]): void {
+    const kept = new Set(services.map(fileOf))
+    for (const file of existsSync(this.directory) ? readdirSync(this.directory) : []) {
+      // A file that is being renewed has a longer name.
+      if (!kept.has(file.replace(/(?<=\.json)\..*/, ''))) rmSync(join(this.directory, file), { force: true })
+    }
+  }
+}
+
+function fileOf({ namespace, name }: ServicePlace): string {
+  return `${namespace}_${name}.json`
+}
+
+function textOf(value: unknown, variable: string, setting: string): string {
+  const text = typeof value === 'string' ? value : (JSON.stringify(value) as string | undefined)
+  if (text !== undefined && !text.includes('\0') && !(value instanceof Uint8Array)) return text
+  const message = `${variable} refers to a setting that is ${text === undefined ? 'missing' : 'no text'}`
+  throw new NitroError('BuildFailed', `${message}: "nitrostate service config set ${setting} VALUE" sets it`)
+}

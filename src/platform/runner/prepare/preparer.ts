@@ -1,0 +1,154 @@
+/**
+ * The {@link Preparer} of a real machine. In its directory lie
+ *
+ *   code/        a built copy for each service and source, so releases that differ only in variables share one
+ *   packages/    what npm has installed, for each lockfile
+ *   releases/    an empty file RELEASE.CODE for each; two if instances from before an upgrade of Node may still run
+ *   identities/  a file for each service
+ */
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { uptime } from 'node:os'
+import { join, resolve } from 'node:path'
+import { NitroError, isNitroError, isServiceName } from '../../../../base/index.ts'
+import type { Client } from '../../../client/index.ts'
+import type { Preparation, Prepared, Preparer } from '../host/preparing.ts'
+import { searchPath } from '../sources/tools.ts'
+import { commandIn } from './command.ts'
+import { Credentials } from './credentials.ts'
+import { fetchSource } from './fetch.ts'
+import { install, linkOwnPackage, nameFor, platform } from './packages.ts'
+import { Shelf } from './shelf.ts'
+import { Turns } from './turns.ts'
+
+export interface PreparerOptions {
+  /** The runner's own client. */
+  readonly client: Client
+  /** Where services reach the cluster. */
+  readonly endpoints: readonly string[]
+  /** A directory that nothing else uses. It is made if it is missing. */
+  readonly directory: string
+}
+
+type Use = Pick<Preparation, 'place' | 'number'>
+
+/** Each takes the memory of an npm. */
+const buildsAtOnce = 2
+/** Sets of packages that stay although nothing uses them, for services that are stopped or go back. */
+const sparePackages = 3
+/** Linux writes files within 35 s. */
+const writtenAfterMs = 45_000
+/** Beside the code: the name of its packages. */
+const packagesFile = '.packages'
+
+/** These last until somebody mends them. */
+const diskFaults: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'ENOTDIR', 'EIO'])
+
+/** Makes the preparer of a runner. */
+export function createPreparer(options: PreparerOptions): Preparer {
+  return new DiskPreparer(options)
+}
+
+class DiskPreparer implements Preparer {
+  private readonly client: Client
+  private readonly releases: string
+  private readonly code: Shelf
+  private readonly packages: Shelf
+  private readonly credentials: Credentials
+  private readonly builds = new Turns(buildsAtOnce)
+  private readonly underWay = new Set<Preparation>()
+
+  constructor({ client, endpoints, directory: given }: PreparerOptions) {
+    const directory = resolve(given)
+    const later = (task: () => Promise<void>): void => void setTimeout(() => void task(), writtenAfterMs).unref()
+    const shelves = { boot: thisBoot(), later }
+    this.client = client
+    this.releases = join(directory, 'releases')
+    this.makeDirectory()
+    this.code = new Shelf(join(directory, 'code'), shelves)
+    this.packages = new Shelf(join(directory, 'packages'), shelves)
+    this.credentials = new Credentials(client, endpoints, join(directory, 'identities'))
+  }
+
+  /** It may have been deleted since. */
+  private makeDirectory(): void {
+    mkdirSync(this.releases, { recursive: true, mode: 0o700 })
+  }
+
+  async prepare(preparation: Preparation): Promise<Prepared> {
+    this.underWay.add(preparation)
+    try {
+      const directory = await this.built(preparation)
+      const path = preparation.release.env['PATH'] ?? searchPath(join(directory, 'node_modules', '.bin'))
+      const command = await commandIn(directory, preparation.release.command, path)
+      const variables = await this.credentials.variablesOf(preparation)
+      return { directory, command, environment: { PATH: path, ...variables } }
+    } catch (error) {
+      if (error instanceof Error && diskFaults.has((error as NodeJS.ErrnoException).code))
+        throw new NitroError('BuildFailed', `the runner can't use its directory: ${error.message}`, { cause: error })
+      // No other try would go better.
+      throw isNitroError(error, 'InvalidArgument')
+        ? new NitroError('BuildFailed', error.message, { cause: error })
+        : error
+    } finally {
+      this.underWay.delete(preparation)
+    }
+  }
+
+  private built(preparation: Preparation): Promise<string> {
+    const { place, release, signal, say, marks } = preparation
+    const service = `${place.namespace}/${place.name}`
+    if (!isServiceName(service)) throw new NitroError('BuildFailed', `"${service}" is no name of a service`)
+    const name = nameFor(platform, service, release.source)
+    this.makeDirectory()
+    writeFileSync(join(this.releases, `${fileOf(preparation)}.${name}`), '')
+    const make = (made: string): Promise<void> =>
+      this.builds.take('', signal, async () => {
+        const directory = join(made, place.name)
+        await fetchSource(this.client.store, preparation, directory, join(made, '.fetching'))
+        const packages = await install(this.packages, {
+          directory,
+          isPublished: 'npm' in release.source,
+          signal,
+          say,
+          marks,
+        })
+        await writeFile(join(made, packagesFile), packages)
+      })
+    return this.code.with(name, signal, make, async (made) => {
+      await linkOwnPackage(join(made, place.name))
+      return join(made, place.name)
+    })
+  }
+
+  async keepOnly(given: readonly Use[]): Promise<void> {
+    const used = [...given, ...this.underWay]
+    const files = new Set(used.map(fileOf))
+    const code = new Set<string>()
+    this.makeDirectory()
+    for (const file of readdirSync(this.releases)) {
+      const [release = '', name = ''] = file.split('.')
+      if (files.has(release)) code.add(name)
+      else rmSync(join(this.releases, file), { force: true })
+    }
+    this.credentials.keepOnly(used.map(({ place }) => place))
+    const packages = [...code].map((name) => {
+      const made = this.code.found(name)
+      return made === undefined ? '' : readFileSync(join(made, packagesFile), 'utf8')
+    })
+    await Promise.all([this.code.keepOnly(code, 0), this.packages.keepOnly(new Set(packages), sparePackages)])
+  }
+}
+
+function fileOf({ place, number }: Use): string {
+  return `${place.namespace}_${place.name}_${number}`
+}
+
+/** Without Linux's id, the minute in which the machine started: at worst something is built once more. */
+function thisBoot(): string {
+  try {
+    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
+  } catch {
+    return String(Math.round((Date.now() / 1000 - uptime()) / 60))
+  }
+}

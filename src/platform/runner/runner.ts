@@ -1,0 +1,121 @@
+/** The runner of one machine: its host, its part in planning, and the app `nitro/runner`. */
+import { join } from 'node:path'
+import { silentLogger, silentMetrics, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import type { Logger, Metrics } from '../../../base/index.ts'
+import { formatAddress, parseAddress } from '../../../net/index.ts'
+import type { Client } from '../../client/index.ts'
+import { createApp, service } from '../service/index.ts'
+import type { App } from '../service/index.ts'
+import { unlessAborted } from '../../waiting/index.ts'
+import { answersOf, askedEndpoints } from './answering.ts'
+import { startHost } from './host/host.ts'
+import type { RunningHost } from './host/host.ts'
+import { runPlanner } from './plan/planner.ts'
+import { createPreparer } from './prepare/preparer.ts'
+import { relayEndpoint, relayTo } from './relay/relay.ts'
+import { runnerService } from './state/asking.ts'
+import { ownNamespace } from './state/keys.ts'
+import type { SystemMachine } from './system/machine.ts'
+
+export interface RunnerOptions {
+  /** It stays its owner's to close, after the runner. */
+  readonly client: Client
+  /** Likewise. */
+  readonly machine: SystemMachine
+  /** Where services reach the cluster. */
+  readonly endpoints: readonly string[]
+  /** Of the host. */
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  /** What services may take together. Default: the memory of the machine. */
+  readonly memoryMb?: number | undefined
+  /** `host:port`; the port 0 is a free one. Apps listen on the same host. */
+  readonly listen: string
+  /** The host by which others reach those, if it is another. */
+  readonly advertise?: string | undefined
+  readonly logger?: Logger | undefined
+  readonly metrics?: Metrics | undefined
+  /** Gives up the start. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface Runner {
+  /** Where others reach its app. */
+  readonly address: string
+  /** Services go on, unless `endsServices` is set. */
+  close(options?: { readonly endsServices?: boolean | undefined }): Promise<void>
+}
+
+/** Calls under way are readers of logs and relayed requests, and the next runner waits for the directory. */
+const drainMs = 1_000
+/** Each connection that is relayed is a call. */
+const callsMax = 10_000
+
+/**
+ * Resolves when the host is known to the cluster. Throws `DuplicateName` if another runner has its name, `AddressInUse`, `InsecureAddress`,
+ * `PermissionDenied`, or `signal.reason`.
+ */
+export async function startRunner(options: RunnerOptions): Promise<Runner> {
+  const { client, machine, endpoints, name, labels, signal, logger = silentLogger, metrics = silentMetrics } = options
+  const ports = { clock: systemClock, scheduler: systemScheduler, random: systemRandom, logger, metrics }
+  const listen = parseAddress(options.listen).host
+  const advertise = options.advertise ?? listen
+  const stop = new AbortController()
+  let host: RunningHost | undefined
+  let planning: Promise<void> | undefined
+  const app = appOf(options, formatAddress(advertise, 0), () => host)
+  const close: Runner['close'] = async (how) => {
+    stop.abort()
+    await Promise.all([host?.close(how), planning, app.close()])
+  }
+  try {
+    await unlessAborted(app.start(), signal)
+    const address = formatAddress(advertise, parseAddress(app.address ?? '').port)
+    const { memoryMb = machine.memoryMb } = options
+    host = startHost({
+      ...ports,
+      client,
+      machine,
+      name,
+      host: { memoryMb, labels, node: machine.node, address },
+      apps: { listen: withoutPort(listen), advertise: withoutPort(advertise) },
+      preparer: createPreparer({ client, endpoints, directory: join(machine.directory, 'prepared') }),
+    })
+    await unlessAborted(host.entered, signal)
+    planning = runPlanner({ ...ports, client, host: name, signal: stop.signal })
+    return { address, close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+/** As it stands before a colon. */
+const withoutPort = (host: string): string => formatAddress(host, 0).slice(0, -':0'.length)
+
+/** The host comes later than the app, since its key says where that listens. */
+function appOf(options: RunnerOptions, advertise: string, host: () => RunningHost | undefined): App {
+  const { client, machine, name, listen, logger = silentLogger, metrics } = options
+  // Variables of apps in the runner's environment are not meant for it.
+  const alone = { environment: {}, logger, readFile: () => Promise.resolve(undefined), onEnd: () => () => undefined }
+  const { logs, stats } = answersOf({
+    auth: client.auth,
+    machine,
+    monotonicMs: () => systemClock.monotonicMs(),
+    host: { stats: (service) => host()?.stats(service) ?? [] },
+  })
+  const relay = relayTo({ reports: (place) => host()?.reports(place) ?? [] })
+  return createApp({
+    cluster: client,
+    namespace: ownNamespace,
+    name: runnerService,
+    metadata: { host: name },
+    listen,
+    advertise,
+    drainMs,
+    logger,
+    metrics,
+    limits: { callsMax },
+    ports: { host: alone },
+  }).handle(service(runnerService, { ...askedEndpoints, relay: relayEndpoint }), { logs, stats, relay })
+}

@@ -1,0 +1,112 @@
+/** From what people type after `run` to a pinned source. */
+import { mkdir, mkdtemp, readFile, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, dirname, join, resolve } from 'node:path'
+import { NitroError, isNitroError } from '../../../../base/index.ts'
+import { sizeText } from '../deploy/sizes.ts'
+import type { Packed } from '../deploy/upload.ts'
+import type { Source } from '../state/model.ts'
+import { listFolder, pack } from './folder.ts'
+import { fetchGit } from './git.ts'
+import { readObject } from './manifest.ts'
+import { fetchPackage, packageOf } from './npm.ts'
+import type { ToolOptions } from './tools.ts'
+
+export interface Code {
+  readonly source: Source
+  /** Of a folder: what is to be uploaded. */
+  readonly packed?: Packed | undefined
+  /** For people, as in `4 files, 1.4 kB`. */
+  readonly summary: string
+  /** What the package, or else the folder or repository, is called. */
+  readonly name: string
+  /** Where the files lie, until this is closed. */
+  readonly directory: string
+  close(): Promise<void>
+}
+
+type Pinned = Omit<Code, 'directory' | 'close'>
+
+/** Whether this names a folder of this machine, rather than a repository or a package. */
+export async function isFolder(typed: string): Promise<boolean> {
+  return (await stat(typed).catch(() => undefined))?.isDirectory() === true
+}
+
+/**
+ * Packs a folder, or fetches `URL#REF:FOLDER` or `npm:NAME@VERSION` to learn what that stands for at this moment. Throws `InvalidArgument`,
+ * `RequestTooLarge`, and `BuildFailed` if git or npm fail.
+ */
+export async function openCode(typed: string, signal?: AbortSignal): Promise<Code> {
+  if (await isFolder(typed)) return folderCode(typed)
+  const pin = await pinnerOf(typed)
+  const scratch = await mkdtemp(join(tmpdir(), 'nitrostate-run-'))
+  const close = (): Promise<void> => rm(scratch, { recursive: true, force: true })
+  try {
+    const work = join(scratch, 'work')
+    const directory = join(scratch, 'code')
+    await mkdir(work)
+    return { ...(await pin(directory, { directory: work, signal })), directory, close }
+  } catch (error) {
+    await close()
+    if (!isNitroError(error, 'BuildFailed')) throw error
+    throw new NitroError(error.code, `cannot fetch ${typed}: ${error.message}`, {
+      executed: 'no',
+      details: error.details,
+    })
+  }
+}
+
+async function folderCode(directory: string): Promise<Code> {
+  const listing = await listFolder(directory)
+  const files = listing.entries.filter(({ type }) => type !== 'directory').length
+  if (files === 0) throw new NitroError('InvalidArgument', `the folder ${directory} has no files to run`)
+  const packed = await pack(listing)
+  return {
+    source: { folder: packed.hash },
+    packed,
+    directory,
+    close: () => Promise.resolve(),
+    summary: `${files} ${files === 1 ? 'file' : 'files'}, ${sizeText(packed.bytes.length)}`,
+    name: await nameIn(directory, basename(resolve(directory))),
+  }
+}
+
+async function pinnerOf(typed: string): Promise<(into: string, options: ToolOptions) => Promise<Pinned>> {
+  if (typed.startsWith('npm:')) return (into, options) => pinPackage(typed.slice('npm:'.length), into, options)
+  if (/^(?:\w+:\/\/|[\w.-]+@[\w.-]+:)/.test(typed)) return (into, options) => pinCommit(typed, into, options)
+  const isFile = (await stat(typed).catch(() => undefined)) !== undefined
+  const message = isFile
+    ? `${typed} is a file: name its folder, and the command after it, as in "run ${dirname(typed)} -- node ${basename(typed)}"`
+    : `there is no folder ${typed}; a repository is written https://HOST/REPO.git#TAG, a package npm:NAME@VERSION`
+  throw new NitroError('InvalidArgument', message)
+}
+
+async function pinCommit(typed: string, into: string, options: ToolOptions): Promise<Pinned> {
+  const [, git = '', ref = '', folder = ''] = /^([^#]*)(?:#([^:]*)(?::(.*))?)?$/s.exec(typed) ?? []
+  const path = folder.replace(/\/+$/, '')
+  const commit = await fetchGit({ git, ref: ref || 'HEAD', path }, into, options)
+  const last = (path || git.replace(/\/?(?:\.git)?\/*$/, '')).split(/[/:]/).at(-1) ?? ''
+  return { source: { git, commit, path }, summary: `commit ${commit.slice(0, 12)}`, name: await nameIn(into, last) }
+}
+
+async function pinPackage(spec: string, into: string, options: ToolOptions): Promise<Pinned> {
+  const integrity = await fetchPackage({ spec }, into, options)
+  const { name } = packageOf(spec)
+  const npm = `${name}@${String((await readObject(into, 'package.json'))?.['version'])}`
+  return { source: { npm, integrity }, summary: npm, name: basename(name) }
+}
+
+async function nameIn(directory: string, otherwise: string): Promise<string> {
+  const name = (await readObject(directory, 'package.json'))?.['name']
+  return typeof name === 'string' && name !== '' ? basename(name) : otherwise
+}
+
+/** Whether some file of the code imports `nitrostate/service`. */
+export async function usesServices({ directory }: Code): Promise<boolean> {
+  const { root, entries } = await listFolder(directory)
+  for (const { type, path } of entries) {
+    if (type !== 'file' || !/\.[cm]?[jt]s$/.test(path)) continue
+    if (/['"]nitrostate\/service['"]/.test(await readFile(join(root, path), 'latin1'))) return true
+  }
+  return false
+}

@@ -1,0 +1,140 @@
+/** Packs a folder. Equal contents give equal bytes, whenever and by whomever the files were written. */
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { lstat, readFile, readdir, readlink, realpath } from 'node:fs/promises'
+import { dirname, join, relative, resolve } from 'node:path'
+import { Readable, pipeline } from 'node:stream'
+import { createGzip } from 'node:zlib'
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
+import { sizeText } from '../deploy/sizes.ts'
+import type { Packed } from '../deploy/upload.ts'
+import { runLimits } from '../state/values.ts'
+import { ignoreRules, isIgnored } from './ignore.ts'
+import type { IgnoreRule } from './ignore.ts'
+import { textOf } from './manifest.ts'
+import { headerOf, paddingAfter, tarEnd } from './tar.ts'
+import type { TarEntry } from './tar.ts'
+import { isWithin } from './unpack.ts'
+
+type Limits = Readonly<Record<'folderBytesMax' | 'unpackedBytesMax' | 'filesMax', number>>
+
+/** What belongs to a folder, in the order of its names. */
+export interface Listing {
+  readonly root: string
+  readonly entries: readonly TarEntry[]
+}
+
+/** Packages are installed on the host, and variables are often secrets. */
+const leftOut = /^(?:node_modules|\.git|\.env(?:\..*)?|\.DS_Store)$/
+
+/** Throws `InvalidArgument` for what can't be read and for links that leave the folder, and `RequestTooLarge`. */
+export async function listFolder(folder: string, limits: Limits = runLimits): Promise<Listing> {
+  const entries: TarEntry[] = []
+  let bytes = 0
+  const walk = async (root: string, base: string, above: readonly IgnoreRule[]): Promise<void> => {
+    const found = await readdir(join(root, base), { withFileTypes: true })
+    const names = found.map(({ name }) => name).sort()
+    if (base !== '' && isDataDirectory(names)) return
+    const hasRules = found.some((one) => one.name === '.gitignore' && !one.isDirectory())
+    const text = hasRules ? textOf(await readFile(join(root, base, '.gitignore'))) : ''
+    const rules = [...above, ...ignoreRules(text, base)]
+    for (const name of names.filter((one) => !leftOut.test(one))) {
+      const entry = await entryOf(root, base + name, rules)
+      if (entry === undefined) continue
+      bytes += entry.bytes
+      if (entries.push(entry) > limits.filesMax) throw tooLarge(`has more than ${limits.filesMax} files`, entries)
+      if (bytes > limits.unpackedBytesMax) throw tooLarge(`has more than ${limits.unpackedBytesMax >> 20} MiB`, entries)
+      if (entry.type === 'directory') await walk(root, `${entry.path}/`, rules)
+    }
+  }
+  try {
+    const root = await realpath(folder)
+    await walk(root, '', [])
+    return { root, entries }
+  } catch (error) {
+    throw unreadable(folder, error)
+  }
+}
+
+/** Those of `server` and of `dev` hold the keys of a cluster, whatever they are called. */
+function isDataDirectory(names: readonly string[]): boolean {
+  return [
+    ['identity', 'log', 'state'],
+    ['dev.json', 'n1'],
+  ].some((all) => all.every((name) => names.includes(name)))
+}
+
+/** Undefined for what is ignored, and for sockets and the like. */
+async function entryOf(root: string, path: string, rules: readonly IgnoreRule[]): Promise<TarEntry | undefined> {
+  const at = join(root, path)
+  const facts = await lstat(at).catch((error: unknown) => {
+    // An editor may have taken away a file of its own meanwhile.
+    if (isIgnored(rules, path, false) || isIgnored(rules, path, true)) return undefined
+    if (!path.includes('\uFFFD')) throw error
+    throw new NitroError('InvalidArgument', `the name of ${path} is not UTF-8: rename it, or name it in .gitignore`)
+  })
+  if (facts === undefined || isIgnored(rules, path, facts.isDirectory())) return undefined
+  const plain = { path, bytes: 0, isExecutable: false, target: '' }
+  if (facts.isDirectory()) return { ...plain, type: 'directory' }
+  if (facts.isFile()) return { ...plain, type: 'file', bytes: facts.size, isExecutable: (facts.mode & 0o100) !== 0 }
+  if (!facts.isSymbolicLink()) return undefined
+  const end = await realpath(at).catch(async () => resolve(dirname(at), await readlink(at)))
+  if (isWithin(root, end)) return { ...plain, type: 'link', target: relative(dirname(at), end) || '.' }
+  const message = `the link ${path} leads out of the folder, to ${end}: put a copy in its place, or name it in .gitignore`
+  throw new NitroError('InvalidArgument', message)
+}
+
+/** Throws `RequestTooLarge` as soon as the limit is passed, and `InvalidArgument` for a file that changes meanwhile or can't be read. */
+export async function pack(listing: Listing, { folderBytesMax }: Limits = runLimits): Promise<Packed> {
+  const chunks: Buffer[] = []
+  let length = 0
+  try {
+    for await (const chunk of pipeline(
+      Readable.from(tarOf(listing)),
+      createGzip(),
+      () => {},
+    ) as AsyncIterable<Buffer>) {
+      chunks.push(chunk)
+      length += chunk.length
+      if (length > folderBytesMax) throw tooLarge(`is above ${folderBytesMax >> 20} MiB when packed`, listing.entries)
+    }
+  } catch (error) {
+    throw unreadable(listing.root, error)
+  }
+  const bytes = Buffer.concat(chunks)
+  // Gzip notes the operating system there; this is "unknown".
+  bytes[9] = 0xff
+  return { bytes, hash: createHash('sha256').update(bytes).digest('hex') }
+}
+
+async function* tarOf({ root, entries }: Listing): AsyncGenerator<Buffer> {
+  for (const entry of entries) {
+    yield headerOf(entry)
+    if (entry.type !== 'file') continue
+    let bytes = 0
+    for await (const chunk of createReadStream(join(root, entry.path)) as AsyncIterable<Buffer>) {
+      bytes += chunk.length
+      yield chunk
+    }
+    if (bytes !== entry.bytes) throw new Error(`${entry.path} changed while it was read`)
+    yield paddingAfter(bytes)
+  }
+  yield tarEnd
+}
+
+function tooLarge(what: string, entries: readonly TarEntry[]): NitroError {
+  const sums = new Map<string, number>()
+  for (const { path, bytes } of entries) {
+    const [top = ''] = path.split('/', 1)
+    sums.set(top, (sums.get(top) ?? 0) + bytes)
+  }
+  const largest = [...sums].sort((a, b) => b[1] - a[1]).slice(0, 3)
+  const named = largest.map(([top, bytes]) => `${top} ${sizeText(bytes)}`).join(', ')
+  const remedy = 'name what is not needed in .gitignore, or run it from git (URL#TAG) or npm (npm:PACKAGE@VERSION)'
+  return new NitroError('RequestTooLarge', `the folder ${what} (${named}): ${remedy}`)
+}
+
+function unreadable(folder: string, error: unknown): NitroError {
+  if (isNitroError(error)) return error
+  return new NitroError('InvalidArgument', `cannot read the folder ${folder}: ${messageOf(error)}`, { cause: error })
+}

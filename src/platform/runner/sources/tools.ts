@@ -1,0 +1,119 @@
+/** Runs git and npm: without a shell, with few variables, and in a process group that ends as a whole. */
+import { spawn } from 'node:child_process'
+import { delimiter, dirname } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { NitroError } from '../../../../base/index.ts'
+
+export interface ToolOptions {
+  readonly directory: string
+  readonly signal?: AbortSignal | undefined
+  /** More variables. */
+  readonly marks?: Readonly<Record<string, string>> | undefined
+  /** Gets each line of output. */
+  readonly say?: ((line: string) => void) | undefined
+}
+
+const timeMsMax = 600_000
+const linesKept = 20
+const lineLengthMax = 500
+/** How long output may follow the end of a tool: what it has left behind can keep the pipes open. */
+const afterEndMs = 1_000
+
+/** What tells the tools their way to registries and repositories. Scripts of packages see these, and nothing of the cluster. */
+const passed = new RegExp(
+  `^(?:${[
+    'HOME|USER|LOGNAME|TMPDIR|LANG|XDG_\\w+_HOME|(?:HTTPS?|ALL|NO)_PROXY|SSL_CERT_(?:FILE|DIR)|NODE_EXTRA_CA_CERTS',
+    'SSH_AUTH_SOCK|GIT_(?:SSH|SSH_COMMAND|ASKPASS|SSL_CAINFO|CONFIG_GLOBAL)',
+    'NPM_TOKEN|NPM_CONFIG_(?:REGISTRY|CACHE|USERCONFIG|CAFILE|PROXY|HTTPS_PROXY|NOPROXY|OFFLINE|IGNORE_SCRIPTS)',
+  ].join('|')})$`,
+  'i',
+)
+
+/** PATH with this very Node first, so that addons are built for the Node that loads them. */
+export function searchPath(...first: readonly string[]): string {
+  return [...first, dirname(process.execPath), process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin'].join(delimiter)
+}
+
+function environment(): NodeJS.ProcessEnv {
+  return {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => passed.test(name))),
+    PATH: searchPath(),
+    CI: '1',
+    NO_COLOR: '1',
+    // Other protocols of git run commands.
+    GIT_TERMINAL_PROMPT: '0',
+    GIT_ALLOW_PROTOCOL: 'https:http:ssh:git:file',
+    npm_config_audit: 'false',
+    npm_config_fund: 'false',
+    npm_config_update_notifier: 'false',
+    // By default npm is silent for more than a minute about a registry that is away.
+    npm_config_fetch_retry_mintimeout: '1000',
+    npm_config_fetch_retry_maxtimeout: '5000',
+  }
+}
+
+/** Resolves with the last line of standard output. Throws `BuildFailed` with the last lines in `details.lines`, or the signal's reason. */
+export async function runTool(tool: 'git' | 'npm', args: readonly string[], options: ToolOptions): Promise<string> {
+  const { directory, signal, say } = options
+  signal?.throwIfAborted()
+  const child = spawn(tool, args, {
+    cwd: directory,
+    env: { ...environment(), ...options.marks },
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  const lines: string[] = []
+  let answer = ''
+  let why = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    eachLine(stream, (line) => {
+      if (stream === child.stdout) answer = line
+      if (lines.push(line) > linesKept) lines.shift()
+      say?.(line)
+    })
+  }
+  const end = (): void => {
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
+    } catch {
+      // Nobody is left of the group.
+    }
+  }
+  let timer = setTimeout(() => {
+    why = `did not end within ${timeMsMax / 60_000} minutes`
+    end()
+  }, timeMsMax)
+  signal?.addEventListener('abort', end)
+  child.once('error', (error: NodeJS.ErrnoException) => {
+    why = error.code === 'ENOENT' ? `can't run: ${tool} is not installed` : `can't run: ${error.message}`
+  })
+  child.once('exit', (code, ended) => {
+    if (code !== 0) why ||= `ended with ${ended ?? `exit code ${code}`}`
+    end()
+    clearTimeout(timer)
+    timer = setTimeout(() => [child.stdout, child.stderr].forEach((stream) => stream.destroy()), afterEndMs)
+  })
+  await new Promise((resolve) => child.once('close', resolve))
+  clearTimeout(timer)
+  signal?.removeEventListener('abort', end)
+  signal?.throwIfAborted()
+  if (why === '') return answer
+  const name = args.slice(0, args[0] === 'run' ? 2 : 1).join(' ')
+  throw new NitroError('BuildFailed', `${tool} ${name} ${why}`, { details: { lines } })
+}
+
+/** Lines are cut, so that output without line ends takes no memory. */
+function eachLine(stream: NodeJS.ReadableStream, take: (line: string) => void): void {
+  let begun = ''
+  const tell = (line: string): void => {
+    const plain = stripVTControlCharacters(line.slice(0, lineLengthMax)).trimEnd()
+    if (plain !== '') take(plain)
+  }
+  stream.setEncoding('utf8')
+  stream.on('data', (text: string) => {
+    const lines = (begun + text).split(/[\n\r]/)
+    begun = (lines.pop() ?? '').slice(0, lineLengthMax)
+    lines.forEach(tell)
+  })
+  stream.on('end', () => tell(begun))
+}

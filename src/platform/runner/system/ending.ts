@@ -1,0 +1,33 @@
+/**
+ * Ends the services that a runner has left behind. It needs no cluster: the records in the runner's directory name the
+ * processes.
+ */
+import type { Scheduler } from '../../../../base/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import { lives } from '../host/group.ts'
+import type { InstanceRecord, Machine } from '../host/ports.ts'
+
+const lookMs = 100
+
+/** Sends SIGTERM, and after `graceMs` SIGKILL. Resolves with the instances that ran, when they have ended. */
+export async function endServices(
+  { id, processes, records }: Machine,
+  scheduler: Scheduler,
+  graceMs = 15_000,
+): Promise<readonly InstanceRecord[]> {
+  const ran = records.all().filter(({ mark }) => lives(processes, mark))
+  const leaders = (): readonly number[] => ran.flatMap(({ mark }) => (lives(processes, mark) ? mark.pid : []))
+  // Also what has left its group, or has no record.
+  const tagged = (): readonly number[] =>
+    processes.tagged().flatMap(({ pid, tag }) => (tag.startsWith(`${id}/`) ? pid : []))
+  const ended = async (): Promise<void> => {
+    for (let ms = 0; ms < graceMs && leaders().length + tagged().length > 0; ms += lookMs)
+      await pause(scheduler, lookMs)
+  }
+  for (const { mark, placed } of ran) processes.askToEnd(mark.pid, placed.single)
+  await ended()
+  for (const pid of leaders()) processes.killGroup(pid)
+  for (const pid of tagged()) processes.kill(pid)
+  await ended()
+  return ran
+}

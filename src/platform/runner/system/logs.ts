@@ -1,0 +1,169 @@
+/** The logs of a host: when output is copied, what happens while the disk fails, and how long the logs of ended instances stay. */
+import { existsSync, rmSync, rmdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { messageOf } from '../../../../base/index.ts'
+import type { Logger, Scheduler, Timer } from '../../../../base/index.ts'
+import type { InstanceLog } from '../host/ports.ts'
+import type { ServicePlace } from '../state/model.ts'
+import { namesIn, stemOf } from './layout.ts'
+import type { Local } from './layout.ts'
+import { LogCopy, lastLineLengthMax } from './log-copy.ts'
+import type { CopyOptions } from './log-copy.ts'
+
+/** Between two looks at output. */
+const lookMs = 100
+/** Blocks that are copied before a line of the runner, which waits for no more. */
+const catchUpStepsMax = 32
+/** Of each service, the logs of so many ended instances stay, for so long. */
+const endedKept = 10
+const endedKeptMs = 7 * 24 * 3_600_000
+const pruneMs = 3_600_000
+
+export interface LogsOptions extends CopyOptions {
+  readonly scheduler: Scheduler
+  readonly logger: Logger
+}
+
+interface Open {
+  readonly place: Local
+  /** Undefined after a failure. */
+  copy: LogCopy | undefined
+  isFailing: boolean
+  /** No process writes any more, and the rest is being copied. */
+  isEnded: boolean
+}
+
+export class Logs {
+  private readonly options: LogsOptions
+  private readonly opened = new Map<string, Open>()
+  private looking: Timer | undefined
+  private pruning: Timer
+
+  constructor(options: LogsOptions) {
+    this.options = options
+    // By then the instances of the records have opened theirs, and strays are gone.
+    this.pruning = options.scheduler.after(10 * lookMs, () => this.pruneAll())
+  }
+
+  open(place: Local): InstanceLog {
+    const key = stemOf(place)
+    const open = this.opened.get(key) ?? { place, copy: undefined, isFailing: false, isEnded: false }
+    open.isEnded = false
+    this.opened.set(key, open)
+    this.looking ??= this.options.scheduler.after(lookMs, () => this.look())
+    /** The runner's last line, if the disk did not take it. It may say just that. */
+    let unsaid: string | undefined
+    return {
+      say: (line) => {
+        this.use(open, (copy) => caughtUp(copy).say(line))
+        unsaid = open.copy === undefined ? line.slice(0, lastLineLengthMax) : undefined
+      },
+      flush: () => this.use(open, (copy) => copy.endLines()),
+      begin: () => this.begin(open),
+      lastLines: () => (unsaid === undefined ? (this.use(open, (copy) => caughtUp(copy).lastLines()) ?? []) : [unsaid]),
+      close: (isForGood) => {
+        open.isEnded = isForGood
+      },
+    }
+  }
+
+  /** The next process writes to the files that have these names, which are other ones if somebody has deleted them. */
+  private begin(open: Open): void {
+    const { layout } = this.options
+    const paths = [layout.raw(open.place, 'out'), layout.raw(open.place, 'err'), layout.log(open.place, 0)]
+    if (open.copy !== undefined && !paths.every((path) => existsSync(path))) {
+      open.copy.close(false)
+      open.copy = undefined
+    }
+    this.use(open, (copy) => caughtUp(copy).begin())
+  }
+
+  private use<T>(open: Open, use: (copy: LogCopy) => T): T | undefined {
+    try {
+      open.copy ??= new LogCopy(open.place, this.options)
+      return use(open.copy)
+    } catch (error) {
+      const facts = { instance: stemOf(open.place), reason: messageOf(error) }
+      if (!open.isFailing) this.options.logger.error(facts, 'cannot write a log; the output waits in its file')
+      open.isFailing = true
+      open.copy?.close(false)
+      open.copy = undefined
+      return undefined
+    }
+  }
+
+  private look(): void {
+    let isBusy = false
+    for (const [key, open] of this.opened) {
+      const hadMore = this.use(open, (copy) => copy.step())
+      if (hadMore === true) open.isFailing = false
+      isBusy ||= hadMore === true
+      if (hadMore !== false || !open.isEnded || open.copy?.isPunching === true) continue
+      this.opened.delete(key)
+      this.use(open, (copy) => {
+        open.copy = undefined
+        copy.close(true)
+      })
+      this.tryTo(() => this.prune(open.place))
+    }
+    this.looking =
+      this.opened.size === 0 ? undefined : this.options.scheduler.after(isBusy ? 0 : lookMs, () => this.look())
+  }
+
+  private pruneAll(): void {
+    const { layout, scheduler } = this.options
+    this.pruning = scheduler.after(pruneMs, () => this.pruneAll())
+    this.tryTo(() => {
+      for (const place of layout.having('out').filter((one) => !this.opened.has(stemOf(one)))) {
+        const log = this.open(place)
+        log.flush()
+        log.close(true)
+      }
+      for (const namespace of namesIn(layout.logs)) {
+        for (const name of namesIn(join(layout.logs, namespace))) this.prune({ namespace, name })
+      }
+    })
+  }
+
+  private prune({ namespace, name }: ServicePlace): void {
+    const { layout, limits, clock } = this.options
+    const ages = Array.from({ length: limits.filesMax }, (_, age) => age)
+    const ended = layout
+      .logged({ namespace, name })
+      .map((instance) => ({ namespace, name, instance }))
+      .filter((place) => !this.opened.has(stemOf(place)))
+      .map((place) => ages.map((age) => layout.log(place, age)))
+      .map((files) => ({
+        files,
+        at: Math.max(...files.map((file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0)),
+      }))
+      .sort((one, other) => other.at - one.at)
+    for (const [rank, { files, at }] of ended.entries()) {
+      if (rank >= endedKept || clock.wallMs() - at > endedKeptMs)
+        for (const file of files) rmSync(file, { force: true })
+    }
+    const folder = layout.logsOf({ namespace, name })
+    if (ended.length > 0 && namesIn(folder).length === 0) rmdirSync(folder)
+  }
+
+  private tryTo(prune: () => void): void {
+    try {
+      prune()
+    } catch (error) {
+      this.options.logger.warn({ reason: messageOf(error) }, 'cannot delete old logs')
+    }
+  }
+
+  /** What is not copied yet stays for the next runner. */
+  close(): void {
+    this.pruning.cancel()
+    this.looking?.cancel()
+    for (const open of this.opened.values()) open.copy?.close(false)
+    this.opened.clear()
+  }
+}
+
+function caughtUp(copy: LogCopy): LogCopy {
+  for (let steps = 0; steps < catchUpStepsMax; steps++) if (!copy.step()) break
+  return copy
+}

@@ -1,0 +1,109 @@
+/** A real machine, as one runner has it by its directory. */
+import { createHash } from 'node:crypto'
+import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { hostname, totalmem } from 'node:os'
+import { delimiter, dirname, join } from 'node:path'
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Clock, Logger, Scheduler } from '../../../../base/index.ts'
+import type { Machine, Mark } from '../host/ports.ts'
+import type { LogLine, LogsQuestion } from '../state/asking.ts'
+import { Layout, ifThere, namesIn } from './layout.ts'
+import { logLimits } from './log-format.ts'
+import { readLogs } from './log-reading.ts'
+import { Logs } from './logs.ts'
+import { systemProbes } from './probes.ts'
+import { processTable } from './process-table.ts'
+import { SystemProcesses } from './processes.ts'
+import { punchHole } from './raw-output.ts'
+import { fileRecords } from './records.ts'
+
+export interface MachineOptions {
+  readonly directory: string
+  /** The command that runs this product. */
+  readonly nitrostate: readonly string[]
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly logger: Logger
+}
+
+export interface SystemMachine extends Machine {
+  /** Without symbolic links. */
+  readonly directory: string
+  /** The version of Node. */
+  readonly node: string
+  /** Of the machine, or of its container. */
+  readonly memoryMb: number
+  readLogs(question: LogsQuestion, signal: AbortSignal): AsyncIterable<readonly LogLine[]>
+  /** Leaves the directory to the next runner. */
+  close(): void
+}
+
+const digest = (...parts: readonly string[]): string =>
+  createHash('sha256').update(parts.join('\0')).digest('hex').slice(0, 16)
+
+/** Makes the directory, and takes it. Throws `DirectoryLocked` if another runner has it, and `DirectoryUnusable`. */
+export function openMachine(options: MachineOptions): SystemMachine {
+  try {
+    mkdirSync(options.directory, { recursive: true, mode: 0o700 })
+    return open({ ...options, directory: realpathSync(options.directory) })
+  } catch (error) {
+    if (isNitroError(error)) throw error
+    throw new NitroError('DirectoryUnusable', `cannot use ${options.directory}: ${messageOf(error)}`, { cause: error })
+  }
+}
+
+function open({ directory, nitrostate, clock, scheduler, logger }: MachineOptions): SystemMachine {
+  const layout = new Layout(directory)
+  layout.make()
+  const table = processTable()
+  const processes = new SystemProcesses({ table, layout, nitrostate, logger })
+  const claim = takeDirectory(layout, (pid) => processes.markOf(pid))
+  // Nothing that lies in the directory, so that a copy of it has another id, and one that was emptied has the same.
+  const id = digest(table.boot, hostname(), directory)
+  const formerId = ifThere(() => readFileSync(layout.id, 'utf8'))
+  if (formerId !== id) writeFileSync(layout.id, id)
+  const files = { layout, limits: logLimits, scheduler }
+  const logs = new Logs({ ...files, clock, logger, punch: punchHole })
+  // Services get the Node of their runner.
+  const path = [dirname(process.execPath), process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter)
+  return {
+    id,
+    formerId,
+    directory,
+    processes,
+    records: fileRecords(layout, logger),
+    probes: systemProbes(),
+    environment: { ...process.env, HOME: layout.home, PATH: path },
+    node: process.versions.node,
+    memoryMb: Math.floor(Math.min(totalmem(), process.constrainedMemory() || Infinity) / (1 << 20)),
+    openLog: (place) => logs.open(place),
+    readLogs: (question, signal) => readLogs(question, files, signal),
+    close() {
+      logs.close()
+      rmSync(claim, { force: true })
+    },
+  }
+}
+
+/**
+ * Each runner first writes a file that names its process, and then looks for those of others. Of two that start together at least one sees
+ * the other. Returns the path of the file.
+ */
+function takeDirectory({ runners }: Layout, markOf: (pid: number) => Mark | undefined): string {
+  const claimOf = (pid: number): string => {
+    const { start = '', boot = '' } = markOf(pid) ?? {}
+    return `${pid}.${digest(start, boot)}`
+  }
+  const locked = (pid: number): NitroError =>
+    new NitroError('DirectoryLocked', `another runner, process ${pid}, uses ${dirname(runners)}`, { details: { pid } })
+  const own = claimOf(process.pid)
+  if (namesIn(runners).includes(own)) throw locked(process.pid)
+  writeFileSync(join(runners, own), '')
+  for (const name of namesIn(runners).filter((one) => one !== own)) {
+    const pid = Number.parseInt(name, 10)
+    const isAlive = pid > 0 && name === claimOf(pid)
+    rmSync(join(runners, isAlive ? own : name), { force: true, recursive: true })
+    if (isAlive) throw locked(pid)
+  }
+  return join(runners, own)
+}

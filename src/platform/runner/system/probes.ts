@@ -1,0 +1,67 @@
+/** The loopback ports of a real machine. */
+import { randomInt } from 'node:crypto'
+import { get as httpGet } from 'node:http'
+import { connect, createServer } from 'node:net'
+import { NitroError } from '../../../../base/index.ts'
+import { formatAddress } from '../../../../net/index.ts'
+import type { Probes } from '../host/ports.ts'
+
+/** Below the ports that systems give to outgoing connections, one of which could take a port before its program listens. */
+const ports = { first: 20_000, end: 32_768 }
+const attemptsMax = 200
+const probeMs = 2_000
+/** A program that listens on `localhost` may have either. */
+const loopbacks = ['127.0.0.1', '::1']
+
+export function systemProbes(): Probes {
+  /** Ports that are being tried, which no instance has yet. */
+  const tried = new Set<number>()
+  return {
+    async freePort(taken) {
+      for (let attempt = 0; attempt < attemptsMax; attempt++) {
+        const port = randomInt(ports.first, ports.end)
+        if (taken.has(port) || tried.has(port)) continue
+        tried.add(port)
+        const isGood = await isFree(port)
+        tried.delete(port)
+        if (isGood) return port
+      }
+      throw new NitroError('AddressInUse', `found no free port from ${ports.first} to ${ports.end - 1}`)
+    },
+    async answering(port, health) {
+      for (const host of loopbacks) {
+        if (await (health === undefined ? accepts(host, port) : isHealthy(host, port, health)))
+          return formatAddress(host, port)
+      }
+      return undefined
+    },
+  }
+}
+
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy())
+    server.once('error', () => resolve(false))
+    server.listen({ host: '127.0.0.1', port, exclusive: true }, () => server.close(() => resolve(true)))
+  })
+}
+
+function accepts(host: string, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: probeMs }, () => resolve(true))
+    socket.once('close', () => resolve(false))
+    for (const event of ['connect', 'timeout', 'error']) socket.on(event, () => socket.destroy())
+  })
+}
+
+function isHealthy(host: string, port: number, health: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const path = health.replaceAll(/[^!-~]+/g, encodeURIComponent)
+    const request = httpGet({ host, port, path, agent: false, signal: AbortSignal.timeout(probeMs) }, (response) => {
+      resolve(Math.floor((response.statusCode ?? 0) / 100) === 2)
+      response.destroy()
+    })
+    request.on('error', () => resolve(false))
+    request.once('close', () => resolve(false))
+  })
+}

@@ -1,0 +1,121 @@
+/** The processes of services, on a real machine. */
+import { spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync } from 'node:fs'
+import { NitroError, messageOf } from '../../../../base/index.ts'
+import type { Logger } from '../../../../base/index.ts'
+import type { Mark, Processes, Start, Started, Tagged, Usage } from '../host/ports.ts'
+import type { Layout } from './layout.ts'
+import { hasParentSignal, underLock } from './locking.ts'
+import type { ProcessRow, ProcessTable } from './process-table.ts'
+
+export interface ProcessesOptions {
+  readonly table: ProcessTable
+  readonly layout: Layout
+  /** The command that runs this product. */
+  readonly nitrostate: readonly string[]
+  readonly logger: Logger
+}
+
+export class SystemProcesses implements Processes {
+  private readonly options: ProcessesOptions
+  private readonly table: ProcessTable
+  private hasSignal: boolean | undefined
+
+  constructor(options: ProcessesOptions) {
+    this.options = options
+    this.table = options.table
+  }
+
+  async start(start: Start): Promise<Started> {
+    const child = this.spawn(start)
+    const { pid } = child
+    if (pid === undefined) {
+      const [error] = (await once(child, 'error')) as [NodeJS.ErrnoException]
+      const why = error.code === 'ENOENT' ? 'there is no such command' : messageOf(error)
+      throw new NitroError('InvalidArgument', `${child.spawnfile}: ${why}`, { cause: error })
+    }
+    child.unref()
+    const ended: Started['ended'] = new Promise((resolve) => {
+      child.once('exit', (code, signal) => resolve({ code, signal }))
+    })
+    // Until this turn is over nobody has asked how the child ended, so the pid is still its own.
+    return { mark: { pid, start: this.table.row(pid)?.start ?? '', boot: this.table.boot }, ended }
+  }
+
+  private spawn(start: Start): ChildProcess {
+    const { command, environment } = start.lock === undefined ? start : this.underLock(start, start.lock)
+    const [file = '', ...args] = command
+    const files: number[] = []
+    try {
+      for (const stream of ['out', 'err'] as const)
+        files.push(openSync(this.options.layout.raw(start.place, stream), 'a', 0o600))
+      return spawn(file, args, { cwd: start.directory, env: environment, detached: true, stdio: ['ignore', ...files] })
+    } finally {
+      for (const one of files) closeSync(one)
+    }
+  }
+
+  private underLock(start: Start, lock: string): Pick<Start, 'command' | 'environment'> {
+    const { nitrostate, logger } = this.options
+    if (this.hasSignal === undefined) {
+      this.hasSignal = hasParentSignal()
+      if (!this.hasSignal)
+        logger.warn({}, 'without "setpriv --pdeathsig" only this runner ends a single service whose lock is killed')
+    }
+    return underLock(start, lock, { nitrostate, hasSignal: this.hasSignal })
+  }
+
+  markOf(pid: number): Mark | undefined {
+    const row = this.table.row(pid)
+    return row === undefined || row.isZombie ? undefined : { pid, start: row.start, boot: this.table.boot }
+  }
+
+  tagged(): readonly Tagged[] {
+    return this.table.tagged().filter(({ pid }) => pid !== process.pid)
+  }
+
+  holdsLock(group: number): boolean {
+    return this.table.hasChild(group)
+  }
+
+  askToEnd(group: number, isUnderLock: boolean): void {
+    if (!isUnderLock) return send(-group, 'SIGTERM')
+    const served = this.table.rows().filter((row) => row.group === group && !isOfLock(row))
+    for (const pid of served.length === 0 ? [group] : served.map((row) => row.pid)) send(pid, 'SIGTERM')
+  }
+
+  killGroup(group: number): void {
+    send(-group, 'SIGKILL')
+  }
+
+  kill(pid: number): void {
+    send(pid, 'SIGKILL')
+  }
+
+  usage(groups: Parameters<Processes['usage']>[0]): ReadonlyMap<number, Usage> {
+    const locked = new Map(groups.map(({ group, isUnderLock }) => [group, isUnderLock]))
+    const usages = new Map<number, Usage>()
+    for (const row of this.table.rows()) {
+      const isUnderLock = locked.get(row.group)
+      if (isUnderLock === undefined || (isUnderLock && isOfLock(row))) continue
+      const { memoryMb = 0, cpuMs = 0 } = usages.get(row.group) ?? {}
+      usages.set(row.group, { memoryMb: memoryMb + row.memoryMb(), cpuMs: cpuMs + row.cpuMs })
+    }
+    return usages
+  }
+}
+
+/** The process that holds the lock of its group, or the shell that guards. */
+const isOfLock = ({ pid, parent, group }: ProcessRow): boolean => pid === group || parent === group
+
+function send(target: number, signal: NodeJS.Signals): void {
+  // To the system, 0 is the runner's own group and -1 is every process.
+  if (Math.abs(target) <= 1) return
+  try {
+    process.kill(target, signal)
+  } catch (error) {
+    if (!['ESRCH', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+  }
+}

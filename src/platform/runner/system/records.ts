@@ -1,0 +1,50 @@
+/** The records of processes as files. They are not synced: what takes the system's buffers also ends the processes. */
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { NitroError, messageOf, utf8 } from '../../../../base/index.ts'
+import type { Logger } from '../../../../base/index.ts'
+import type { InstanceRecord, Records } from '../host/ports.ts'
+import { readPlaced, readRelease } from '../state/values.ts'
+import type { Layout, Local } from './layout.ts'
+
+export function fileRecords(layout: Layout, logger: Logger): Records {
+  const remove = (place: Local): void => rmSync(layout.record(place), { force: true })
+  return {
+    all: () =>
+      layout.having('json').flatMap((place) => {
+        const text = textOf(layout.record(place))
+        try {
+          return recordOf(place, text)
+        } catch (error) {
+          const facts = { file: layout.record(place), reason: messageOf(error) }
+          logger.warn(facts, 'a record is damaged, so its instance is started anew')
+          remove(place)
+          return []
+        }
+      }),
+    write(record) {
+      const path = layout.record(record.place)
+      writeFileSync(`${path}.new`, JSON.stringify(record), { mode: 0o600 })
+      renameSync(`${path}.new`, path)
+    },
+    remove,
+  }
+}
+
+/** A record that can't be read may be whole, and its process would be killed without it. So the runner does not start. */
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw new NitroError('DirectoryUnusable', `cannot read ${path}: ${messageOf(error)}`, { cause: error })
+  }
+}
+
+function recordOf(place: Local, text: string): InstanceRecord {
+  const record = JSON.parse(text) as InstanceRecord
+  const { mark, port, restarts, startId } = record
+  readPlaced(utf8(JSON.stringify(record.placed)))
+  readRelease(utf8(JSON.stringify(record.release)))
+  const areNumbers = [mark.pid, port, restarts].every((one) => Number.isSafeInteger(one) && one >= 0)
+  if (!areNumbers || typeof startId !== 'string') throw new Error('a member is missing or wrong')
+  return { ...record, place: { ...place, host: record.place.host } }
+}

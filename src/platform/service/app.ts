@@ -1,0 +1,395 @@
+/** The app: what it answers, what it calls, and its life. */
+import { NitroError, OptionRules, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import type { Node } from '../../node/index.ts'
+import type { Client } from '../../client/index.ts'
+import { Answering } from './answering.ts'
+import type { Given } from './answering.ts'
+import type {
+  App,
+  AppOptions,
+  BroadcastOptions,
+  CallOptions,
+  Context,
+  Delivery,
+  Handlers,
+  ServicePorts,
+} from './api.ts'
+import type { Subscription } from './broadcast/inbox.ts'
+import { subscriptionOf } from './broadcast/subscriptions.ts'
+import { topicOf } from './broadcast/topic.ts'
+import type { Topic } from './broadcast/topic.ts'
+import { createCalling } from './call/create.ts'
+import type { Calling } from './call/calling.ts'
+import type { Config, ConfigOptions } from './config/api.ts'
+import { Configs } from './config/config.ts'
+import { env } from './config/env.ts'
+import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
+import { check, inputRefused } from './definition/check.ts'
+import type { Definition, Endpoints } from './definition/contract.ts'
+import type { Description } from './definition/describe.ts'
+import type { ClientOf, HandlersOf } from './definition/inference.ts'
+import { serviceName } from './definition/names.ts'
+import type { Instances, ServiceSummary, Source } from './discovery/discovery.ts'
+import { Dials, layGround } from './ground.ts'
+import type { Ground, GroundPorts } from './ground.ts'
+import { systemHost } from './host.ts'
+import type { Host } from './host.ts'
+import { readOptions } from './options.ts'
+import type { AppSettings } from './options.ts'
+import { ownSource } from './own-source.ts'
+import type { Records, RecordsOptions } from './records/api.ts'
+import { engineRecords } from './records/engine.ts'
+import { Tables } from './records/records.ts'
+import { EndpointTable } from './serve/endpoints.ts'
+import type { Settings } from './settings/api.ts'
+import { StoredSettings } from './settings/settings.ts'
+import { openState, untilReached } from './state.ts'
+import type { State } from './state.ts'
+import type { Stream, StreamOptions } from './streams/api.ts'
+import { Streams } from './streams/streams.ts'
+import { dialLine, linkLimitsOf } from './wire/port.ts'
+import type { Line } from './wire/line.ts'
+
+const subscribeRules = new OptionRules<{ queue: string }>({ queue: 'string' })
+const runRules = new OptionRules<{ once: boolean; signal: AbortSignal }>({ once: 'truthy', signal: 'signal' })
+
+/**
+ * Makes an app, which calls services, answers calls, or both. Nothing is opened before its first call or its start. Throws
+ * `InvalidArgument`, which names the option or the variable that is wrong.
+ */
+export function createApp(options: AppOptions = {}): App {
+  const { host = systemHost } = Object((Object(options) as AppOptions).ports) as Partial<ServicePorts>
+  return new ServiceApp(readOptions(options, host), host)
+}
+
+class ServiceApp implements App {
+  private readonly options: AppSettings
+  private readonly host: Host
+  private readonly ports: GroundPorts
+  private readonly dials: Dials
+  private readonly calling: Calling
+  private readonly configs: Configs
+  private readonly tables: Tables
+  private readonly streams: Streams
+  /** What `standing()` and `state()` have given, for those who can't wait. */
+  private readonly known: { namespace: string | undefined; state: Node | Client | undefined }
+  /** Finds mistakes in handlers when they are given. */
+  private readonly checked: EndpointTable
+  private readonly given: Given[] = []
+  private readonly subscriptions: Subscription[] = []
+  private readonly closing = new AbortController()
+  private ownName: string | undefined
+  private ground: Promise<Ground> | undefined
+  private leaveIdentity: (() => void) | undefined
+  private stored: Promise<State> | undefined
+  private answering: Answering | undefined
+  private starting: Promise<void> | undefined
+  private ending: Promise<void> | undefined
+  /** Nothing runs any more. Until then, handlers of an app that drains can store and call. */
+  private isOver = false
+  /** What waits for the end. */
+  private readonly runs: (() => void)[] = []
+
+  constructor(settings: AppSettings, host: Host) {
+    const { limits, timeoutMs, codecs, plugins, logger, metrics, version } = settings
+    this.options = settings
+    this.host = host
+    this.ports = { clock: systemClock, scheduler: systemScheduler, random: systemRandom, ...settings.ports }
+    this.dials = new Dials(this.ports, linkLimitsOf(limits))
+    this.checked = new EndpointTable(version)
+    this.ownName = settings.name
+    this.calling = createCalling({
+      ...this.ports,
+      limits,
+      timeoutMs,
+      codecs,
+      logger,
+      metrics,
+      around: plugins.flatMap(({ call }) => call ?? []),
+      source: () => this.source(),
+      dial: (to, options) => this.dial(to, options),
+    })
+    this.tables = new Tables({
+      ...this.ports,
+      logger,
+      place: async () => ({
+        namespace: (await this.standing()).namespace,
+        store: settings.records ?? engineRecords((await this.state()).store),
+      }),
+    })
+    this.configs = new Configs({
+      ...this.ports,
+      host,
+      logger,
+      store: async () => (await this.reached(() => this.state())).store,
+      usual: () => [this.settings(), env()],
+    })
+    this.known = { namespace: settings.namespace, state: undefined }
+    this.streams = new Streams({
+      ...this.ports,
+      logger,
+      metrics,
+      timeoutMs,
+      drainMs: settings.drainMs,
+      known: this.known,
+      around: plugins.flatMap(({ handle }) => handle ?? []),
+      site: async () => ({ state: await this.state(), namespace: (await this.standing()).namespace }),
+    })
+  }
+
+  get address(): string | undefined {
+    return this.isOver ? undefined : this.answering?.address
+  }
+
+  name(name: string): this {
+    this.checkNotStarted('name')
+    this.ownName = serviceName(name)
+    return this
+  }
+
+  handle<E extends Endpoints>(first: Handlers | Definition<E>, second?: HandlersOf<E>): this {
+    this.checkNotStarted('handle')
+    const given: Given =
+      second === undefined
+        ? { service: undefined, handlers: first as Handlers }
+        : { service: first as Definition, handlers: second }
+    this.checked.add(given.service ?? this.ownName ?? 'app', given.handlers)
+    this.given.push(given)
+    return this
+  }
+
+  private checkNotStarted(method: string): void {
+    if (this.starting === undefined && this.ending === undefined) return
+    throw new NitroError('InvalidArgument', `${method}() must come before the app starts`)
+  }
+
+  subscribe<In, Out = In>(
+    topic: string | Topic<In, Out>,
+    handler: (message: Out, context: Context) => unknown,
+    options: { readonly queue?: string | undefined } = {},
+  ): this {
+    this.checkNotStarted('subscribe')
+    subscribeRules.check(options, 'subscribe()')
+    this.subscriptions.push(subscriptionOf(topic, handler, options))
+    return this
+  }
+
+  async broadcast<In>(
+    topic: string | Topic<In, unknown>,
+    message: In,
+    options: BroadcastOptions = {},
+  ): Promise<Delivery> {
+    const { name, schema } = topicOf(topic)
+    // What is sent is the message itself: the schema makes something else of it where it arrives.
+    if (schema !== undefined) await check(schema, message, inputRefused)
+    return this.calling.broadcast(name, message, options)
+  }
+
+  call<T>(service: string, endpoint: string, input?: unknown, options: CallOptions = {}): Promise<T> {
+    return this.calling.call(service, endpoint, input, options) as Promise<T>
+  }
+
+  callMany<T>(service: string, endpoint: string, input?: unknown, options: CallOptions = {}): AsyncIterable<T> {
+    return this.calling.callMany(service, endpoint, input, options) as AsyncIterable<T>
+  }
+
+  client<E extends Endpoints>(definition: Definition<E>, options: CallOptions = {}): ClientOf<E> {
+    return this.calling.client(definition, options)
+  }
+
+  forward(call: ForwardedCall): Promise<ForwardedAnswer> {
+    return this.calling.forward(call)
+  }
+
+  services(): Promise<readonly ServiceSummary[]> {
+    return this.calling.services()
+  }
+
+  describe(service: string): Promise<Description> {
+    return this.calling.describe(service)
+  }
+
+  instances(service: string): Promise<Instances> {
+    return this.calling.instances(service)
+  }
+
+  records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In> {
+    return this.tables.records(table, options)
+  }
+
+  async config<T = unknown>(options: ConfigOptions<T> = {}): Promise<Config<T>> {
+    this.checkOpen()
+    return this.configs.follow(options)
+  }
+
+  settings(name?: string): Settings {
+    return new StoredSettings({ ...this.ports, state: () => this.state(), names: () => this.standing() }, name)
+  }
+
+  stream<In, Out>(name: string, options: StreamOptions<In, Out> = {}): Stream<In, Out> {
+    return this.streams.stream(name, options) as Stream<In, Out>
+  }
+
+  async state(): Promise<Node | Client> {
+    const { state } = await this.standing()
+    if (state !== undefined) return state.value
+    this.checkOpen()
+    this.stored ??= openState(this.options, this.host.environment)
+    this.known.state = (await this.stored).value
+    return this.known.state
+  }
+
+  /** Waits while the cluster is out of reach. */
+  private reached<T>(reach: () => Promise<T>): Promise<T> {
+    const { logger } = this.options
+    return untilReached(reach, {
+      scheduler: this.ports.scheduler,
+      logger,
+      isClosing: () => this.ending !== undefined,
+    })
+  }
+
+  private standing(): Promise<Ground> {
+    this.checkOpen()
+    this.ground ??= this.lay().catch((error: unknown) => {
+      // The next call tries again.
+      this.ground = undefined
+      throw error
+    })
+    return this.ground
+  }
+
+  private async lay(): Promise<Ground> {
+    const ground = await layGround({ ...this.options, name: this.ownName }, this.host.environment, this.ports)
+    Object.assign(this.known, { namespace: ground.namespace, state: ground.state?.value })
+    this.leaveIdentity = ground.identity?.renewed(() => this.calling.renewed())
+    return ground
+  }
+
+  private checkOpen(): void {
+    if (this.isOver) throw closed()
+  }
+
+  /** Calls that are made while the app starts wait for that, because they may be for the app itself. */
+  private async source(): Promise<Source> {
+    await this.starting
+    const { source } = await this.standing()
+    return source ?? ownSource(() => this.answering)
+  }
+
+  private async dial(
+    to: { readonly address: string; readonly user: string | undefined },
+    options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+  ): Promise<Line> {
+    if (this.answering?.isOwn(to.address) === true) return this.answering.ownLine()
+    const { links } = await this.standing()
+    return dialLine(this.dials.by(links.dialing(to)), to.address, {
+      ...this.ports,
+      ...options,
+      limits: this.options.limits,
+    })
+  }
+
+  start(): Promise<void> {
+    this.starting ??= this.begin()
+    return this.starting
+  }
+
+  private async begin(): Promise<void> {
+    if (this.ending !== undefined) throw closed()
+    const { plugins } = this.options
+    try {
+      const ground = await this.reached(() => this.standing())
+      // A runner takes an app for ready when it has registered, also one that only consumes.
+      const isAwaited = this.options.startId !== undefined && this.options.listen !== undefined
+      if (isAwaited || this.given.length + this.subscriptions.length > 0) {
+        this.answering = new Answering({
+          settings: this.options,
+          ports: this.ports,
+          ground,
+          handlers: this.given,
+          subscriptions: this.subscriptions,
+          state: () => this.state(),
+        })
+      }
+      for (const { start } of plugins) await start?.(this)
+      await this.streams.ready()
+      await this.answering?.open(this.closing.signal)
+      for (const { ready } of plugins) await ready?.(this)
+    } catch (error) {
+      this.starting = undefined
+      // Whoever has closed the app meanwhile waits for this start to end.
+      if (this.ending === undefined) await this.close()
+      throw error
+    }
+  }
+
+  async run(options: { readonly once?: boolean; readonly signal?: AbortSignal } = {}): Promise<void> {
+    runRules.check(options, 'run()')
+    const { once = false, signal } = options
+    const isOver = new Promise<void>((resolve) => {
+      if (this.ending === undefined) this.runs.push(resolve)
+      else resolve()
+    })
+    const end = (): void => void this.close()
+    const leave = this.host.onEnd(end)
+    signal?.addEventListener('abort', end, { once: true })
+    try {
+      await this.start()
+      if (once) this.answering?.onlyOnce(end)
+      if (signal?.aborted === true) end()
+      await isOver
+      await this.ending
+    } finally {
+      leave()
+      signal?.removeEventListener('abort', end)
+    }
+  }
+
+  close(): Promise<void> {
+    this.ending ??= this.end()
+    return this.ending
+  }
+
+  private async end(): Promise<void> {
+    // A start may wait for the registry, and for consumers.
+    this.closing.abort()
+    const consumed = this.streams.drain()
+    // What has begun to open must be there before it can be closed.
+    await this.starting?.catch(() => undefined)
+    const last = [...this.options.plugins].reverse()
+    const failures: unknown[] = []
+    const each = async (step: () => unknown): Promise<void> => {
+      try {
+        await step()
+      } catch (error) {
+        failures.push(error)
+      }
+    }
+    for (const { drain } of last) if (drain !== undefined) await each(() => drain(this))
+    await each(() => this.answering?.drain())
+    await consumed
+    await this.streams.close()
+    await each(() => this.tables.close())
+    this.isOver = true
+    this.configs.close()
+    await each(() => this.calling.close())
+    await each(() => this.answering?.close())
+    const ground = await this.ground?.catch(() => undefined)
+    this.leaveIdentity?.()
+    await each(() => ground?.source?.close())
+    await each(() => ground?.state?.close())
+    await each(async () => (await this.stored)?.close())
+    for (const { stop } of last) if (stop !== undefined) await each(() => stop(this))
+    for (const run of this.runs) run()
+    if (failures.length > 0) throw failures[0]
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}
+
+function closed(): NitroError {
+  return new NitroError('Closed', 'the app was closed')
+}

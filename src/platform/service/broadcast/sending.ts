@@ -1,0 +1,80 @@
+/** Sends one message to every subscription of a topic, and to one member of each queue. */
+import { isNitroError } from '../../../../base/index.ts'
+import type { ErrorCode } from '../../../../base/index.ts'
+import type { Delivery } from '../api.ts'
+import type { Instance } from '../discovery/discovery.ts'
+import { queuesOf } from './topic.ts'
+
+/** An instance that can be told something. */
+interface Reachable {
+  readonly instance: Instance
+}
+
+export interface Sending<R extends Reachable> {
+  /** Everybody who has subscribed to anything. */
+  readonly to: readonly R[]
+  readonly topic: string
+  /** Gives the message to a queue of an instance, or to its subscriptions without one. Called at most once for each. */
+  readonly tell: (to: R, queue: string) => Promise<Delivery>
+  /** A number in [0, bound). */
+  readonly draw: (bound: number) => number
+}
+
+const lost: Delivery = { delivered: 0, failed: 1 }
+
+/** What is wrong with the caller, and not with one subscription. */
+const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  ...([
+    'PermissionDenied',
+    'UserEmpty',
+    'InvalidAuthToken',
+    'CertificateInvalid',
+    'CertificateRevoked',
+    'Closed',
+  ] as const),
+])
+
+/** Resolves when all have answered. Rejects if nobody took the message because the caller may not broadcast. */
+export async function sendToAll<R extends Reachable>(sending: Sending<R>): Promise<Delivery> {
+  const { to, topic, tell, draw } = sending
+  let refusal: unknown
+  /** Undefined if the message surely has not arrived. */
+  const attempt = async (one: R, queue: string): Promise<Delivery | undefined> => {
+    try {
+      const delivery = await tell(one, queue)
+      return delivery.delivered > 0 || queue === '' ? delivery : undefined
+    } catch (error) {
+      if (!isNitroError(error)) throw error
+      if (refusals.has(error.code)) refusal ??= error
+      return error.executed === 'no' ? undefined : lost
+    }
+  }
+  /** Tries one member after the other, in any order, until one may have taken the message. */
+  const toOne = async (members: R[], queue: string): Promise<Delivery> => {
+    while (members.length > 0) {
+      const [member] = members.splice(draw(members.length), 1)
+      const delivery = await attempt(member as R, queue)
+      if (delivery !== undefined) return delivery
+    }
+    return lost
+  }
+  const queues = new Map<string, R[]>()
+  const results: Promise<Delivery>[] = []
+  for (const one of to) {
+    for (const queue of queuesOf(one.instance, topic)) {
+      const members = queues.get(queue)
+      if (queue === '') results.push(toOne([one], queue))
+      else if (members === undefined) queues.set(queue, [one])
+      else members.push(one)
+    }
+  }
+  for (const [queue, members] of queues) results.push(toOne(members, queue))
+  let delivered = 0
+  let failed = 0
+  for (const result of await Promise.all(results)) {
+    delivered += result.delivered
+    failed += result.failed
+  }
+  if (delivered === 0 && refusal !== undefined) throw refusal
+  return { delivered, failed }
+}

@@ -1,0 +1,140 @@
+/** The subscriptions of one app. What comes is put into their queues; the caller is told how many have taken it. */
+import { NitroError, SharedTurns, checkObject, messageOf } from '../../../../base/index.ts'
+import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
+import type { Engine } from '../../../api/index.ts'
+import type { Around, Context, Delivery, Handler, Handlers } from '../api.ts'
+import { check, inputRefused } from '../definition/check.ts'
+import { messageBytesOf } from '../serve/context.ts'
+import { beginsLate } from '../serve/late-store.ts'
+import { Inbox } from './inbox.ts'
+import type { InboxLimits, Subscription } from './inbox.ts'
+import { Notice } from './notice.ts'
+import type { Patience } from './notice.ts'
+import { queueHeader, queueName, toldOf, topicOf } from './topic.ts'
+import type { Topic } from './topic.ts'
+
+const defaultLimits: InboxLimits = { messagesMax: 1_000, bytesMax: 16 << 20 }
+
+/** A subscription as users make it. Throws `InvalidArgument`. */
+export function subscriptionOf(
+  topic: string | Topic,
+  handler: Handler,
+  options: { readonly queue?: string | undefined },
+): Subscription {
+  const { name, schema } = topicOf(topic)
+  if (typeof handler !== 'function') {
+    throw new NitroError('InvalidArgument', `the handler of the topic ${name} must be a function`)
+  }
+  checkObject(options, 'the third argument of subscribe()', "{ queue: 'mailers' }")
+  return { topic: name, queue: queueName(options.queue), schema, handler }
+}
+
+export interface SubscriptionsOptions {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly logger: Logger
+  readonly metrics: Metrics | undefined
+  readonly around: readonly Around[]
+  /** Where `context.txn()` is committed. */
+  readonly engine: () => Promise<Engine>
+  readonly limits?: InboxLimits | undefined
+}
+
+export class Subscriptions {
+  private readonly options: SubscriptionsOptions
+  private readonly inboxes: readonly Inbox[]
+  private readonly ending = new AbortController()
+  private readonly patience: Patience
+  private deadlineMs = Infinity
+  /** Which of several members of one queue in this app is next. */
+  private turn = 0
+  private whenIdle: (() => void) | undefined
+
+  constructor(subscriptions: readonly Subscription[], options: SubscriptionsOptions) {
+    const { clock, scheduler, logger, metrics, around, engine, limits = defaultLimits } = options
+    const turns = new SharedTurns({ clock, scheduler })
+    const idle = (): void => this.tellIdle()
+    this.options = options
+    this.inboxes = subscriptions.map((one) => new Inbox(one, { logger, metrics, around, turns, limits, idle }))
+    const deadline = (): number => this.deadlineMs
+    this.patience = {
+      signal: this.ending.signal,
+      get deadlineMs() {
+        return deadline()
+      },
+      nowMs: () => clock.monotonicMs(),
+      beginTxn: beginsLate(engine, clock, scheduler),
+    }
+  }
+
+  /** What others are told: the metadata of this app's entry. */
+  get told(): Readonly<Record<string, string>> {
+    return toldOf(this.inboxes.map(({ subscription }) => subscription))
+  }
+
+  /** A handler for each topic. It answers with a {@link Delivery}. */
+  get handlers(): Handlers {
+    const names = new Set(this.inboxes.map(({ subscription }) => subscription.topic))
+    const one = (name: string): [string, Handler] => [name, (message, context) => this.take(name, message, context)]
+    return Object.fromEntries([...names].map(one))
+  }
+
+  private async take(topic: string, message: unknown, context: Context): Promise<Delivery> {
+    const wanted = context.headers.get(queueHeader)
+    const bytes = messageBytesOf(context)
+    const notice = new Notice(topic, context, this.patience)
+    const groups = new Map<string | Inbox, Inbox[]>()
+    for (const inbox of this.inboxes) {
+      const { subscription } = inbox
+      if (subscription.topic !== topic || (wanted ?? subscription.queue) !== subscription.queue) continue
+      const group = subscription.queue || inbox
+      groups.set(group, [...(groups.get(group) ?? []), inbox])
+    }
+    const offers = [...groups.values()].map((members) => this.offer(members, message, bytes, notice))
+    const delivered = (await Promise.all(offers)).filter((isTaken) => isTaken).length
+    return { delivered, failed: offers.length - delivered }
+  }
+
+  /** Gives a message to one of several members of a queue, or to the only subscription without one. */
+  private async offer(members: readonly Inbox[], message: unknown, bytes: number, notice: Notice): Promise<boolean> {
+    const first = members.length === 1 ? 0 : this.turn++
+    for (let at = 0; at < members.length; at++) {
+      const inbox = members[(first + at) % members.length] as Inbox
+      const { topic, schema } = inbox.subscription
+      try {
+        const value = schema === undefined ? message : await check(schema, message, inputRefused)
+        if (inbox.take(value, bytes, notice)) return true
+      } catch (error) {
+        this.options.logger.warn(
+          { topic, reason: messageOf(error) },
+          'a message does not follow the schema of its topic',
+        )
+      }
+    }
+    return false
+  }
+
+  /** Resolves when everything that was taken is handled. After `patienceMs` handlers are aborted, and what waits is dropped. */
+  drain(patienceMs: number): Promise<void> {
+    const { clock, scheduler, logger } = this.options
+    this.deadlineMs = clock.monotonicMs() + patienceMs
+    return new Promise((resolve) => {
+      const timer = scheduler.after(patienceMs, () => {
+        const dropped = this.inboxes.reduce((sum, inbox) => sum + inbox.clear(), 0)
+        if (dropped > 0) logger.warn({ messages: dropped }, 'the app ends before it has handled all messages')
+        this.ending.abort()
+        // Handlers that end when they are aborted do so in this turn.
+        scheduler.endOfTurn(resolve)
+      })
+      this.whenIdle = () => {
+        timer.cancel()
+        resolve()
+      }
+      this.tellIdle()
+    })
+  }
+
+  private tellIdle(): void {
+    if (this.whenIdle !== undefined && this.inboxes.every(({ isIdle }) => isIdle)) this.whenIdle()
+  }
+}

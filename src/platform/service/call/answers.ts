@@ -1,0 +1,92 @@
+/** Answers as their readers take them. */
+import { NitroError, asNitroError } from '../../../../base/index.ts'
+import type { Codec } from '../codecs/codec.ts'
+import type { Route } from './directory.ts'
+
+/** The value of an answer. Whatever is wrong with it, the call has run. */
+export function decodeAnswer(codec: Codec, message: Uint8Array, route: Route): unknown {
+  try {
+    return codec.decode(message, route.output)
+  } catch (thrown) {
+    const { code, message: why } = asNitroError(thrown)
+    const text = `the answer of ${route.service.name} ${route.output.endpoint} can't be read: ${why}`
+    throw new NitroError(code, text, { executed: 'yes', cause: thrown })
+  }
+}
+
+interface Reader<T> {
+  readonly resolve: (result: IteratorResult<T>) => void
+  readonly reject: (error: unknown) => void
+}
+
+interface Item<T> {
+  readonly value: T
+  readonly bytes: number
+}
+
+const over = { done: true, value: undefined } as const
+
+/** Answers that wait for their reader, or readers that wait for answers. The sender is told of each answer that is taken. */
+export class AnswerQueue<T> {
+  private readonly taken: (bytes: number) => void
+  private items: Item<T>[] = []
+  private next = 0
+  private readers: Reader<T>[] = []
+  private isEnded = false
+  /** What the next reader is thrown after the last item. */
+  private error: { readonly thrown: unknown } | undefined
+
+  constructor(taken: (bytes: number) => void) {
+    this.taken = taken
+  }
+
+  add(value: T, bytes: number): void {
+    const reader = this.readers.shift()
+    if (reader === undefined) {
+      this.items.push({ value, bytes })
+      return
+    }
+    this.taken(bytes)
+    reader.resolve({ done: false, value })
+  }
+
+  end(): void {
+    this.isEnded = true
+    for (const { resolve } of this.readers) resolve(over)
+    this.readers = []
+  }
+
+  fail(thrown: unknown): void {
+    const reader = this.readers.shift()
+    if (reader === undefined) this.error = { thrown }
+    else reader.reject(thrown)
+    this.end()
+  }
+
+  /** The reader has left: nothing is kept for it. */
+  clear(): void {
+    this.items = []
+    this.next = 0
+    this.error = undefined
+    this.end()
+  }
+
+  take(): Promise<IteratorResult<T>> {
+    const item = this.items[this.next]
+    if (item !== undefined) {
+      this.next++
+      // What was taken is let go of in large steps, because each step moves the rest.
+      if (this.next * 2 >= this.items.length) {
+        this.items.splice(0, this.next)
+        this.next = 0
+      }
+      this.taken(item.bytes)
+      return Promise.resolve({ done: false, value: item.value })
+    }
+    const { error } = this
+    this.error = undefined
+    if (error !== undefined) return Promise.reject(error.thrown)
+    if (this.isEnded) return Promise.resolve(over)
+    return new Promise((resolve, reject) => this.readers.push({ resolve, reject }))
+  }
+}

@@ -1,0 +1,76 @@
+/** The endpoints of a defined service as functions. */
+import { NitroError, checkObject } from '../../../../base/index.ts'
+import type { CallOptions } from '../api.ts'
+import type { Definition, Endpoint, Endpoints } from '../definition/contract.ts'
+import type { ClientOf } from '../definition/inference.ts'
+import { endpointName, serviceName } from '../definition/names.ts'
+import { isMany } from './parcels.ts'
+
+/** What a definition says of the calls of one endpoint. */
+export interface EndpointTerms {
+  readonly timeoutMs: number | undefined
+  /** The call may run twice. */
+  readonly isRepeatable: boolean
+}
+
+/** Calls with the terms of their endpoint. */
+export interface TermedCalls {
+  ask(terms: EndpointTerms, service: string, endpoint: string, input: unknown, options: CallOptions): Promise<unknown>
+  askMany(
+    terms: EndpointTerms,
+    service: string,
+    endpoint: string,
+    input: unknown,
+    options: CallOptions,
+  ): AsyncIterable<unknown>
+}
+
+type EndpointFunction = (input: unknown, options?: CallOptions) => unknown
+
+/** Makes one function for each endpoint. Throws `InvalidArgument` for wrong names. */
+export function clientOf<E extends Endpoints>(
+  calls: TermedCalls,
+  definition: Definition<E>,
+  options: CallOptions,
+): ClientOf<E> {
+  checkObject(definition, 'the definition', "service('greeter', { ... })")
+  const service = serviceName(definition.name)
+  const functions: Record<string, EndpointFunction> = {}
+  for (const [name, endpoint] of Object.entries(definition.endpoints)) {
+    endpointName(service, name)
+    functions[name] = functionOf(calls, service, name, endpoint, options)
+  }
+  return Object.freeze(functions) as ClientOf<E>
+}
+
+function functionOf(
+  calls: TermedCalls,
+  service: string,
+  name: string,
+  endpoint: Endpoint,
+  standard: CallOptions,
+): EndpointFunction {
+  const { timeoutMs, input, output, reads, idempotent } = endpoint
+  const terms: EndpointTerms = { timeoutMs, isRepeatable: reads === true || idempotent === true }
+  const takesMany = input !== undefined && 'many' in input
+  const optionsOf = (options: CallOptions | undefined): CallOptions => {
+    if (!options) return standard
+    // A number or a bare signal is passed on for the call to refuse, because a spread would drop it.
+    return typeof options !== 'object' || 'aborted' in options ? options : { ...standard, ...options }
+  }
+  const check = (given: unknown): void => {
+    if (takesMany === isMany(given)) return
+    const wanted = takesMany ? 'many inputs: give an AsyncIterable' : 'one input, not an AsyncIterable'
+    throw new NitroError('InvalidArgument', `${service} ${name} takes ${wanted}`)
+  }
+  if (output !== undefined && 'many' in output) {
+    return (given, options) => {
+      check(given)
+      return calls.askMany(terms, service, name, given, optionsOf(options))
+    }
+  }
+  return async (given, options) => {
+    check(given)
+    return calls.ask(terms, service, name, given, optionsOf(options))
+  }
+}

@@ -1,0 +1,237 @@
+/**
+ * One call on its way to an answer: sent to whom the search has found, and made again where that is allowed. Everything ends at the
+ * deadline. On the usual way there are no promises and no timers of one call alone.
+ */
+import { NitroError, asNitroError } from '../../../../base/index.ts'
+import type { Ambient } from '../ambient.ts'
+import type { Headers } from '../wire/arrival.ts'
+import type { AnswerTaker, Line, Outgoing } from '../wire/line.ts'
+import type { Abortable } from './aborts.ts'
+import type { Callee } from './callees.ts'
+import type { Route } from './directory.ts'
+import { Inputs } from './inputs.ts'
+import { isUnwell, whereAgain } from './repeating.ts'
+import { Search } from './search.ts'
+import type { CallerPorts, Choice } from './search.ts'
+
+const attemptsMax = 3
+
+/** What is sent. */
+export interface Parcel {
+  readonly codec: string
+  readonly headers: Headers
+  /** The one input; undefined if there are `inputs`. */
+  readonly input: Uint8Array | undefined
+  /** Infinity for a call that may go on for ever. */
+  readonly timeoutMs: number
+  /** The call may run twice. */
+  readonly isRepeatable: boolean
+  /** The call in whose handler this one is made, unless it is detached. */
+  readonly around: Ambient | undefined
+}
+
+export abstract class Request extends Search implements AnswerTaker, Abortable {
+  protected outgoing: Outgoing | undefined = undefined
+  private inputs: Inputs | undefined = undefined
+  private readonly parcel: Parcel
+  private deadlineMs = Infinity
+  private beganMs = 0
+  private sentMs = 0
+  private attempts = 0
+  private isAnswered = false
+  private mayHaveRun = false
+
+  constructor(ports: CallerPorts, route: Route, parcel: Parcel, options: Choice) {
+    super(ports, route, options)
+    this.parcel = parcel
+  }
+
+  /** The call has its one answer. */
+  protected abstract answered(message: Uint8Array, headers: Headers): void
+  protected abstract refused(error: unknown): void
+  abstract message(message: Uint8Array): void
+  abstract end(headers: Headers): void
+
+  /** Gives the call many inputs. To be called before it begins. */
+  feed(inputs: AsyncIterable<unknown>, encode: (input: unknown) => Uint8Array): void {
+    this.inputs = new Inputs(inputs, encode, (error) => this.stopped(error))
+  }
+
+  begin(): void {
+    const { clock, aborts, deadlines } = this.ports
+    const { signal } = this.options
+    const { around, timeoutMs } = this.parcel
+    const nowMs = clock.monotonicMs()
+    this.beganMs = nowMs
+    this.deadlineMs = nowMs + timeoutMs
+    if (around !== undefined) {
+      this.deadlineMs = Math.min(this.deadlineMs, around.deadlineMs)
+      if (around.signal.aborted) return this.stopped(around.signal.reason)
+      aborts.join(around.signal, this)
+    }
+    if (signal !== undefined) {
+      if (signal.aborted) return this.stopped(signal.reason)
+      aborts.join(signal, this)
+    }
+    if (this.deadlineMs <= nowMs) return this.late()
+    // Also a call that may go on for ever reaches an instance soon, or fails.
+    const isBounded = this.deadlineMs !== Infinity || this.options.wait === true
+    deadlines.add(this, isBounded ? this.deadlineMs : nowMs + this.ports.timeoutMs, nowMs)
+    const { service } = this.route
+    service.usedMs = nowMs
+    service.callees.begun()
+    this.inputs?.begin()
+    this.attempt(nowMs)
+  }
+
+  protected send(callee: Callee, line: Line, nowMs: number): void {
+    const { route, parcel, deadlineMs } = this
+    this.callee = callee
+    callee.calls++
+    if (callee.askedMs === 0) callee.askedMs = nowMs
+    callee.connection.calls++
+    this.sentMs = nowMs
+    this.attempts++
+    const head = {
+      service: route.input.service,
+      endpoint: route.input.endpoint,
+      codec: parcel.codec,
+      headers: parcel.headers,
+      timeoutMs: deadlineMs === Infinity ? undefined : Math.max(1, Math.ceil(deadlineMs - nowMs)),
+      idempotencyKey: this.options.idempotencyKey,
+    }
+    try {
+      this.outgoing = line.call(head, parcel.input, this)
+    } catch (error) {
+      return this.failed(asNitroError(error))
+    }
+    this.inputs?.attach(this.outgoing)
+  }
+
+  /** The call is not with an instance any more. */
+  private release(nowMs: number): Callee {
+    const callee = this.callee as Callee
+    callee.calls--
+    callee.connection.calls--
+    callee.connection.usedMs = nowMs
+    this.outgoing = undefined
+    this.inputs?.detach()
+    return callee
+  }
+
+  /** Notes the time to the first answer; from then on the call is not made again. */
+  protected begun(nowMs: number): void {
+    if (this.isAnswered) return
+    this.isAnswered = true
+    this.inputs?.forget()
+    this.callee?.answered(nowMs - this.sentMs, nowMs)
+  }
+
+  protected firstMessage(): void {
+    if (!this.isAnswered) this.begun(this.ports.clock.monotonicMs())
+  }
+
+  reply(message: Uint8Array, headers: Headers): void {
+    if (this.isOver) return
+    this.complete()
+    this.answered(message, headers)
+  }
+
+  /** The call has ended well. */
+  protected complete(): void {
+    const nowMs = this.ports.clock.monotonicMs()
+    this.begun(nowMs)
+    this.release(nowMs)
+    this.finish(nowMs)
+  }
+
+  failed(error: NitroError): void {
+    if (this.isOver) return
+    const nowMs = this.ports.clock.monotonicMs()
+    const callee = this.release(nowMs)
+    const isLeaving = callee.connection.isLeaving && error.executed === 'no'
+    if (!isUnwell(error)) callee.answered(nowMs - this.sentMs, nowMs)
+    else if (!isLeaving && (error.code !== 'ConnectionClosed' || callee.isNewLoss())) this.blame(callee, nowMs)
+    if (error.executed !== 'no') this.mayHaveRun = true
+    this.lastError = error
+    if (!this.mayRepeat(error, callee, isLeaving, nowMs)) return this.fail(error, nowMs)
+    this.ports.metrics?.add('nitrostate_service_calls_repeated_total')
+    this.attempt(nowMs)
+  }
+
+  private blame(callee: Callee, nowMs: number): void {
+    if (!this.route.service.callees.failed(callee, nowMs)) return
+    const { service, address } = callee.instance
+    this.ports.metrics?.add('nitrostate_service_instances_ejected_total')
+    this.ports.logger.warn({ service, address }, 'an instance fails, and gets no calls for a time')
+  }
+
+  private mayRepeat(error: NitroError, callee: Callee, isLeaving: boolean, nowMs: number): boolean {
+    if (this.isAnswered || this.inputs?.canRepeat === false) return false
+    const again = whereAgain(error, this.parcel.isRepeatable)
+    if (again === 'nowhere') return false
+    this.avoid(callee)
+    this.isOnlyElsewhere = again === 'elsewhere'
+    // Who leaves refuses everything, so each instance does it once: that is no load, and no failure of the service.
+    if (isLeaving) return true
+    return this.attempts < attemptsMax && this.route.service.callees.mayRepeat(nowMs)
+  }
+
+  /** The deadline has passed. */
+  late(): void {
+    if (this.isOver) return
+    const nowMs = this.ports.clock.monotonicMs()
+    const { outgoing, route, deadlineMs } = this
+    const name = `${route.service.name} ${route.input.endpoint}`
+    if (outgoing !== undefined) {
+      if (deadlineMs > nowMs) return this.ports.deadlines.add(this, deadlineMs, nowMs)
+      outgoing.cancel()
+      this.mayHaveRun = true
+      this.blame(this.release(nowMs), nowMs)
+    }
+    if (this.mayHaveRun) {
+      const afterMs = Math.round(nowMs - this.beganMs)
+      return this.fail(new NitroError('Timeout', `${name} was not answered within ${afterMs} ms`), nowMs)
+    }
+    const why = this.lastError === undefined ? '' : `: ${this.lastError.message}`
+    const message = `no instance of ${route.service.name} took the call before its deadline${why}`
+    this.fail(new NitroError('Unavailable', message, { cause: this.lastError }), nowMs)
+  }
+
+  /** The caller has given up, the app was closed, or the registry refuses. */
+  stopped(reason: unknown): void {
+    if (this.isOver) return
+    const nowMs = this.ports.clock.monotonicMs()
+    if (this.outgoing !== undefined) {
+      this.outgoing.cancel()
+      this.release(nowMs)
+    }
+    this.finish(nowMs)
+    this.refused(reason)
+  }
+
+  protected fail(error: NitroError, nowMs: number): void {
+    this.finish(nowMs)
+    this.ports.metrics?.add('nitrostate_service_calls_failed_total')
+    // The error was made where bytes were read. People want to know which call it was.
+    error.stack = `${error.name}: ${error.message}\n    at the call of ${this.route.service.name}.${this.route.input.endpoint}`
+    if (!this.mayHaveRun || error.executed !== 'no') return this.refused(error)
+    // The last attempt surely did not run, but one before it may have.
+    const { code, message, retryable, details } = error
+    this.refused(new NitroError(code, message, { retryable, details, executed: 'maybe', cause: error }))
+  }
+
+  private finish(nowMs: number): void {
+    const { ports, options } = this
+    const { around } = this.parcel
+    this.isOver = true
+    ports.deadlines.remove(this)
+    if (around !== undefined) ports.aborts.leave(around.signal, this)
+    if (options.signal !== undefined) ports.aborts.leave(options.signal, this)
+    this.leave()
+    this.inputs?.stop()
+    if (ports.metrics === undefined) return
+    ports.metrics.add('nitrostate_service_calls_made_total')
+    ports.metrics.observe('nitrostate_service_call_duration_seconds', (nowMs - this.beganMs) / 1000)
+  }
+}

@@ -1,0 +1,197 @@
+/**
+ * A call that looks for somebody to take it. On the usual way it draws one of those who are ready, and has a line at once.
+ *
+ *     attempt --> send
+ *       ^  |
+ *       |  v
+ *      seek          nobody is ready
+ *
+ * `seek` waits for the registry, for a line, or for an instance in place of one that leaves; or it gives up.
+ */
+import { NitroError } from '../../../../base/index.ts'
+import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
+import type { CallOptions } from '../api.ts'
+import type { Line } from '../wire/line.ts'
+import type { Aborts } from './aborts.ts'
+import { byLoad, choose } from './balance.ts'
+import type { Draws } from './balance.ts'
+import type { Callee } from './callees.ts'
+import { leavingMs } from './connection.ts'
+import type { LineWaiter } from './connection.ts'
+import { Due } from './deadlines.ts'
+import type { Deadlines } from './deadlines.ts'
+import type { InstanceWaiter, Route } from './directory.ts'
+
+/** What all calls of an app share. */
+export interface CallerPorts {
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly aborts: Aborts
+  readonly draws: Draws
+  /** For how long a call without a deadline may look for an instance. */
+  readonly timeoutMs: number
+  readonly logger: Logger
+  readonly metrics: Metrics | undefined
+  /** The error for a service without instances, with the nearest names. */
+  readonly notFound: (service: string) => Promise<NitroError>
+}
+
+/** What callers say about instances, and about the end of a call. */
+export type Choice = Pick<CallOptions, 'signal' | 'wait' | 'where' | 'balance' | 'idempotencyKey'>
+
+export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
+  protected isOver = false
+  protected callee: Callee | undefined = undefined
+  protected lastError: NitroError | undefined = undefined
+  /** The last error said something about its instance alone: only others may be asked. */
+  protected isOnlyElsewhere = false
+  protected readonly ports: CallerPorts
+  protected readonly route: Route
+  protected readonly options: Choice
+  /** Instances that have failed this call. */
+  private avoided: Callee[] | undefined = undefined
+  private isWaiting = false
+  /** When a call that waits for instances in place of leaving ones gives up. */
+  private patienceEndsMs = 0
+
+  constructor(ports: CallerPorts, route: Route, options: Choice) {
+    super()
+    this.ports = ports
+    this.route = route
+    this.options = options
+  }
+
+  protected abstract send(callee: Callee, line: Line, nowMs: number): void
+  /** Ends the call with an error of ours. */
+  protected abstract fail(error: NitroError, nowMs: number): void
+
+  protected attempt(nowMs: number): void {
+    const { where, balance } = this.options
+    try {
+      const ready = this.route.service.callees.ready(nowMs)
+      const isPlain = where === undefined && balance === undefined && this.avoided === undefined
+      const callee = isPlain ? byLoad(ready, this.ports.draws, nowMs) : this.chooseFrom(ready, nowMs)
+      if (callee === undefined) return this.seek(nowMs)
+      const { line } = callee.connection
+      if (line === undefined) this.reach(callee, ready, nowMs)
+      else this.send(callee, line, nowMs)
+    } catch (error) {
+      // The caller's own functions may throw.
+      this.stopped(error)
+    }
+  }
+
+  private chooseFrom(from: readonly Callee[], nowMs: number): Callee | undefined {
+    const { ports, route, options } = this
+    return choose(this.fitting(from), options.balance, route.service.callees, ports.draws, nowMs)
+  }
+
+  /** Those that the caller allows and that have not failed the call. */
+  private fitting(from: readonly Callee[]): readonly Callee[] {
+    const { avoided } = this
+    const { where } = this.options
+    return from.filter(
+      (callee) => avoided?.includes(callee) !== true && (where === undefined || where(callee.instance)),
+    )
+  }
+
+  /** Has an instance dialled. If the choice was ours, and another one can be called at once, the call does not wait for that. */
+  private reach(callee: Callee, ready: readonly Callee[], nowMs: number): void {
+    const { balance } = this.options
+    if (balance === undefined || balance === 'load') {
+      const connected = this.fitting(ready).filter(({ connection }) => connection.line !== undefined)
+      const other = byLoad(connected, this.ports.draws, nowMs)
+      if (other?.connection.line !== undefined) {
+        callee.connection.dial()
+        return this.send(other, other.connection.line, nowMs)
+      }
+    }
+    this.callee = callee
+    callee.connection.wait(this)
+  }
+
+  /** The line that the call waited for is there. */
+  connected(): void {
+    if (this.isOver) return
+    const nowMs = this.ports.clock.monotonicMs()
+    const callee = this.callee as Callee
+    const { line } = callee.connection
+    if (line === undefined) this.attempt(nowMs)
+    else this.send(callee, line, nowMs)
+  }
+
+  notConnected(error: NitroError): void {
+    if (this.isOver) return
+    this.lastError = error
+    this.avoid(this.callee as Callee)
+    this.attempt(this.ports.clock.monotonicMs())
+  }
+
+  protected avoid(callee: Callee): void {
+    if (this.avoided === undefined) this.avoided = [callee]
+    else this.avoided.push(callee)
+  }
+
+  /** Nobody is ready: waits, tries those that were out of reach, or gives up. */
+  private seek(nowMs: number): void {
+    const { service } = this.route
+    if (service.listed === undefined) return this.wait()
+    const { all } = service.callees
+    const { where, wait } = this.options
+    const allowed = where === undefined ? all : all.filter(({ instance }) => where(instance))
+    if (allowed.length === 0) return wait === true ? this.wait() : this.notFound(all.length > 0)
+    const callee = this.chooseFrom(
+      allowed.filter(({ connection }) => !connection.isLeaving),
+      nowMs,
+    )
+    if (callee !== undefined) {
+      const { line } = callee.connection
+      if (line !== undefined) return this.send(callee, line, nowMs)
+      this.callee = callee
+      return callee.connection.wait(this)
+    }
+    this.goOn(allowed, nowMs)
+  }
+
+  /** All have been tried. The call begins anew a little later if that may help. */
+  private goOn(allowed: readonly Callee[], nowMs: number): void {
+    const { lastError } = this
+    if (lastError !== undefined && this.isOnlyElsewhere) return this.fail(lastError, nowMs)
+    this.avoided = undefined
+    const isReachable = allowed.some(({ connection }) => !connection.isOut)
+    const isLeaving = allowed.some(({ connection }) => connection.isLeaving)
+    // While instances come and go, the list may lag behind those that are there.
+    const isOld = nowMs - this.route.service.changedMs > leavingMs
+    if ((isLeaving || !isOld) && this.patienceEndsMs === 0) this.patienceEndsMs = nowMs + leavingMs
+    if (this.options.wait === true || isReachable || nowMs < this.patienceEndsMs) return this.wait()
+    const message = `no instance of ${this.route.service.name} can be reached`
+    this.fail(lastError ?? new NitroError('Unavailable', message), nowMs)
+  }
+
+  private wait(): void {
+    this.isWaiting = true
+    this.route.service.wait(this)
+  }
+
+  /** Instances or lines have changed. */
+  retry(): void {
+    this.isWaiting = false
+    if (!this.isOver) this.attempt(this.ports.clock.monotonicMs())
+  }
+
+  /** The call looks for nobody any more. */
+  protected leave(): void {
+    if (this.isWaiting) this.route.service.leave(this)
+  }
+
+  private notFound(hasOthers: boolean): void {
+    const { service } = this.route
+    if (hasOthers) {
+      const message = `no instance of ${service.name} is one of those that the caller allows`
+      return this.fail(new NitroError('ServiceNotFound', message), this.ports.clock.monotonicMs())
+    }
+    void this.ports.notFound(service.name).then((error) => {
+      if (!this.isOver) this.fail(error, this.ports.clock.monotonicMs())
+    })
+  }
+}

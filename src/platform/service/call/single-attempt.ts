@@ -1,0 +1,136 @@
+/** A call to one certain instance, made at most once. It has one answer. */
+import { NitroError, asNitroError } from '../../../../base/index.ts'
+import type { CallHead } from '../wire/arrival.ts'
+import type { AnswerTaker, Outgoing } from '../wire/line.ts'
+import type { Abortable } from './aborts.ts'
+import type { Callee } from './callees.ts'
+import type { LineWaiter } from './connection.ts'
+import { Due } from './deadlines.ts'
+import type { CallerPorts } from './search.ts'
+
+/** What is sent, and how long an answer is waited for. */
+export interface Attempt<T> {
+  readonly head: Omit<CallHead, 'timeoutMs'>
+  readonly input: Uint8Array
+  /** By the monotonic clock; Infinity for ever. */
+  readonly deadlineMs: number
+  readonly signals: readonly AbortSignal[]
+  /** Makes the answer of bytes that are only valid within the call. */
+  readonly read: (message: Uint8Array) => T
+}
+
+/** Rejects with what `executed` says about, or with the reason of a signal. */
+export function attemptOnce<T>(
+  ports: Pick<CallerPorts, 'clock' | 'deadlines' | 'aborts'>,
+  callee: Callee,
+  attempt: Attempt<T>,
+): Promise<T> {
+  return new Promise((resolve, reject) => new SingleAttempt(ports, callee, attempt, resolve, reject).begin())
+}
+
+class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable {
+  private readonly ports: Pick<CallerPorts, 'clock' | 'deadlines' | 'aborts'>
+  private readonly callee: Callee
+  private readonly attempt: Attempt<T>
+  private readonly resolve: (answer: T) => void
+  private readonly reject: (error: unknown) => void
+  private outgoing: Outgoing | undefined
+  private isOver = false
+
+  constructor(
+    ports: Pick<CallerPorts, 'clock' | 'deadlines' | 'aborts'>,
+    callee: Callee,
+    attempt: Attempt<T>,
+    resolve: (answer: T) => void,
+    reject: (error: unknown) => void,
+  ) {
+    super()
+    this.ports = ports
+    this.callee = callee
+    this.attempt = attempt
+    this.resolve = resolve
+    this.reject = reject
+  }
+
+  begin(): void {
+    const { clock, deadlines, aborts } = this.ports
+    const { connection, instance } = this.callee
+    const { deadlineMs, signals } = this.attempt
+    const nowMs = clock.monotonicMs()
+    connection.calls++
+    deadlines.add(this, deadlineMs, nowMs)
+    for (const signal of signals) {
+      if (signal.aborted) return this.stopped(signal.reason)
+      aborts.join(signal, this)
+    }
+    if (connection.line !== undefined) return this.connected()
+    if (!connection.isOut || nowMs >= connection.againMs) return connection.wait(this)
+    this.failed(new NitroError('Unavailable', `${instance.address} can't be reached`, { executed: 'no' }))
+  }
+
+  connected(): void {
+    if (this.isOver) return
+    const { head, deadlineMs, input } = this.attempt
+    const { connection, instance } = this.callee
+    if (connection.line === undefined) {
+      return this.failed(new NitroError('Unavailable', `the line to ${instance.address} is gone`, { executed: 'no' }))
+    }
+    const leftMs = deadlineMs - this.ports.clock.monotonicMs()
+    const timeoutMs = leftMs === Infinity ? undefined : Math.max(1, Math.ceil(leftMs))
+    try {
+      this.outgoing = connection.line.call({ ...head, timeoutMs }, input, this)
+    } catch (error) {
+      this.failed(asNitroError(error))
+    }
+  }
+
+  notConnected(error: NitroError): void {
+    this.failed(error)
+  }
+
+  reply(message: Uint8Array): void {
+    if (this.isOver) return
+    this.finish()
+    try {
+      this.resolve(this.attempt.read(message))
+    } catch (error) {
+      this.reject(error)
+    }
+  }
+
+  message(): void {
+    this.stopped(new NitroError('InvalidArgument', 'the endpoint has many answers', { executed: 'maybe' }))
+  }
+
+  end(): void {
+    this.message()
+  }
+
+  failed(error: NitroError): void {
+    if (this.isOver) return
+    this.finish()
+    this.reject(error)
+  }
+
+  late(): void {
+    const executed = this.outgoing === undefined ? 'no' : 'maybe'
+    this.stopped(new NitroError('Timeout', `${this.callee.instance.address} did not answer in time`, { executed }))
+  }
+
+  stopped(reason: unknown): void {
+    if (this.isOver) return
+    this.outgoing?.cancel()
+    this.finish()
+    this.reject(reason)
+  }
+
+  private finish(): void {
+    const { clock, deadlines, aborts } = this.ports
+    const { connection } = this.callee
+    this.isOver = true
+    connection.calls--
+    connection.usedMs = clock.monotonicMs()
+    deadlines.remove(this)
+    for (const signal of this.attempt.signals) aborts.leave(signal, this)
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Converts a handler's value to the JSON form of a message. It follows the message's type, because a field that the type lacks is
+ * ignored whatever it holds, and because the library's option to ignore such fields would also drop unknown names of enums.
+ */
+import type { Enum, Field, Type } from 'protobufjs'
+import { RefusedValue } from '../../../../base/index.ts'
+import { hasParts, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
+
+const format = 'Protocol Buffers'
+const holdsAnyJson = /^\.google\.protobuf\.(?:Struct|Value|ListValue)$/
+
+/** `type` is null for scalars and for free-form JSON. The library checks the types of scalars later. Throws `NotCanonical`. */
+export function protoJsonOf(value: unknown, type: Type | Enum | null, depth: number): unknown {
+  const level = plainLevel(value, format, depth)
+  if (!hasParts(level)) {
+    const scalar = jsonScalar(level)
+    if (typeof scalar === 'string' && type !== null && 'valuesById' in type) checkEnumName(scalar, type)
+    return scalar
+  }
+  const fields = type !== null && 'fieldsArray' in type ? fieldsIn(level, type) : undefined
+  return mapParts(level, (part, key) => {
+    if (fields === undefined || typeof key === 'number' || key === '@type') return protoJsonOf(part, null, depth + 1)
+    const field = fields.get(key)
+    return field === undefined ? undefined : fieldJsonOf(part, field, depth + 1)
+  })
+}
+
+function fieldJsonOf(value: unknown, { map, repeated, resolvedType }: Field, depth: number): unknown {
+  if (!map && !repeated) return protoJsonOf(value, resolvedType, depth)
+  const level = plainLevel(value, format, depth)
+  return hasParts(level) ? mapParts(level, (item) => protoJsonOf(item, resolvedType, depth)) : jsonScalar(level)
+}
+
+function checkEnumName(name: string, type: Enum): void {
+  if (Object.hasOwn(type.values, name)) return
+  const options = Object.values(type.valuesOptions ?? {})
+  if (options.some((option) => option?.['(pb.enumvalue.json).string'] === name)) return
+  const known = Object.keys(type.values).join(', ')
+  throw new RefusedValue(`the enum ${type.name} has no value ${JSON.stringify(name)}; it has ${known}`)
+}
+
+/** The fields that a message may have; undefined if it may have any. An `Any` has those of the type that it names. */
+function fieldsIn(message: object, type: Type): ReadonlyMap<string, Field> | undefined {
+  if (holdsAnyJson.test(type.fullName)) return undefined
+  if (type.fullName !== '.google.protobuf.Any') return fieldsByName(type)
+  if (Object.keys(message).length === 0) return undefined
+  const url = (message as Record<string, unknown>)['@type']
+  if (typeof url !== 'string') throw new RefusedValue('an Any needs the name of its type in the field @type')
+  const packed = type.root.lookupType(url.slice(url.lastIndexOf('/') + 1))
+  return packed.fullName.startsWith('.google.protobuf.') ? undefined : fieldsByName(packed)
+}
+
+const fieldsOfTypes = new WeakMap<Type, ReadonlyMap<string, Field>>()
+
+function fieldsByName(type: Type): ReadonlyMap<string, Field> {
+  let fields = fieldsOfTypes.get(type)
+  if (fields === undefined) {
+    fields = new Map(type.fieldsArray.flatMap((field) => namesOf(field).map((name) => [name, field] as const)))
+    fieldsOfTypes.set(type, fields)
+  }
+  return fields
+}
+
+/** JSON may name a field in camelCase or as the file does. An extension has its full name in brackets. */
+function namesOf({ name, jsonName, protoName, declaringField: extension }: Field): readonly string[] {
+  if (extension === null) return [name, jsonName ?? name, protoName ?? name]
+  const scope = extension.fullName.slice(1, -extension.name.length)
+  return [`[${scope}${extension.protoName ?? extension.name}]`]
+}

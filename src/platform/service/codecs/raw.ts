@@ -1,0 +1,44 @@
+/** The codecs `text` and `bytes`: messages that are one text, or any bytes. */
+import { emptyBytes, plainBytes, strictText } from '../../../../base/index.ts'
+import type { Codec } from './codec.ts'
+import { checkWellFormed, malformed, unsendable } from './refusals.ts'
+
+/** UTF-8. Numbers, bigints and booleans are written as people read them; nothing at all is the empty text. */
+export const text: Codec = {
+  name: 'text',
+  types: ['text/plain'],
+  encode(value) {
+    if (typeof value === 'string') return utf8Of(value, 'text')
+    if (value === undefined || value === null) return emptyBytes
+    if (typeof value === 'object' || typeof value === 'function' || typeof value === 'symbol') {
+      throw unsendable('a value that is no text', 'text')
+    }
+    return Buffer.from(String(value))
+  },
+  decode(bytes) {
+    try {
+      return strictText(plainBytes(bytes))
+    } catch {
+      throw malformed('the text is no UTF-8')
+    }
+  },
+}
+
+/** Bytes as they are; a text as UTF-8, nothing at all as no bytes. What is sent is not copied, so it must not change afterwards. */
+export const bytes: Codec = {
+  name: 'bytes',
+  types: ['application/octet-stream'],
+  encode(value) {
+    if (value instanceof Uint8Array) return value
+    if (typeof value === 'string') return utf8Of(value, 'bytes')
+    if (value instanceof ArrayBuffer) return new Uint8Array(value)
+    if (value === undefined || value === null) return emptyBytes
+    throw unsendable('a value that is no Uint8Array', 'bytes')
+  },
+  decode: (bytes) => plainBytes(bytes).slice(),
+}
+
+function utf8Of(value: string, format: string): Uint8Array {
+  checkWellFormed(value, format)
+  return Buffer.from(value)
+}

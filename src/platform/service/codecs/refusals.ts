@@ -1,0 +1,29 @@
+/** What codecs refuse, in the same words. */
+import { NitroError, RefusedValue } from '../../../../base/index.ts'
+
+/** How deeply lists and objects of a message may be nested. Checks and encoders of others recurse, and a stack has an end. */
+export const depthMax = 64
+
+/** For bytes that are no message. */
+export function malformed(message: string, place?: number): NitroError {
+  const details = place === undefined ? {} : { details: { place } }
+  return new NitroError('InvalidArgument', message, details)
+}
+
+/** For a value that can't be sent. */
+export function unsendable(what: string, format: string): NitroError {
+  return new RefusedValue(`${what} can't be sent as ${format}`)
+}
+
+/** Has no path, which for a cycle would only repeat itself. */
+export function tooDeep(format: string): NitroError {
+  const what = `a value that is nested more than ${depthMax} deep, or contains itself,`
+  return new NitroError('NotCanonical', `${what} can't be sent as ${format}`)
+}
+
+/** Throws `NotCanonical` for half of a surrogate pair, which UTF-8 would replace by another character. */
+export function checkWellFormed(text: string, format: string): void {
+  // Node 20 has this method of ES2024.
+  if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return
+  throw unsendable('a string with a lone surrogate, which toWellFormed() would replace,', format)
+}

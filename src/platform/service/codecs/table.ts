@@ -1,0 +1,49 @@
+/** Finds codecs by their names, and by the media types that HTTP uses. */
+import { NitroError } from '../../../../base/index.ts'
+import type { Codec } from './codec.ts'
+import { json } from './json.ts'
+import { msgpack } from './msgpack.ts'
+import { bytes, text } from './raw.ts'
+
+export interface CodecTable {
+  /** Every codec once. */
+  readonly all: readonly Codec[]
+  /** The codec of this name. Throws `InvalidArgument` if there is none. */
+  named(name: string): Codec
+  /** The codec of a media type, which may have parameters, as in `application/json; charset=utf-8`; undefined if there is none. */
+  ofType(mediaType: string): Codec | undefined
+  /** The codec of a call that says, or does not say, in which type it wants to be sent. Throws `InvalidArgument`. */
+  toSend(contentType: string | undefined): Codec
+}
+
+/** A table of the codecs that every app has, and others. Of two with one name or type the later one counts. */
+export function codecTable(others: readonly Codec[] = []): CodecTable {
+  const names = new Map<string, Codec>()
+  const types = new Map<string, Codec>()
+  for (const codec of [json, msgpack, text, bytes, ...others]) {
+    names.set(codec.name, codec)
+    for (const type of codec.types) types.set(type, codec)
+  }
+  const usual = types.get('application/msgpack') ?? msgpack
+  return {
+    all: [...names.values()],
+    named(name) {
+      const codec = names.get(name)
+      if (codec !== undefined) return codec
+      throw new NitroError('InvalidArgument', `there is no codec "${name}", only ${[...names.keys()].join(', ')}`)
+    },
+    ofType: (mediaType) => types.get(plain(mediaType)),
+    toSend(contentType) {
+      if (contentType === undefined) return usual
+      const codec = types.get(contentType) ?? types.get(plain(contentType))
+      if (codec !== undefined) return codec
+      const message = `contentType is "${contentType}"; it must be one of ${[...types.keys()].join(', ')}`
+      throw new NitroError('InvalidArgument', message)
+    },
+  }
+}
+
+/** A media type without its parameters. */
+function plain(mediaType: string): string {
+  return (mediaType.split(';', 1)[0] as string).trim().toLowerCase()
+}

@@ -1,0 +1,178 @@
+/** Configurations: sources that are followed, merged, and checked by a schema. */
+import { isDeepStrictEqual } from 'node:util'
+import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
+import { jsonSchemaOf } from '../definition/json-schema.ts'
+import type { Config, ConfigOptions } from './api.ts'
+import { readBy } from './reading.ts'
+import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
+
+const configRules = new OptionRules<ConfigOptions<unknown>>({ schema: 'any', sources: 'any' }, { strict: true })
+
+export interface ConfigPorts extends Omit<SourcePorts, 'signal' | 'schema'> {
+  /** What counts where no sources are named. */
+  readonly usual: () => readonly ConfigSource[]
+}
+
+/** The configurations of an app. */
+export class Configs {
+  private readonly ports: ConfigPorts
+  private readonly open = new Set<FollowedConfig<unknown>>()
+  private isOver = false
+
+  constructor(ports: ConfigPorts) {
+    this.ports = ports
+  }
+
+  /** Resolves with a first value. Throws `InvalidArgument` if the schema refuses it, or a source is broken. */
+  async follow<T>(options: ConfigOptions<T>): Promise<Config<T>> {
+    checkOptions(options)
+    const config = new FollowedConfig(this.ports, options, () => this.open.delete(config))
+    this.open.add(config)
+    if (this.isOver) config.end()
+    try {
+      await config.begin()
+    } catch (error) {
+      config.end()
+      throw error
+    }
+    return config
+  }
+
+  close(): void {
+    this.isOver = true
+    for (const config of this.open) config.end()
+  }
+}
+
+function checkOptions(options: ConfigOptions<unknown>): void {
+  checkObject(options, 'what config is given', '{ schema, sources: [env()] }')
+  configRules.check(options, 'config()')
+  const { schema, sources = [] } = options
+  if (schema !== undefined && typeof schema['~standard']?.validate !== 'function') {
+    throw new NitroError('InvalidArgument', 'schema is no schema; it takes one of zod, valibot or arktype')
+  }
+  checkList(sources, 'sources', "[file('config.json'), env()]")
+  if (sources.every((one) => typeof (Object(one) as { follow?: unknown }).follow === 'function')) return
+  throw new NitroError('InvalidArgument', 'sources are made by defaults, file, env and stored')
+}
+
+interface Accepted<T> {
+  readonly merged: unknown
+  readonly value: T
+}
+
+class FollowedConfig<T> implements Config<T> {
+  private readonly ports: ConfigPorts
+  private readonly options: ConfigOptions<T>
+  private readonly left: () => void
+  private readonly stop = new AbortController()
+  /** What each source gives, in order; undefined before its first value. */
+  private readonly layers: (Layer | undefined)[] = []
+  /** Those of each source. */
+  private readonly secrets: Secrets[] = []
+  private accepted: Accepted<T> | undefined
+  /** The merged values that the schema has refused last, so that the log tells it once. */
+  private refused: unknown
+  /** Whether the values were never merged, or a source has changed since. */
+  private isStale = true
+  private isRenewing = false
+  private changed: Promise<void>
+  private tell: () => void = () => undefined
+
+  constructor(ports: ConfigPorts, options: ConfigOptions<T>, left: () => void) {
+    this.ports = ports
+    this.options = options
+    this.left = left
+    this.changed = this.nextChange()
+  }
+
+  get value(): T {
+    return (this.accepted as Accepted<T>).value
+  }
+
+  async begin(): Promise<void> {
+    const { schema, sources = this.ports.usual() } = this.options
+    const ports = {
+      ...this.ports,
+      signal: this.stop.signal,
+      schema: schema === undefined ? {} : jsonSchemaOf(schema, 'input'),
+    }
+    await Promise.all(sources.map((source, at) => source.follow((...given) => this.take(at, ...given), ports)))
+    await this.renew()
+    if (this.stop.signal.aborted) throw new NitroError('Closed', 'the app was closed')
+  }
+
+  private take(at: number, layer: Layer, secrets: Secrets = []): void {
+    this.layers[at] = layer
+    this.secrets[at] = secrets
+    this.isStale = true
+    // Before the first value, all sources are waited for.
+    if (this.accepted !== undefined && !this.isRenewing) void this.renew()
+  }
+
+  /** Merges and checks until no source has changed meanwhile. Throws only if the schema refuses the first value. */
+  private async renew(): Promise<void> {
+    this.isRenewing = true
+    try {
+      while (this.isStale && !this.stop.signal.aborted) {
+        this.isStale = false
+        const merged = this.layers.reduce<unknown>((below, layer) => layer?.(below) ?? below, {})
+        const { accepted, refused } = this
+        this.refused = undefined
+        if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
+        try {
+          this.accept({ merged, value: await readBy(this.options.schema, merged, this.secrets.flat()) })
+        } catch (error) {
+          this.refused = merged
+          if (this.isStale || isDeepStrictEqual(merged, refused)) continue
+          if (accepted === undefined) throw error
+          const message = 'a change of the configuration is refused; the last value stays'
+          this.ports.logger.warn({ reason: messageOf(error) }, message)
+        }
+      }
+    } finally {
+      this.isRenewing = false
+    }
+  }
+
+  private accept(accepted: Accepted<T>): void {
+    this.accepted = accepted
+    const { tell } = this
+    this.changed = this.nextChange()
+    tell()
+  }
+
+  private nextChange(): Promise<void> {
+    return new Promise((resolve) => {
+      this.tell = resolve
+    })
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<T, void, undefined> {
+    let seen: unknown
+    while (!this.stop.signal.aborted) {
+      const { accepted, changed } = this
+      if (accepted === seen) await changed
+      else {
+        seen = accepted
+        yield (accepted as Accepted<T>).value
+      }
+    }
+  }
+
+  end(): void {
+    if (this.stop.signal.aborted) return
+    this.stop.abort(new NitroError('Closed', 'the configuration is not followed any more'))
+    this.tell()
+    this.left()
+  }
+
+  close(): Promise<void> {
+    this.end()
+    return Promise.resolve()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}

@@ -1,0 +1,111 @@
+/** Values from a file that people edit while the app runs. */
+import { NitroError, decodeInput, equalBytes, messageOf } from '../../../../base/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import { parseJson } from '../codecs/json.ts'
+import { isBranch, over } from './merge.ts'
+import type { Branch } from './merge.ts'
+import type { ConfigSource, SourcePorts } from './source.ts'
+
+/** How often the file is read. Watches of file systems miss changes in containers, on network disks and behind links. */
+const pollMs = 400
+/** A file that is being written when the app starts is soon whole. */
+const firstAttempts = 3
+const fileBytesMax = 1024 * 1024
+
+/**
+ * Values from a file in JSON, which is read again when it changes. A file that can't be read is logged, and its last values stay. If it is
+ * broken when the app starts, `config` rejects; a file that does not exist yet has no values.
+ */
+export function file(path: string): ConfigSource {
+  if (typeof path !== 'string' || path === '') {
+    throw new NitroError('InvalidArgument', "file takes a path, such as 'config.json'")
+  }
+  return {
+    async follow(take, ports) {
+      const followed = new FollowedFile(path, ports, (values) => take((below) => over(below, values)))
+      await followed.first()
+      void followed.run()
+    },
+  }
+}
+
+class FollowedFile {
+  private readonly path: string
+  private readonly ports: SourcePorts
+  private readonly take: (values: Branch) => void
+  /** What was read last, also if it was broken. Undefined while there is no file. */
+  private bytes: Uint8Array | undefined
+  /** What is in the log already. */
+  private told: string | undefined
+
+  constructor(path: string, ports: SourcePorts, take: (values: Branch) => void) {
+    this.path = path
+    this.ports = ports
+    this.take = take
+  }
+
+  /** Throws if the file is there and stays broken. */
+  async first(): Promise<void> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const bytes = await this.read()
+        if (bytes === undefined) this.tell('there is no such file yet', 'has no values')
+        this.bytes = bytes
+        return this.take(bytes === undefined ? {} : valuesIn(bytes))
+      } catch (error) {
+        if (attempt === firstAttempts) {
+          const message = `${this.path} is no configuration: ${messageOf(error)}`
+          throw new NitroError('InvalidArgument', message, { cause: error })
+        }
+      }
+      await this.pause()
+    }
+  }
+
+  async run(): Promise<void> {
+    for (;;) {
+      await this.pause()
+      if (this.ports.signal.aborted) return
+      await this.look()
+    }
+  }
+
+  private async look(): Promise<void> {
+    try {
+      const bytes = await this.read()
+      if (bytes === undefined) {
+        if (this.bytes !== undefined) this.tell('the file is gone')
+        return
+      }
+      if (this.bytes !== undefined && equalBytes(bytes, this.bytes)) return
+      this.bytes = bytes
+      this.take(valuesIn(bytes))
+      this.told = undefined
+    } catch (error) {
+      this.tell(messageOf(error))
+    }
+  }
+
+  private read(): Promise<Uint8Array | undefined> {
+    return this.ports.host.readFile(this.path, fileBytesMax)
+  }
+
+  private tell(reason: string, outcome = 'is not read; its last values stay'): void {
+    if (this.told === reason) return
+    this.told = reason
+    this.ports.logger.warn({ file: this.path, reason }, `a file of the configuration ${outcome}`)
+  }
+
+  private pause(): Promise<void> {
+    return pause(this.ports.scheduler, pollMs, this.ports.signal)
+  }
+}
+
+/** Throws `InvalidArgument`. */
+function valuesIn(bytes: Uint8Array): Branch {
+  const text = decodeInput(bytes, 'the file')
+  if (text.trim() === '') throw new NitroError('InvalidArgument', 'the file is empty; write {} for no values')
+  const values = parseJson(text)
+  if (isBranch(values)) return values
+  throw new NitroError('InvalidArgument', 'it must be an object such as { "port": 8080 }')
+}

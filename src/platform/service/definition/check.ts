@@ -1,0 +1,55 @@
+/** Checks values by schemas. A schema that answers at once costs no promise. */
+import { NitroError } from '../../../../base/index.ts'
+import type { Schema, SchemaIssue, SchemaResult } from './contract.ts'
+
+/** As many issues of a value are told; a list with a million wrong items has a million. */
+const issuesMax = 20
+
+/**
+ * What the schema makes of a value, as a promise only if the schema needs one. Throws, or rejects with, what `refuse` makes of the
+ * issues.
+ */
+export function check(schema: Schema, value: unknown, refuse: (issues: readonly SchemaIssue[]) => unknown): unknown {
+  const result = schema['~standard'].validate(value)
+  return isPromise(result) ? result.then((late) => outcome(late, refuse)) : outcome(result, refuse)
+}
+
+function outcome(result: SchemaResult<unknown>, refuse: (issues: readonly SchemaIssue[]) => unknown): unknown {
+  if (result.issues === undefined) return result.value
+  throw refuse(result.issues)
+}
+
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
+  return typeof value === 'object' && value !== null && typeof (value as PromiseLike<unknown>).then === 'function'
+}
+
+/**
+ * The error of a caller whose input is wrong. The message names the first issue, as in `address.city: expected string`; the details have
+ * its `path`, and `issues` as texts like this.
+ */
+export function inputRefused(issues: readonly SchemaIssue[]): NitroError {
+  const texts = textsOf(issues)
+  const [first = 'the input is wrong'] = texts
+  const more = issues.length > 1 ? ` (and ${issues.length - 1} more)` : ''
+  const path = issues[0] === undefined ? '' : pathOf(issues[0])
+  return new NitroError('InvalidArgument', first + more, { details: { issues: texts, path } })
+}
+
+export function textsOf(issues: readonly SchemaIssue[]): readonly string[] {
+  return issues.slice(0, issuesMax).map((issue) => {
+    const path = pathOf(issue)
+    const message = issue.message.replace(/^Invalid (?:input|type): /, '')
+    return path === '' ? message : `${path}: ${message}`
+  })
+}
+
+/** `address.lines[2]`. */
+function pathOf(issue: SchemaIssue): string {
+  let path = ''
+  for (const part of issue.path ?? []) {
+    const key = typeof part === 'object' ? part.key : part
+    if (typeof key === 'number') path += `[${key}]`
+    else path += path === '' ? String(key) : `.${String(key)}`
+  }
+  return path
+}

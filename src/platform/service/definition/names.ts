@@ -1,0 +1,30 @@
+/** Names of services and endpoints: what people may type, and the one form in which they are compared and stored. */
+import { NitroError } from '../../../../base/index.ts'
+
+const label = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
+const word = /^[a-z][a-z0-9]{0,62}$/
+
+/** The canonical name of a service: small letters, and dashes for underscores. Throws `InvalidArgument`. */
+export function serviceName(typed: unknown): string {
+  const name = String(typed).toLowerCase().replaceAll('_', '-')
+  if (label.test(name)) return name
+  const message = `"${String(typed)}" is no name of a service: it has up to 63 letters, digits and dashes, and begins with a letter`
+  throw new NitroError('InvalidArgument', message)
+}
+
+/**
+ * The canonical name of an endpoint: `group.method`, or `method` if the group is the service itself. Case, dashes and underscores do not
+ * count. Throws `InvalidArgument`.
+ */
+export function endpointName(service: string, typed: unknown): string {
+  const parts = String(typed)
+    .split('.')
+    .map((part) => part.toLowerCase().replaceAll(/[-_]/g, ''))
+  if (parts.length > 2 || !parts.every((part) => word.test(part))) {
+    const message = `"${String(typed)}" is no name of an endpoint: it is a method, or a group and a method, as in hello or greeter.hello`
+    throw new NitroError('InvalidArgument', message)
+  }
+  const [first = '', second] = parts
+  if (second === undefined) return first
+  return first === service.replaceAll('-', '') ? second : `${first}.${second}`
+}

@@ -1,0 +1,97 @@
+/** The registry in the cluster: instances are keys on a session, so the entries of a process that died go by themselves. */
+import type { OpenSession, Store } from '../../../api/index.ts'
+import type { Discovery, Instance, Registration, ServiceSummary, Source, SourcePorts } from './discovery.ts'
+import { decodeEntry, placeOf, servicesPrefix } from './entry.ts'
+import { FollowedService } from './followed.ts'
+import { explained, toSee } from './refusals.ts'
+import { Registered } from './registered.ts'
+import { summaryOf } from './summary.ts'
+import { Vitality } from './vitality.ts'
+
+/** The parts of a node or client that the registry needs. */
+export interface ClusterState {
+  readonly store: Store
+  readonly session: OpenSession
+  /** Of a client: empty while it is disconnected. */
+  readonly endpoint?: string
+}
+
+/** Finds services in the cluster, and makes them known there. The node or client stays its owner's to close. */
+export function clusterDiscovery(state: ClusterState): Discovery {
+  return { open: (ports) => new ClusterSource(state, ports) }
+}
+
+class ClusterSource implements Source {
+  private readonly state: ClusterState
+  private readonly ports: SourcePorts
+  private readonly vitality: Vitality
+  private readonly followed = new Set<FollowedService>()
+  private readonly registered = new Set<Registered>()
+
+  constructor(state: ClusterState, ports: SourcePorts) {
+    this.state = state
+    this.ports = ports
+    this.vitality = new Vitality(state, ports)
+  }
+
+  follow(service: string, changed: () => void): FollowedService {
+    const followed = new FollowedService({
+      ...this.ports,
+      store: this.state.store,
+      vitality: this.vitality,
+      service,
+      changed,
+      ended: () => {
+        this.followed.delete(followed)
+        if (this.followed.size === 0) this.vitality.stop()
+      },
+    })
+    this.followed.add(followed)
+    this.vitality.start()
+    return followed
+  }
+
+  async services(): Promise<readonly ServiceSummary[]> {
+    const { namespace } = this.ports
+    const prefix = servicesPrefix(namespace)
+    const instances: Instance[] = []
+    try {
+      for await (const entry of this.state.store.entries({ prefix })) {
+        const place = placeOf(prefix, entry.keyText())
+        if (place === undefined) continue
+        try {
+          instances.push(decodeEntry(place, entry.value))
+        } catch {
+          // Whoever follows the service logs it.
+        }
+      }
+    } catch (error) {
+      throw explained(error, `list the services of ${namespace}`, toSee(namespace))
+    }
+    return summaryOf(instances)
+  }
+
+  async register(instances: readonly Instance[]): Promise<Registration> {
+    const { store, session } = this.state
+    const registered = new Registered({ ...this.ports, store, session }, instances)
+    this.registered.add(registered)
+    try {
+      await registered.begin()
+    } catch (error) {
+      this.registered.delete(registered)
+      throw error
+    }
+    return {
+      close: () => {
+        this.registered.delete(registered)
+        return registered.close()
+      },
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const followed of this.followed) followed.close()
+    this.vitality.stop()
+    await Promise.all([...this.registered].map((registered) => registered.close()))
+  }
+}

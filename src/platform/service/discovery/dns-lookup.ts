@@ -1,0 +1,117 @@
+/** Finds the addresses of a `host:port` or of an SRV name. */
+import { promises } from 'node:dns'
+import type { SrvRecord } from 'node:dns'
+import { isIP } from 'node:net'
+import { NitroError } from '../../../../base/index.ts'
+import { formatAddress, parseAddress } from '../../../../net/index.ts'
+import { candidatesOf, readSearchList } from './search-list.ts'
+import type { SearchList } from './search-list.ts'
+
+const lookupMs = 2_000
+/** The system's resolver does not tell the time to live of its answers. */
+const systemTtlMs = 2_000
+
+/** Addresses as `host:port`, and for how long DNS may be believed. */
+export interface Found {
+  readonly addresses: readonly string[]
+  readonly ttlMs: number
+}
+
+/** How the operating system resolves names. */
+export interface SystemResolver {
+  /** The addresses that every other program finds for a host, by the hosts file and the search list, too. */
+  lookup(host: string): Promise<readonly { readonly address: string }[]>
+  searchList(): Promise<SearchList>
+}
+
+export function isServiceRecord(name: string): boolean {
+  return /^_[a-z0-9-]+\._(?:tcp|udp)(?:\.[^:\s]+)?$/i.test(name)
+}
+
+/** Whether an error says that there is no such record, and not that nobody knows. */
+export function isAbsent(error: unknown): boolean {
+  return ['ENOTFOUND', 'ENODATA', 'NotFound'].includes(codeOf(error))
+}
+
+function codeOf(error: unknown): string {
+  return (error as { readonly code?: string }).code ?? ''
+}
+
+export function systemLookup(): Lookup {
+  return new Lookup(new promises.Resolver({ timeout: lookupMs, tries: 2 }), {
+    lookup: (host) => promises.lookup(host, { all: true }),
+    searchList: readSearchList,
+  })
+}
+
+export class Lookup {
+  private readonly resolver: promises.Resolver
+  private readonly system: SystemResolver | undefined
+
+  /** Without `system`, only `resolver` is asked, and for names as they are. */
+  constructor(resolver: promises.Resolver, system?: SystemResolver) {
+    this.resolver = resolver
+    this.system = system
+  }
+
+  /** Rejects if DNS has no answer, or no address. */
+  async find(name: string): Promise<Found> {
+    if (!isServiceRecord(name)) {
+      const { host, port } = parseAddress(name)
+      return this.system === undefined ? this.addresses(host, port) : askSystem(this.system, host, port)
+    }
+    const records = await this.serviceRecords(name)
+    const first = Math.min(...records.map(({ priority }) => priority))
+    const targets = records.filter(({ priority }) => priority === first)
+    return joined(await Promise.allSettled(targets.map((target) => this.addresses(target.name, target.port))))
+  }
+
+  /** As in glibc, the search goes on after a missing name or a server failure, and ends at any other error, such as a timeout. */
+  private async serviceRecords(name: string): Promise<readonly SrvRecord[]> {
+    const candidates = this.system === undefined ? [name] : candidatesOf(name, await this.system.searchList())
+    const errors: unknown[] = []
+    for (const candidate of candidates) {
+      try {
+        return await this.resolver.resolveSrv(candidate)
+      } catch (error) {
+        if (!isAbsent(error) && codeOf(error) !== 'ESERVFAIL') throw error
+        errors.push(error)
+      }
+    }
+    throw errors.find((error) => !isAbsent(error)) ?? errors.at(-1)
+  }
+
+  /** The addresses of a full name, such as the target of an SRV record. If DNS has none, the hosts file may. */
+  private async addresses(host: string, port: number): Promise<Found> {
+    if (isIP(host) !== 0) return { addresses: [formatAddress(host, port)], ttlMs: Infinity }
+    const { resolver } = this
+    const answers = [resolver.resolve4(host, { ttl: true }), resolver.resolve6(host, { ttl: true })]
+    const found = await Promise.allSettled(
+      answers.map(async (answer): Promise<Found> => {
+        const records = await answer
+        const ttls = records.map(({ ttl }) => ttl * 1_000)
+        return { addresses: records.map(({ address }) => formatAddress(address, port)), ttlMs: Math.min(...ttls) }
+      }),
+    )
+    try {
+      return joined(found)
+    } catch (error) {
+      if (this.system === undefined) throw error
+      return askSystem(this.system, host, port)
+    }
+  }
+}
+
+async function askSystem(system: SystemResolver, host: string, port: number): Promise<Found> {
+  const addresses = (await system.lookup(host)).map(({ address }) => formatAddress(address, port))
+  return { addresses: [...new Set(addresses)].sort(), ttlMs: systemTtlMs }
+}
+
+/** What was found, if anything was. Throws the first error otherwise. */
+function joined(answers: readonly PromiseSettledResult<Found>[]): Found {
+  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
+  const addresses = [...new Set(found.flatMap((one) => one.addresses))].sort()
+  if (addresses.length > 0) return { addresses, ttlMs: Math.min(...found.map(({ ttlMs }) => ttlMs)) }
+  const failed = answers.find((answer) => answer.status === 'rejected')
+  throw failed?.reason ?? new NitroError('NotFound', 'DNS has no address')
+}

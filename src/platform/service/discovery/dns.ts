@@ -1,0 +1,149 @@
+/** Instances as DNS lists them: the addresses of a name, or its SRV records. They are looked up again while a service is called. */
+import type { promises } from 'node:dns'
+import { OptionRules, checkObject, messageOf } from '../../../../base/index.ts'
+import type { Timer } from '../../../../base/index.ts'
+import { parseAddress } from '../../../../net/index.ts'
+import { serviceName } from '../definition/names.ts'
+import type { Discovery, Following, Instance, Instances, ServiceSummary, Source, SourcePorts } from './discovery.ts'
+import { Lookup, isAbsent, isServiceRecord, systemLookup } from './dns-lookup.ts'
+import type { Found } from './dns-lookup.ts'
+import { instanceAt, listed } from './fixed.ts'
+
+const dnsRules = new OptionRules<DnsOptions>({ resolver: 'object' })
+
+/** Options of {@link dns}. */
+export interface DnsOptions {
+  /**
+   * Asks other DNS servers than those of the system: `new dns.promises.Resolver()` of Node, with its `setServers`. Names are then asked for
+   * as they are, without the system's hosts file and search list.
+   */
+  readonly resolver?: promises.Resolver | undefined
+}
+
+/** A name is asked for again after its time to live, but within these bounds. */
+const askMsMin = 1_000
+const askMsMax = 5_000
+
+/**
+ * Finds services by DNS: `{ greeter: 'greeter.example:8080' }` at all addresses of the name, `{ greeter: '_greeter._tcp.example' }` as its
+ * SRV records say. Throws `InvalidArgument`.
+ */
+export function dns(services: Readonly<Record<string, string>>, options: DnsOptions = {}): Discovery {
+  dnsRules.check(options, 'dns()')
+  checkObject(services, 'the services', "{ greeter: 'greeter.example:8080' }")
+  const names = new Map<string, string>()
+  for (const [typed, name] of Object.entries(services)) {
+    if (!isServiceRecord(name)) parseAddress(name)
+    names.set(serviceName(typed), name)
+  }
+  const lookup = options.resolver === undefined ? systemLookup() : new Lookup(options.resolver)
+  return { open: (ports) => new DnsSource(names, lookup, ports) }
+}
+
+class DnsSource implements Source {
+  private readonly names: ReadonlyMap<string, string>
+  private readonly lookup: Lookup
+  private readonly ports: SourcePorts
+  private readonly followed = new Set<NameFollowing>()
+
+  constructor(names: ReadonlyMap<string, string>, lookup: Lookup, ports: SourcePorts) {
+    this.names = names
+    this.lookup = lookup
+    this.ports = ports
+  }
+
+  follow(service: string, changed: () => void): Following {
+    const name = this.names.get(service)
+    if (name === undefined) return listed(() => []).follow(service, changed)
+    const ended = (): void => void this.followed.delete(following)
+    const following = new NameFollowing(service, () => this.lookup.find(name), this.ports, { changed, ended })
+    this.followed.add(following)
+    return following
+  }
+
+  async services(): Promise<readonly ServiceSummary[]> {
+    const found = await Promise.allSettled([...this.names.values()].map((name) => this.lookup.find(name)))
+    return [...this.names.keys()].map((name, i) => {
+      const answer = found[i]
+      return { name, instances: answer?.status === 'fulfilled' ? answer.value.addresses.length : 0, versions: [] }
+    })
+  }
+
+  close(): Promise<void> {
+    for (const following of this.followed) following.close()
+    return Promise.resolve()
+  }
+}
+
+interface FollowingEvents {
+  readonly changed: () => void
+  readonly ended: () => void
+}
+
+/** The addresses of one name. When a lookup fails, the last list stays: whoever is gone is found out by calling. */
+class NameFollowing implements Following {
+  readonly first: Promise<void>
+  private readonly service: string
+  private readonly find: () => Promise<Found>
+  private readonly ports: SourcePorts
+  private readonly events: FollowingEvents
+  private timer: Timer | undefined
+  private isClosed = false
+  private instances: readonly Instance[] | undefined
+  private foundMs: number
+  private isStale = false
+  private known: () => void = () => undefined
+
+  constructor(service: string, find: () => Promise<Found>, ports: SourcePorts, events: FollowingEvents) {
+    this.service = service
+    this.find = find
+    this.ports = ports
+    this.events = events
+    this.foundMs = ports.clock.monotonicMs()
+    this.first = new Promise((resolve) => (this.known = resolve))
+    void this.look()
+  }
+
+  get now(): Instances | undefined {
+    const { instances, isStale } = this
+    if (instances === undefined) return undefined
+    const ageMs = isStale ? this.ports.clock.monotonicMs() - this.foundMs : 0
+    return { instances, revision: 0, state: isStale ? 'stale' : 'live', ageMs }
+  }
+
+  private async look(): Promise<void> {
+    let pauseMs = askMsMin
+    try {
+      const { addresses, ttlMs } = await this.find()
+      pauseMs = Math.min(Math.max(ttlMs, askMsMin), askMsMax)
+      this.foundMs = this.ports.clock.monotonicMs()
+      this.isStale = false
+      this.take(addresses)
+    } catch (error) {
+      this.failed(error)
+    }
+    if (!this.isClosed) this.timer = this.ports.scheduler.after(pauseMs, () => void this.look())
+  }
+
+  private failed(error: unknown): void {
+    const { service, ports } = this
+    if (!this.isStale)
+      ports.logger.warn({ service, reason: messageOf(error) }, 'DNS does not tell who offers a service')
+    this.isStale = true
+    if (this.instances === undefined && isAbsent(error)) this.take([])
+  }
+
+  private take(addresses: readonly string[]): void {
+    const { instances } = this
+    if (instances !== undefined && instances.map(({ address }) => address).join() === addresses.join()) return
+    this.instances = addresses.map((address) => instanceAt(this.service, address))
+    this.known()
+    if (instances !== undefined && !this.isClosed) this.events.changed()
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.timer?.cancel()
+    this.events.ended()
+  }
+}

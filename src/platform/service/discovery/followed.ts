@@ -1,0 +1,121 @@
+/** One service as the cluster lists it. */
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Entry, FollowItem, Store } from '../../../api/index.ts'
+import type { Following, Instance, Instances, SourcePorts } from './discovery.ts'
+import { decodeEntry, placeOf, servicePrefix, servicesPrefix } from './entry.ts'
+import { Pauses } from './pauses.ts'
+import { explained, toSee } from './refusals.ts'
+import type { Vitality } from './vitality.ts'
+
+interface FollowedPorts extends SourcePorts {
+  readonly store: Store
+  readonly vitality: Vitality
+  readonly service: string
+  readonly changed: () => void
+  /** The service is followed no longer. */
+  readonly ended: () => void
+}
+
+export class FollowedService implements Following {
+  readonly first: Promise<void>
+  private readonly ports: FollowedPorts
+  private readonly prefix: string
+  private readonly stop = new AbortController()
+  private readonly byKey = new Map<string, Instance>()
+  /** Keys whose damage is in the log already. */
+  private readonly damaged = new Set<string>()
+  private list: readonly Instance[] | undefined
+  private revision = 0
+  /** When the watch ended, until it is open again. */
+  private downMs: number | undefined
+  private known: () => void = () => undefined
+
+  constructor(ports: FollowedPorts) {
+    this.ports = ports
+    this.prefix = servicePrefix(ports.namespace, ports.service)
+    this.first = new Promise((resolve, reject) => {
+      this.known = resolve
+      this.run().catch(reject)
+    })
+    // Whoever does not wait for it hears of the refusal at the next call.
+    this.first.catch(() => undefined)
+  }
+
+  get now(): Instances | undefined {
+    const { list, revision, downMs } = this
+    if (list === undefined) return undefined
+    const silentMs = this.ports.vitality.silentMs
+    const sinceMs = downMs === undefined ? undefined : this.ports.clock.monotonicMs() - downMs
+    const ageMs = Math.max(silentMs ?? 0, sinceMs ?? 0)
+    const state = silentMs === undefined && sinceMs === undefined ? 'live' : 'stale'
+    return { instances: list, revision, state, ageMs }
+  }
+
+  /** Follows the keys again and again. Throws only what the first attempt was refused with. */
+  private async run(): Promise<void> {
+    const { store, service, namespace, clock, logger } = this.ports
+    const { signal } = this.stop
+    const pauses = new Pauses(this.ports)
+    while (!signal.aborted) {
+      try {
+        for await (const item of store.follow({ prefix: this.prefix }, { signal })) {
+          this.take(item)
+          pauses.reset()
+        }
+        // The node or client was closed: what is known stays in use.
+        this.downMs ??= clock.monotonicMs()
+        if (this.list === undefined) throw new NitroError('Closed', 'the node or client of this app was closed')
+        return
+      } catch (error) {
+        if (signal.aborted) return
+        const what = `see the instances of ${service} in the namespace ${namespace}`
+        const reason = explained(error, what, toSee(`${namespace}/${service}`))
+        if (this.list === undefined && !(isNitroError(reason) && reason.retryable)) throw reason
+        this.downMs ??= clock.monotonicMs()
+        logger.warn({ service, reason: messageOf(reason) }, 'the instances of a service are not followed')
+      }
+      await pauses.wait(signal)
+    }
+  }
+
+  private take(item: FollowItem): void {
+    if (item.type === 'reset') return
+    if (item.type === 'state') {
+      this.byKey.clear()
+      for (const entry of item.entries) this.put(entry)
+    } else {
+      for (const event of item.events) {
+        if (event.type === 'put' && event.entry !== undefined) this.put(event.entry)
+        else if (event.type === 'delete') this.byKey.delete(event.keyText())
+      }
+    }
+    this.revision = item.revision
+    this.downMs = undefined
+    this.list = [...this.byKey.values()]
+    this.ports.vitality.answered()
+    this.known()
+    this.ports.changed()
+  }
+
+  private put(entry: Entry): void {
+    const key = entry.keyText()
+    this.byKey.delete(key)
+    const place = placeOf(servicesPrefix(this.ports.namespace), key)
+    try {
+      if (place === undefined) throw new NitroError('MalformedFrame', 'the key names no instance')
+      this.byKey.set(key, decodeEntry(place, entry.value))
+      this.damaged.delete(key)
+    } catch (error) {
+      if (this.damaged.has(key)) return
+      this.damaged.add(key)
+      const { logger, service } = this.ports
+      logger.warn({ service, instance: place?.id, reason: messageOf(error) }, 'an entry of the registry is ignored')
+    }
+  }
+
+  close(): void {
+    if (this.stop.signal.aborted) return
+    this.stop.abort(new NitroError('Closed', 'the service is not followed any more'))
+    this.ports.ended()
+  }
+}

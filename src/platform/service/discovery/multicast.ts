@@ -1,0 +1,115 @@
+/** The socket of multicast DNS: UDP at port 5353 of the group 224.0.0.251 (RFC 6762), or of a broadcast address. */
+import { createSocket } from 'node:dgram'
+import type { Socket } from 'node:dgram'
+import { networkInterfaces, platform } from 'node:os'
+import { asNitroError } from '../../../../base/index.ts'
+import { isLoopback } from '../../../../net/index.ts'
+
+const group = '224.0.0.251'
+const usualPort = 5353
+/** What RFC 6762 asks for: packets that were routed have less, but Node does not show it. */
+const hops = 255
+
+/** Packets to and from everybody in the subnet. */
+export interface MulticastSocket {
+  /** Sends a packet, or loses it. */
+  send(packet: Uint8Array): void
+  /** Packets that were sent before still go out. */
+  close(): void
+}
+
+/** Takes a packet. `isOwn` tells whether it came from this machine. */
+export type TakePacket = (packet: Uint8Array, isOwn: () => boolean) => void
+
+export type OpenMulticast = (take: TakePacket) => Promise<MulticastSocket>
+
+/** Where the packets of a subnet go. */
+export interface SubnetOptions {
+  /** The address of the network interface to use for multicast. Default: the one that the system chooses. */
+  readonly interface?: string | undefined
+  /**
+   * The broadcast address of the subnet, such as `192.168.1.255`, for networks that carry no multicast: packets go there and not to the
+   * multicast group. On Linux, `127.255.255.255` is for apps on one machine.
+   */
+  readonly broadcast?: string | undefined
+  /** The UDP port, the same one for all apps of the subnet. Default: 5353. */
+  readonly port?: number | undefined
+}
+
+/** Opens sockets that reach everybody in the subnet. */
+export function systemMulticast(options: SubnetOptions): OpenMulticast {
+  const { broadcast, port = usualPort } = options
+  return (take) =>
+    new Promise((resolve, reject) => {
+      const socket = createSocket({ type: 'udp4', reuseAddr: true })
+      socket.once('error', (error) => reject(asNitroError(error)))
+      socket.on('message', (packet, from) => {
+        // Others answer from this port, too; whoever asks from another one wants an answer of its own, which nobody here needs.
+        if (from.port === port) take(packet, () => isLoopback(from.address) || isInterface(from.address))
+      })
+      // Workers of node:cluster would otherwise share one socket, and each packet would reach only one of them.
+      socket.bind({ port, address: listenedOn(broadcast), exclusive: true }, () => {
+        try {
+          if (broadcast === undefined) join(socket, options.interface)
+          else socket.setBroadcast(true)
+        } catch (error) {
+          socket.close()
+          return reject(asNitroError(error))
+        }
+        // A network that goes away is no reason to end: what is known stays, and the next packet may get through.
+        socket.on('error', () => undefined)
+        resolve(new SystemSocket(socket, port, broadcast ?? group))
+      })
+    })
+}
+
+class SystemSocket implements MulticastSocket {
+  private readonly socket: Socket
+  private readonly port: number
+  private readonly everybody: string
+  private underWay = 0
+  private isClosing = false
+
+  constructor(socket: Socket, port: number, everybody: string) {
+    this.socket = socket
+    this.port = port
+    this.everybody = everybody
+  }
+
+  send(packet: Uint8Array): void {
+    this.socket.send(packet, this.port, this.everybody, () => {
+      this.underWay--
+      this.closeIfIdle()
+    })
+    this.underWay++
+  }
+
+  close(): void {
+    this.isClosing = true
+    this.closeIfIdle()
+  }
+
+  /** Node hands a packet to the system a moment after `send`, and drops it if the socket is closed by then: goodbyes would be lost. */
+  private closeIfIdle(): void {
+    if (this.isClosing && this.underWay === 0) this.socket.close()
+  }
+}
+
+/**
+ * Linux gives a socket at the broadcast address only what is sent there, so nothing comes from other networks. Other systems would also
+ * send from that address, and need a socket at all addresses.
+ */
+function listenedOn(broadcast: string | undefined): string | undefined {
+  return platform() === 'linux' ? broadcast : undefined
+}
+
+function join(socket: Socket, ownAddress: string | undefined): void {
+  socket.addMembership(group, ownAddress)
+  if (ownAddress !== undefined) socket.setMulticastInterface(ownAddress)
+  socket.setMulticastTTL(hops)
+}
+
+/** Whether this machine has the address. */
+export function isInterface(address: string): boolean {
+  return Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === address))
+}

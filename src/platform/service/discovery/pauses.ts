@@ -1,0 +1,29 @@
+/** Pauses between attempts that fail. */
+import { Backoff } from '../../../../base/index.ts'
+import type { Scheduler } from '../../../../base/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import type { SourcePorts } from './discovery.ts'
+
+const pauseMsMin = 100
+const pauseMsMax = 5_000
+
+/** Pauses that double, and differ between processes, so that they do not all come back at once. */
+export class Pauses {
+  private readonly scheduler: Scheduler
+  private readonly backoff: Backoff
+
+  constructor({ scheduler, random }: Pick<SourcePorts, 'scheduler' | 'random'>) {
+    this.scheduler = scheduler
+    this.backoff = new Backoff(random, pauseMsMin, pauseMsMax)
+  }
+
+  /** Resolves after the next pause, or at once when the signal aborts. */
+  wait(signal: AbortSignal): Promise<void> {
+    return pause(this.scheduler, this.backoff.nextMs(), signal)
+  }
+
+  /** It worked: the next pause is short again. */
+  reset(): void {
+    this.backoff.reset()
+  }
+}

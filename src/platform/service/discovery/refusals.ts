@@ -1,0 +1,22 @@
+/** Refusals of the cluster, in words for people who run apps. */
+import { NitroError, isNitroError } from '../../../../base/index.ts'
+
+const refusals: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty'])
+
+/** Says what a refused request was for, and what allows it. Other errors stay as they are. */
+export function explained(error: unknown, what: string, remedy: string): unknown {
+  if (isNitroError(error, 'InvalidArgument') && error.details['reason'] === 'reserved') {
+    const message = 'the cluster keeps no services yet: flag 2 comes into force when all members offer it'
+    return new NitroError('Unavailable', message, { retryable: true, cause: error })
+  }
+  if (!isNitroError(error) || !refusals.has(error.code)) return error
+  const { user = '' } = error.details
+  const who = typeof user === 'string' && user !== '' ? user : 'an app without an identity'
+  const message = `${who} may not ${what}: on a member, "nitrostate ${remedy}" allows it`
+  return new NitroError('PermissionDenied', message, { details: error.details, cause: error })
+}
+
+/** The command that lets a role see, and call, a service or all of a namespace. */
+export function toSee(what: string): string {
+  return `role grant-permission ROLE read ${what} --service`
+}

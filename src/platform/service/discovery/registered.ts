@@ -1,0 +1,125 @@
+/** The entries of an app. They live on one session: if that is lost, they are written anew on another one. */
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
+import type { OpenSession, Session, Store } from '../../../api/index.ts'
+import { atMost } from '../../../waiting/index.ts'
+import type { Instance, Registration, SourcePorts } from './discovery.ts'
+import { encodeEntry, servicePrefix } from './entry.ts'
+import { Pauses } from './pauses.ts'
+import { explained } from './refusals.ts'
+
+/** How long entries outlive their process. */
+const ttlMs = 10_000
+/** How long taking the entries away may take; then they go with the session's time. */
+const closeMs = 2_000
+
+interface RegisteredPorts extends SourcePorts {
+  readonly store: Store
+  readonly session: OpenSession
+}
+
+export class Registered implements Registration {
+  private readonly ports: RegisteredPorts
+  private readonly instances: readonly Instance[]
+  private readonly stop = new AbortController()
+  private session: Session | undefined
+  /** A cluster that had no majority still knows this one. Its entries stay until they are written anew, so that callers miss none. */
+  private lost: Session | undefined
+  /** The cluster is out of reach, and the log knows it. */
+  private isOut = false
+  private running: Promise<void> = Promise.resolve()
+
+  constructor(ports: RegisteredPorts, instances: readonly Instance[]) {
+    this.ports = ports
+    this.instances = instances
+  }
+
+  /** Resolves when others can find the instances. Rejects if the cluster refuses; while it is out of reach, it is asked again. */
+  begin(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.running = this.keep(resolve).catch(reject)
+    })
+  }
+
+  /** Keeps the entries until the registration is closed. Throws if the cluster refuses them at first. */
+  private async keep(known: () => void): Promise<void> {
+    const { signal } = this.stop
+    const pauses = new Pauses(this.ports)
+    let isKnown = false
+    while (!signal.aborted) {
+      try {
+        const session = await this.write()
+        known()
+        isKnown = true
+        this.isOut = false
+        pauses.reset()
+        await this.endLost()
+        await ended(session, signal)
+        if (!signal.aborted) {
+          this.lost = session
+          this.session = undefined
+        }
+      } catch (error) {
+        await this.leave()
+        const passes = isNitroError(error) && (error.retryable || error.code === 'LeaseNotFound')
+        if (!passes && !isKnown) throw error
+        if (signal.aborted || isNitroError(error, 'Closed')) return
+        this.tell(messageOf(error))
+        await pauses.wait(signal)
+      }
+    }
+  }
+
+  /** Logs the first of several failures in a row. */
+  private tell(reason: string): void {
+    if (!this.isOut) this.ports.logger.warn({ reason }, 'this app is not in the registry, and tries to get back')
+    this.isOut = true
+  }
+
+  /** Opens a session, and writes all entries on it. */
+  private async write(): Promise<Session> {
+    const { store, session: open, namespace } = this.ports
+    const { signal } = this.stop
+    const session = await open({ ttl: ttlMs })
+    this.session = session
+    signal.throwIfAborted()
+    const put = async (instance: Instance): Promise<void> => {
+      const { service, id } = instance
+      const prefix = servicePrefix(namespace, service)
+      await store.put(`${prefix}${id}`, encodeEntry(instance), { lease: session.lease }).catch((error: unknown) => {
+        throw explained(error, `offer ${service} in ${namespace}`, `invite --service ${namespace}/${service}`)
+      })
+    }
+    await Promise.all(this.instances.map(put))
+    return session
+  }
+
+  /** Ends the session, and the entries with it. */
+  private async leave(): Promise<void> {
+    const { session } = this
+    this.session = undefined
+    await session?.close({ timeoutMs: closeMs }).catch(() => undefined)
+  }
+
+  private async endLost(): Promise<void> {
+    const { lost } = this
+    this.lost = undefined
+    await lost?.close({ timeoutMs: closeMs }).catch(() => undefined)
+  }
+
+  async close(): Promise<void> {
+    this.stop.abort(new NitroError('Closed', 'the app leaves the registry'))
+    await Promise.all([this.leave(), this.endLost()])
+    // Entries that are being written at this moment are taken away when they are there.
+    await atMost(this.ports.scheduler, closeMs, this.running)
+  }
+}
+
+/** Resolves when the session is over, or the signal aborts. */
+function ended(session: Session, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    for (const one of [session.signal, signal]) {
+      if (one.aborted) resolve()
+      else one.addEventListener('abort', () => resolve(), { once: true })
+    }
+  })
+}

@@ -1,0 +1,65 @@
+/** Calls by HTTP in anybody's own server, for gateways. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { OptionRules, asNitroError, systemClock, systemScheduler } from '../../../../base/index.ts'
+import type { App, ServiceLimits } from '../api.ts'
+import { httpDoor } from './door.ts'
+import { noHeaders } from './answers.ts'
+import { Forwarder, forwardedCodecs } from './forwarder.ts'
+
+const limitRules = new OptionRules<ServiceLimits>({
+  callsMax: 'numeric',
+  messageBytesMax: 'numeric',
+  creditBytes: 'numeric',
+})
+
+const answerRules = new OptionRules<AnswerHttpOptions>({
+  allowOrigin: 'any',
+  hosts: 'object',
+  onBehalfOf: 'string',
+  limits: 'object',
+})
+
+export interface AnswerHttpOptions {
+  /** Origins of web pages that may call, such as `https://app.example`. Default: none. */
+  readonly allowOrigin?: readonly string[] | undefined
+  /** Names of this server besides `localhost` and its addresses, without ports. */
+  readonly hosts?: readonly string[] | undefined
+  /** The user for whom calls without a login are made, if the app is a gateway (the user `nitro/gateway`). Default `public`. */
+  readonly onBehalfOf?: string | undefined
+  readonly limits?: Partial<ServiceLimits> | undefined
+}
+
+/** How long services and their descriptions are remembered. */
+const keptMs = 5_000
+
+/**
+ * Makes a request handler that passes calls on to the services that an app knows:
+ * `createServer(answerHttp(app)).listen(3000, '127.0.0.1')`. Throws `InvalidArgument` for an origin that is none.
+ */
+export function answerHttp(
+  app: Pick<App, 'forward' | 'services' | 'describe'>,
+  options: AnswerHttpOptions = {},
+): (request: IncomingMessage, response: ServerResponse) => void {
+  answerRules.check(options, 'answerHttp()')
+  const { onBehalfOf = 'public', limits, ...pages } = options
+  limitRules.check(limits, 'limits')
+  const forwarder = new Forwarder(app)
+  const door = httpDoor({
+    ...pages,
+    codecs: forwardedCodecs,
+    clock: systemClock,
+    scheduler: systemScheduler,
+    isDraining: () => false,
+    home: () => ({}),
+    limits: { callsMax: 1_000, messageBytesMax: 4 << 20, creditBytes: 256 << 10, ...limits },
+    directory: {
+      keptMs,
+      services: async () => (await app.services()).map(({ name }) => name),
+      describe: (service) => app.describe(service),
+    },
+    take: (arrival) => {
+      forwarder.passOn(arrival, { onBehalfOf }).catch((error: unknown) => arrival.fail(asNitroError(error), noHeaders))
+    },
+  })
+  return door.http
+}

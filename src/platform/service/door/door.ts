@@ -1,0 +1,136 @@
+/** The door for everybody who does not speak the frames of apps: HTTP/1, HTTP/2, Connect and gRPC at one port. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { NitroError, readOrigin } from '../../../../base/index.ts'
+import type { Clock, Scheduler } from '../../../../base/index.ts'
+import type { HeaderList } from '../../../../net/http2/index.ts'
+import { judgePage } from '../../../../net/index.ts'
+import type { Http2Handler, HttpHandler, PageRules, TextSocketHandler } from '../../../../net/node.ts'
+import { GrpcServer } from '../../../../net/grpc/index.ts'
+import type { ServiceLimits } from '../api.ts'
+import type { TakeCall } from '../wire/arrival.ts'
+import { Connections } from './connections.ts'
+import { GrpcCalls } from './grpc-calls.ts'
+import { HttpCalls } from './http-calls.ts'
+import { Http1Exchange } from './http1.ts'
+import { Http2Exchange } from './http2.ts'
+import { Requests } from './requests.ts'
+import type { OwnPath } from './requests.ts'
+import { socketCalls } from './socket-calls.ts'
+import { Targets } from './targets.ts'
+import type { Directory, Finder } from './targets.ts'
+import type { CodecTypes } from './input.ts'
+
+export interface HttpDoorOptions {
+  /** Gets each call. */
+  readonly take: TakeCall
+  readonly codecs: readonly CodecTypes[]
+  readonly limits: ServiceLimits
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  /** Finds endpoints by their names, with their schemas. */
+  readonly directory: Directory
+  /** Origins of web pages that may call. */
+  readonly allowOrigin?: readonly string[] | undefined
+  /** Names of this server besides `localhost` and its addresses, without ports. */
+  readonly hosts?: readonly string[] | undefined
+  /** What `GET /` tells beside the services. */
+  readonly home: () => Readonly<Record<string, unknown>>
+  readonly isDraining: () => boolean
+}
+
+/** The handlers that `wsTransport` wants, and the end of their connections. */
+export interface HttpDoor {
+  readonly http: HttpHandler
+  readonly http2: Http2Handler
+  /** Browsers are let in by the option `allowOrigins` of the transport: give it {@link allowOrigins}. */
+  readonly webSocket: TextSocketHandler
+  readonly allowOrigins: ReadonlySet<string>
+  /** Ends idle connections, and the others after their last answer. To be called when `isDraining` becomes true. */
+  drain(): void
+  /** Ends everything at once. */
+  close(): void
+}
+
+/** Makes the door. Throws `InvalidArgument` for an origin that is none. */
+export function httpDoor(options: HttpDoorOptions): HttpDoor {
+  const pages: PageRules = {
+    allowOrigin: new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, 'allowOrigin'))),
+    hosts: new Set((options.hosts ?? []).map((host) => host.toLowerCase())),
+  }
+  const paths = new Map<string, OwnPath>([
+    ['/', async () => [200, await homeOf(options)]],
+    ['/health', () => (options.isDraining() ? [503, { status: 'draining' }] : [200, { status: 'ok' }])],
+  ])
+  const door = bareDoor({ ...options, pages, paths, targets: new Targets(options.directory, options.clock) })
+  const connections = new Connections()
+  return {
+    ...door,
+    http: (request, response) => {
+      connections.begin(request, response)
+      door.http(request, response)
+    },
+    drain: () => {
+      connections.endIdle()
+      door.drain()
+    },
+  }
+}
+
+export interface BareDoorOptions extends Omit<HttpDoorOptions, 'directory' | 'allowOrigin' | 'hosts' | 'home'> {
+  readonly pages: PageRules
+  readonly paths: ReadonlyMap<string, OwnPath>
+  readonly targets: Finder
+}
+
+/** A door for whoever answers other requests at the same port. It leaves idle connections of HTTP/1 to its owner. */
+export function bareDoor(options: BareDoorOptions): HttpDoor {
+  const { clock, scheduler, limits, isDraining, pages, paths } = options
+  const calls = new HttpCalls(options)
+  const requests = new Requests({ pages, calls, paths })
+  const rpc = new GrpcCalls({ ...options, judge: (headers) => refuseForeign(pages, headers) })
+  const server = new GrpcServer({
+    clock,
+    scheduler,
+    headOf: rpc.headOf,
+    take: rpc.take,
+    messageBytesMax: limits.messageBytesMax,
+    limits: { streamUnsentBytes: limits.creditBytes },
+    other: (stream, peer) => {
+      const exchange = new Http2Exchange(stream, peer, scheduler)
+      requests.answer(exchange)
+      return exchange.listener
+    },
+  })
+  return {
+    http: (request: IncomingMessage, response: ServerResponse) => {
+      requests.answer(new Http1Exchange(request, response, { creditBytes: limits.creditBytes, isLast: isDraining }))
+    },
+    http2: (socket) => server.connection(socket),
+    webSocket: socketCalls(options),
+    allowOrigins: pages.allowOrigin,
+    drain: () => server.drain(),
+    close: () => {
+      calls.close()
+      server.close()
+    },
+  }
+}
+
+/** An app describes its services whole. A gateway has too many for that, and names them. */
+async function homeOf({
+  home,
+  directory,
+}: Pick<HttpDoorOptions, 'home' | 'directory'>): Promise<Record<string, unknown>> {
+  const names = await directory.services()
+  if (directory.own === undefined) return { ...home(), services: names }
+  const services: unknown[] = []
+  for (const name of names) services.push(await directory.describe(name))
+  return { ...home(), services }
+}
+
+function refuseForeign(pages: PageRules, headers: HeaderList): void {
+  const header = (name: string): string | undefined =>
+    (name === 'host' ? headers.get(':authority') : undefined) ?? headers.get(name)
+  const verdict = judgePage(pages, { header, isEncrypted: headers.get(':scheme') === 'https' })
+  if (!verdict.passes) throw new NitroError('PermissionDenied', verdict.message)
+}

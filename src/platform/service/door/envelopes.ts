@@ -1,0 +1,177 @@
+/** The framing of streams in the Connect protocol: a byte of flags, four bytes of length, the message. */
+import { TextDecoder } from 'node:util'
+import { ByteWriter } from '../../../../base/index.ts'
+import { HttpError, invalid, tooLarge } from './errors.ts'
+import { marked } from './input.ts'
+
+const headBytes = 5
+const compressedFlag = 1
+/** The flag of the last message, which has the error and the headers. */
+export const endFlag = 2
+
+export function envelope(flags: number, message: Uint8Array): Uint8Array {
+  const bytes = Buffer.allocUnsafe(headBytes + message.length)
+  bytes[0] = flags
+  bytes.writeUInt32BE(message.length, 1)
+  bytes.set(message, headBytes)
+  return bytes
+}
+
+/** Cuts a body into messages. */
+export interface Cutter {
+  /** Takes bytes and passes on each message that is whole. Throws for what can't be one. */
+  push(bytes: Buffer, take: (message: Uint8Array) => void): void
+  /** The body is over. The last message may need no end mark. Throws if the body may not end here. */
+  end(take: (message: Uint8Array) => void): void
+}
+
+/** Holds the bytes of one message that is not whole. */
+class Held {
+  private first: Buffer | undefined
+  private more: ByteWriter | undefined
+
+  get length(): number {
+    return this.more?.length ?? this.first?.length ?? 0
+  }
+
+  add(bytes: Buffer): void {
+    if (bytes.length === 0) return
+    if (this.first === undefined) {
+      this.first = bytes
+      return
+    }
+    if (this.more === undefined) {
+      this.more = new ByteWriter(this.first.length + bytes.length)
+      this.more.raw(this.first)
+    }
+    this.more.raw(bytes)
+  }
+
+  take(): Buffer {
+    const { first, more } = this
+    this.first = undefined
+    this.more = undefined
+    return more === undefined
+      ? (first ?? Buffer.alloc(0))
+      : Buffer.from(more.bytes.buffer, more.bytes.byteOffset, more.length)
+  }
+}
+
+/** Messages with their length. */
+export class EnvelopeCutter implements Cutter {
+  private readonly bytesMax: number
+  private readonly held = new Held()
+  private neededBytes = headBytes
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax
+  }
+
+  push(chunk: Buffer, take: (message: Uint8Array) => void): void {
+    this.held.add(chunk)
+    if (this.held.length < this.neededBytes) return
+    const bytes = this.held.take()
+    let at = 0
+    this.neededBytes = headBytes
+    while (bytes.length - at >= headBytes) {
+      const length = this.lengthAt(bytes, at)
+      const end = at + headBytes + length
+      if (end > bytes.length) {
+        this.neededBytes = headBytes + length
+        break
+      }
+      take(bytes.subarray(at + headBytes, end))
+      at = end
+    }
+    this.held.add(bytes.subarray(at))
+  }
+
+  end(): void {
+    if (this.held.length > 0) throw invalid('the body ends within a message')
+  }
+
+  private lengthAt(bytes: Buffer, at: number): number {
+    const flags = bytes[at] as number
+    if ((flags & compressedFlag) !== 0) {
+      throw new HttpError(
+        'InvalidArgument',
+        { code: 'internal', status: 400 },
+        'a message is compressed, without an encoding',
+      )
+    }
+    if (flags !== 0) throw invalid(`a message has unknown flags (${flags})`)
+    const length = bytes.readUInt32BE(at + 1)
+    if (length > this.bytesMax) throw tooLarge(this.bytesMax)
+    return length
+  }
+}
+
+const nothing = Buffer.alloc(0)
+
+/** Makes UTF-8 without a mark of the texts that editors and shells save. The first bytes tell what they are. */
+class PlainText {
+  /** Bytes that are too few to tell. Undefined once that is known. */
+  private first: Buffer | undefined = nothing
+  private decoder: TextDecoder | undefined
+
+  push(chunk: Buffer): Buffer {
+    if (this.first === undefined) return this.decoded(chunk)
+    const bytes = this.first.length === 0 ? chunk : Buffer.concat([this.first, chunk])
+    const neededBytes = bytes[0] === 0xef ? 3 : 2
+    if (bytes.length < neededBytes) {
+      this.first = bytes
+      return nothing
+    }
+    this.first = undefined
+    const charset = marked(bytes.subarray(0, neededBytes))
+    if (charset === 'utf-8') return bytes.subarray(neededBytes)
+    if (charset !== undefined) this.decoder = new TextDecoder(charset)
+    return this.decoded(bytes)
+  }
+
+  end(): Buffer {
+    const { first, decoder } = this
+    return first ?? (decoder === undefined ? nothing : Buffer.from(decoder.decode()))
+  }
+
+  private decoded(bytes: Buffer): Buffer {
+    return this.decoder === undefined ? bytes : Buffer.from(this.decoder.decode(bytes, { stream: true }))
+  }
+}
+
+/** Messages one a line, as in JSON lines. */
+export class LineCutter implements Cutter {
+  private readonly bytesMax: number
+  private readonly held = new Held()
+  private readonly plain = new PlainText()
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax
+  }
+
+  push(bytes: Buffer, take: (message: Uint8Array) => void): void {
+    this.cut(this.plain.push(bytes), take)
+  }
+
+  end(take: (message: Uint8Array) => void): void {
+    this.cut(this.plain.end(), take)
+    this.pass(take)
+  }
+
+  private cut(chunk: Buffer, take: (message: Uint8Array) => void): void {
+    let at = 0
+    for (let end = chunk.indexOf(0x0a); end >= 0; end = chunk.indexOf(0x0a, at)) {
+      if (end > at) this.held.add(chunk.subarray(at, end))
+      if (this.held.length > 0) this.pass(take)
+      at = end + 1
+    }
+    this.held.add(chunk.subarray(at))
+    if (this.held.length > this.bytesMax) throw tooLarge(this.bytesMax)
+  }
+
+  private pass(take: (message: Uint8Array) => void): void {
+    if (this.held.length > this.bytesMax) throw tooLarge(this.bytesMax)
+    const line = this.held.take()
+    if (line.some((byte) => byte !== 0x20 && byte !== 0x0d && byte !== 0x09)) take(line)
+  }
+}

@@ -1,0 +1,39 @@
+/** What the headers of a request say of a call. */
+import { timerMsMax } from '../../../../base/index.ts'
+import { formatAddress, securityOf } from '../../../../net/index.ts'
+import type { Shown } from '../wire/arrival.ts'
+import { HttpError, invalid } from './errors.ts'
+
+/** What the caller has shown of itself. Throws if it sent a login of a kind that does not exist here. */
+export function shownOf(connection: object, remote: string, authorization: string | undefined): Shown {
+  const security = securityOf(connection)
+  const certificate = security?.isIssued === true ? security.certificates[0] : undefined
+  return { certificate, token: tokenOf(authorization), remote }
+}
+
+/** The login in the header `Authorization`. Throws if it is of another kind. */
+export function tokenOf(authorization: string | undefined): string | undefined {
+  if (authorization === undefined) return undefined
+  const [, token] = /^Bearer +([^\s]+)$/i.exec(authorization.trim()) ?? []
+  if (token !== undefined) return token
+  const told = { code: 'unauthenticated', status: 401 } as const
+  throw new HttpError('InvalidAuthToken', told, 'logins are sent as Authorization: Bearer TOKEN')
+}
+
+/** The milliseconds of `Connect-Timeout-Ms`. Throws `InvalidArgument`. */
+export function timeoutOf(header: string | undefined): number | undefined {
+  if (header === undefined) return undefined
+  if (/^\d{1,10}$/.test(header)) return Math.min(Number(header), timerMsMax)
+  throw invalid('Connect-Timeout-Ms is a whole number of milliseconds, of at most ten digits')
+}
+
+/** Idempotency keys are texts; the draft standard writes them in quotes. */
+export function idempotencyKeyOf(header: string | undefined): string | undefined {
+  return header === undefined ? undefined : header.replace(/^"(.*)"$/, '$1')
+}
+
+/** The address at the other end of a connection. */
+export function remoteOf(connection: object): string {
+  const { remoteAddress = '?', remotePort = 0 } = connection as { remoteAddress?: string; remotePort?: number }
+  return formatAddress(remoteAddress, remotePort)
+}

@@ -1,0 +1,91 @@
+/** The messages that a caller sends, between the connection and the handler that iterates them. */
+import type { NitroError } from '../../../../base/index.ts'
+
+/** Makes the caller wait, and go on. */
+export interface Tap {
+  pause(): void
+  resume(): void
+}
+
+export class Inbox implements AsyncIterableIterator<Uint8Array> {
+  private readonly tap: Tap
+  private readonly creditBytes: number
+  private messages: Uint8Array[] = []
+  /** The first message that waits. */
+  private at = 0
+  private heldBytes = 0
+  private isPaused = false
+  private end: { readonly error: NitroError | undefined } | undefined
+  private taker: { resolve(result: IteratorResult<Uint8Array>): void; reject(error: NitroError): void } | undefined
+
+  /** Holds about `creditBytes` before the caller has to wait. */
+  constructor(tap: Tap, creditBytes: number) {
+    this.tap = tap
+    this.creditBytes = creditBytes
+  }
+
+  push(message: Uint8Array): void {
+    if (this.end !== undefined) return
+    const { taker } = this
+    this.taker = undefined
+    if (taker !== undefined) return taker.resolve({ done: false, value: message })
+    this.messages.push(message)
+    this.heldBytes += costOf(message)
+    if (this.isPaused || this.heldBytes < this.creditBytes) return
+    this.isPaused = true
+    this.tap.pause()
+  }
+
+  /** No more messages follow. With an error, the reader gets it after those that are there. */
+  close(error?: NitroError): void {
+    if (this.end !== undefined) return
+    this.end = { error }
+    const { taker } = this
+    this.taker = undefined
+    if (error === undefined) taker?.resolve({ done: true, value: undefined })
+    else taker?.reject(error)
+  }
+
+  next(): Promise<IteratorResult<Uint8Array>> {
+    const value = this.messages[this.at]
+    if (value !== undefined) {
+      this.at++
+      // What was taken is let go of in large steps, because each step moves the rest.
+      if (this.at * 2 >= this.messages.length) {
+        this.messages.splice(0, this.at)
+        this.at = 0
+      }
+      this.heldBytes -= costOf(value)
+      if (this.isPaused && 2 * this.heldBytes < this.creditBytes) {
+        this.isPaused = false
+        this.tap.resume()
+      }
+      return Promise.resolve({ done: false, value })
+    }
+    const { end } = this
+    if (end?.error !== undefined) return Promise.reject(end.error)
+    if (end !== undefined) return Promise.resolve({ done: true, value: undefined })
+    return new Promise((resolve, reject) => {
+      this.taker = { resolve, reject }
+    })
+  }
+
+  /** The reader wants no more: what still comes is thrown away. */
+  return(): Promise<IteratorResult<Uint8Array>> {
+    this.messages = []
+    this.at = 0
+    this.close()
+    if (this.isPaused) this.tap.resume()
+    this.isPaused = false
+    return Promise.resolve({ done: true, value: undefined })
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+}
+
+/** Empty messages need memory, too. */
+function costOf(message: Uint8Array): number {
+  return message.length + 64
+}

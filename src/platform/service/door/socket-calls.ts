@@ -1,0 +1,144 @@
+/**
+ * Calls over WebSockets, with which web pages can talk both ways: each text is a message in JSON. An empty text says that no more inputs
+ * follow. An error is the last text, `{"error":...}`.
+ */
+import type { IncomingMessage } from 'node:http'
+import { asNitroError, NitroError } from '../../../../base/index.ts'
+import { judgePage } from '../../../../net/index.ts'
+import type { PageRules, TextSocket, TextSocketHandler } from '../../../../net/node.ts'
+import type { ServiceLimits } from '../api.ts'
+import type { Headers, Shown, TakeCall } from '../wire/arrival.ts'
+import type { Answer } from './answers.ts'
+import { errorFields, jsonOf, tooLarge } from './errors.ts'
+import type { Outlet } from './exchange.ts'
+import { shownOf, remoteOf } from './head.ts'
+import { HttpArrival, left } from './http-arrival.ts'
+import { headerOf, isEncrypted, metadataOfRequest } from './http1.ts'
+import { Inbox } from './inbox.ts'
+import type { Finder, Target } from './targets.ts'
+
+export interface SocketCallsOptions {
+  readonly take: TakeCall
+  readonly limits: ServiceLimits
+  readonly targets: Finder
+  readonly pages: PageRules
+}
+
+/** Takes WebSockets at the paths of endpoints. */
+export function socketCalls(options: SocketCallsOptions): TextSocketHandler {
+  return (request) => {
+    const header = (name: string): string | undefined => headerOf(request, name)
+    // The transport has refused foreign origins when this is called back; the other rules are told as an error.
+    return (socket) => {
+      const call = new SocketCall(socket, options.limits)
+      const verdict = judgePage(options.pages, { header, isEncrypted: isEncrypted(request) })
+      if (!verdict.passes) return call.fail(new NitroError('PermissionDenied', verdict.message))
+      begin(call, request, options).catch((error: unknown) => call.fail(asNitroError(error)))
+    }
+  }
+}
+
+async function begin(call: SocketCall, request: IncomingMessage, { take, targets }: SocketCallsOptions): Promise<void> {
+  const [path = '/'] = (request.url ?? '/').split('?', 1)
+  const header = (name: string): string | undefined =>
+    name === 'authorization' ? loginOf(request) : headerOf(request, name)
+  const target = await targets.find(path, header('micro-endpoint'), { header })
+  const shown = shownOf(request.socket, remoteOf(request.socket), loginOf(request))
+  const arrival = await call.arrival(target, metadataOfRequest(request), shown)
+  if (arrival !== undefined) take(arrival)
+}
+
+/** Browsers can't set headers here, so a login may come as a protocol: `new WebSocket(url, ['Bearer', token])`. */
+function loginOf(request: IncomingMessage): string | undefined {
+  const [, token] = /^Bearer *, *([^ ,]+)$/.exec(headerOf(request, 'sec-websocket-protocol') ?? '') ?? []
+  return token === undefined ? headerOf(request, 'authorization') : `Bearer ${token}`
+}
+
+class SocketCall implements Answer, Outlet {
+  isOver = false
+  private readonly socket: TextSocket
+  private readonly limits: ServiceLimits
+  private readonly inbox: Inbox
+  private waiting: (() => void)[] = []
+  private made: HttpArrival | undefined
+
+  constructor(socket: TextSocket, limits: ServiceLimits) {
+    this.socket = socket
+    this.limits = limits
+    this.inbox = new Inbox(socket, limits.creditBytes)
+    socket.start({
+      message: (message) => this.hear(message),
+      drain: () => this.room(),
+      close: () => {
+        const isNews = !this.isOver
+        this.over()
+        this.inbox.close(left())
+        if (isNews) this.made?.gone()
+      },
+    })
+  }
+
+  /** Makes the arrival as soon as there is enough of the input; undefined if the caller leaves before. */
+  async arrival(
+    { service, endpoint, about }: Target,
+    headers: Headers,
+    shown: Shown,
+  ): Promise<HttpArrival | undefined> {
+    const head = { service, endpoint, codec: 'json', headers, timeoutMs: undefined, idempotencyKey: undefined }
+    const first = about.manyInputs ? undefined : await this.inbox.next()
+    if (this.isOver) return undefined
+    const input = about.manyInputs ? this.inbox : ((first?.value as Uint8Array | undefined) ?? Buffer.from('{}'))
+    this.made = new HttpArrival({ outlet: this, answer: this, head, shown, input })
+    return this.made
+  }
+
+  reply(message: Uint8Array): void {
+    this.send(message)
+    this.end()
+  }
+
+  send(message: Uint8Array): void {
+    this.socket.send(Buffer.from(message.buffer, message.byteOffset, message.length).toString())
+  }
+
+  end(): void {
+    if (this.isOver) return
+    this.over()
+    this.socket.close()
+  }
+
+  fail(error: NitroError): void {
+    if (this.isOver) return
+    this.socket.send(jsonOf({ error: errorFields(error, false) }))
+    this.end()
+  }
+
+  get isFull(): boolean {
+    return !this.isOver && this.socket.unsentBytes >= this.limits.creditBytes
+  }
+
+  whenRoom(run: () => void): void {
+    if (this.isFull) this.waiting.push(run)
+    else run()
+  }
+
+  private hear(message: Buffer): void {
+    const { messageBytesMax } = this.limits
+    if (this.isOver) return
+    if (message.length === 0) this.inbox.close()
+    else if (message.length <= messageBytesMax) this.inbox.push(message)
+    else if (this.made === undefined) this.fail(tooLarge(messageBytesMax))
+    else this.made.break(tooLarge(messageBytesMax))
+  }
+
+  private over(): void {
+    this.isOver = true
+    this.room()
+  }
+
+  private room(): void {
+    const { waiting } = this
+    this.waiting = []
+    for (const run of waiting) run()
+  }
+}

@@ -1,0 +1,147 @@
+/** Which endpoint a request calls, by its path or by the header `Micro-Endpoint`. */
+import { NitroError, nearestName } from '../../../../base/index.ts'
+import type { Clock } from '../../../../base/index.ts'
+import type { Description, EndpointDescription } from '../definition/describe.ts'
+import { endpointName } from '../definition/names.ts'
+import { whenThere } from './turns.ts'
+import type { Soon } from './turns.ts'
+
+/** The services behind a door. */
+export interface Directory {
+  /** The service whose groups and methods can stand at the beginning of a path; undefined for gateways. */
+  readonly own?: string | undefined
+  /** Canonical names. */
+  readonly services: () => Soon<readonly string[]>
+  readonly describe: (service: string) => Soon<Description | undefined>
+  /** How long an answer of this directory holds. Default: for ever. */
+  readonly keptMs?: number | undefined
+}
+
+/** An endpoint that was found. Names are canonical. */
+export interface Target {
+  readonly service: string
+  readonly endpoint: string
+  readonly about: EndpointDescription
+}
+
+/** Whoever sends a request. */
+export interface Asker {
+  /** By a name in small letters. */
+  readonly header: (name: string) => string | undefined
+}
+
+/** Finds the endpoint of a path, or of the header `Micro-Endpoint` if there is one. Throws `ServiceNotFound` and `EndpointNotFound`. */
+export interface Finder {
+  find(path: string, named: string | undefined, asker: Asker): Soon<Target>
+}
+
+/** Callers can write each name in many ways, so there is a bound to what is remembered. */
+const rememberedMax = 1_000
+
+export class Targets implements Finder {
+  private readonly directory: Directory
+  private readonly clock: Clock
+  private known = new Map<string, { readonly target: Target; readonly atMs: number }>()
+
+  constructor(directory: Directory, clock: Clock) {
+    this.directory = directory
+    this.clock = clock
+  }
+
+  find(path: string, named?: string): Soon<Target> {
+    const typed = named ?? path
+    const { keptMs = Infinity } = this.directory
+    const known = this.known.get(typed)
+    if (known !== undefined && (keptMs === Infinity || this.clock.monotonicMs() - known.atMs < keptMs))
+      return known.target
+    return whenThere(this.search(wordsOf(path, named)), (target) => {
+      if (this.known.size >= rememberedMax) this.known = new Map()
+      this.known.set(typed, { target, atMs: this.clock.monotonicMs() })
+      return target
+    })
+  }
+
+  private search(words: readonly string[]): Soon<Target> {
+    const { directory } = this
+    const [first = '', ...rest] = words
+    if (first === '') {
+      throw new NitroError('ServiceNotFound', 'the path names no service: POST /SERVICE/METHOD, or send Micro-Endpoint')
+    }
+    return whenThere(directory.services(), (services) => {
+      const service = services.includes(first) ? first : services.find((name) => plain(name) === plain(first))
+      if (service !== undefined) {
+        return whenThere(directory.describe(service), (description) =>
+          present(inService(service, description, rest.length === 0 ? 'call' : rest.join('.'))),
+        )
+      }
+      const { own } = directory
+      if (own === undefined) throw noService(first, services)
+      return whenThere(directory.describe(own), (description) => {
+        const found = inService(own, description, words.join('.'))
+        if (!(found instanceof NitroError)) return found
+        const names = description?.endpoints.map(({ name }) => name.split('.')[0] as string) ?? []
+        throw names.includes(plain(first)) ? found : noService(first, [...services, ...names])
+      })
+    })
+  }
+}
+
+/** The words of a path: `/greet.v1.Greeter/Hello` is `Greeter` and `Hello`. */
+function wordsOf(path: string, named: string | undefined): readonly string[] {
+  if (named !== undefined) return named.split('.').map((word) => word.trim())
+  let decoded = path
+  try {
+    decoded = decodeURIComponent(path)
+  } catch {
+    // What can't be decoded is no name, and is not found.
+  }
+  const words = decoded.replace(/^\/+|\/+$/g, '').split('/')
+  const [first = ''] = words
+  if (words.length === 1) return first.split('.')
+  return [first.slice(first.lastIndexOf('.') + 1), ...words.slice(1)]
+}
+
+/** The first of {@link wordsOf}, which names the service. A gateway asks for it twice in each request. */
+export function firstWordOf(path: string, named: string | undefined): string {
+  const end = path.indexOf('/', 1)
+  const word = path.slice(1, end < 0 ? undefined : end)
+  return named === undefined && /^[\w-]+$/.test(word) ? word : (wordsOf(path, named)[0] ?? '')
+}
+
+/** Names in the form in which case, dashes and underscores do not count. */
+export function plain(name: string): string {
+  return name.toLowerCase().replaceAll(/[-_]/g, '')
+}
+
+function inService(service: string, description: Description | undefined, typed: string): Target | NitroError {
+  const endpoints = description?.endpoints ?? []
+  let endpoint = typed
+  try {
+    endpoint = endpointName(service, typed)
+    const about = endpoints.find(({ name }) => endpointName(service, name) === endpoint)
+    if (about !== undefined) return { service, endpoint, about }
+  } catch {
+    // What is no name is not found.
+  }
+  const near = nearestName(
+    endpoint,
+    endpoints.map(({ name }) => name),
+  )
+  const hint = near === undefined ? '' : `; did you mean ${near}?`
+  return new NitroError('EndpointNotFound', `${service} has no endpoint ${quoted(endpoint)}${hint}`)
+}
+
+function present(found: Target | NitroError): Target {
+  if (found instanceof NitroError) throw found
+  return found
+}
+
+export function noService(typed: string, names: readonly string[]): NitroError {
+  const near = nearestName(typed.toLowerCase(), names)
+  const hint = near === undefined ? '' : `; did you mean ${near}?`
+  return new NitroError('ServiceNotFound', `there is no service ${quoted(typed)} here${hint}`, { retryable: false })
+}
+
+function quoted(typed: string): string {
+  return JSON.stringify(typed.slice(0, 100))
+}

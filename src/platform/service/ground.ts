@@ -1,0 +1,89 @@
+/** What an app stands on: its cluster, its identity, its names, and where it finds others. */
+import { resolve } from 'node:path'
+import { isLoopback, parseAddress, socketTransport } from '../../../net/node.ts'
+import type { Encryption, LinkLimits, Transport } from '../../../net/index.ts'
+import type { ClientIdentity } from '../../client/index.ts'
+import type { ServicePorts } from './api.ts'
+import { clusterDiscovery } from './discovery/cluster.ts'
+import type { Source } from './discovery/discovery.ts'
+import { serviceName } from './definition/names.ts'
+import type { Environment } from './host.ts'
+import type { AppSettings } from './options.ts'
+import { createLinks } from './rights/links.ts'
+import type { Links } from './rights/links.ts'
+import { hasCluster, openState } from './state.ts'
+import type { State } from './state.ts'
+
+export type GroundPorts = Pick<ServicePorts, 'clock' | 'scheduler' | 'random'> &
+  Pick<Partial<ServicePorts>, 'transport'>
+
+export interface Ground {
+  /** The app's own service, if its options do not name it. */
+  readonly name: string
+  readonly namespace: string
+  readonly identity: ClientIdentity | undefined
+  /** The user of the identity. */
+  readonly user: string | undefined
+  /** Undefined for an app without a cluster. */
+  readonly state: State | undefined
+  /** Undefined if the app can only find its own services. */
+  readonly source: Source | undefined
+  readonly links: Links
+}
+
+/** Connects to the cluster, if there is one. */
+export async function layGround(settings: AppSettings, environment: Environment, ports: GroundPorts): Promise<Ground> {
+  const state = hasCluster(settings, environment) ? await openState(settings, environment) : undefined
+  const identity = state !== undefined && 'identity' in state.value ? state.value.identity : undefined
+  const user = identity?.user
+  const [first = '', second] = user?.split('/') ?? []
+  const namespace = settings.namespace ?? (second === undefined ? 'default' : first)
+  const discovery = settings.discovery ?? (state && clusterDiscovery(state.value))
+  return {
+    name: serviceName(settings.name ?? second ?? 'app'),
+    namespace,
+    identity,
+    user,
+    state,
+    source: discovery?.open({ ...ports, logger: settings.logger, namespace }),
+    links: createLinks({ identity, namespace }),
+  }
+}
+
+/** Transports for calls, one for each way to encrypt. */
+export class Dials {
+  private readonly ports: GroundPorts
+  private readonly limits: LinkLimits
+  private readonly made = new Map<Encryption | undefined, Transport>()
+
+  constructor(ports: GroundPorts, limits: LinkLimits) {
+    this.ports = ports
+    this.limits = limits
+  }
+
+  by(encryption: Encryption | undefined): Transport {
+    let transport = this.made.get(encryption)
+    if (transport === undefined) {
+      transport = encrypted(this.ports, encryption) ?? socketTransport({ ...this.ports, ...this.limits, encryption })
+      this.made.set(encryption, transport)
+    }
+    return transport
+  }
+}
+
+/** The transport of the ports, if there is one, for this way to encrypt. */
+export function encrypted({ transport }: GroundPorts, encryption: Encryption | undefined): Transport | undefined {
+  return encryption === undefined ? transport : (transport?.encrypted?.(encryption) ?? transport)
+}
+
+/** An address as others can use it, whatever directory they run in. */
+export function toldTo(others: string): string {
+  return others.startsWith('unix:') ? `unix:${resolve(others.slice('unix:'.length))}` : others
+}
+
+/** Whether an address stands for all addresses of a machine, so that others can't use it. */
+export function isEverywhere(address: string): boolean {
+  if (address.startsWith('unix:')) return false
+  const { host } = parseAddress(address.replace(/^tcp:/, ''))
+  return !isLoopback(host) && /^(0\.0\.0\.0|::)$/.test(host)
+}

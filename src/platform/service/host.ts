@@ -1,0 +1,85 @@
+/** The process that an app lives in: its environment, its files, and the signals that ask it to end. Nothing else here knows `process`. */
+import { readFile, stat } from 'node:fs/promises'
+import { NitroError } from '../../../base/index.ts'
+import type { LogFields, Logger } from '../../../base/index.ts'
+
+/** Signals that ask a process to end. */
+const endings = ['SIGINT', 'SIGTERM'] as const
+/** A second signal within this time is ignored: one Ctrl-C may arrive twice, from the terminal and again from npm. */
+const echoMs = 100
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+export interface Host {
+  readonly environment: Environment
+  /** Where an app without a logger says what went wrong. */
+  readonly logger: Logger
+  /** A file that people edit; undefined if there is none. Throws if it is longer, or can't be read. */
+  readFile(path: string, bytesMax: number): Promise<Uint8Array | undefined>
+  /**
+   * Calls `end` at the first request to end. A second one ends the process at once, as it does without an app. Returns a function that
+   * stops this.
+   */
+  onEnd(end: (signal: string) => void): () => void
+}
+
+/**
+ * A text in which callers may have a say, as one entry of the log: its further lines are indented, so that none looks like an entry, and
+ * characters that steer a terminal are told by their numbers.
+ */
+function harmless(text: string): string {
+  return text
+    .replaceAll(
+      /[\0-\x08\v-\x1f\x7f-\x9f\u2028\u2029]/g,
+      (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    )
+    .replaceAll(/\n(?! {4})/g, '\n    ')
+}
+
+/** Writes warnings and errors for people: a line each, with the stack of what a handler threw below it. */
+function plainLogger(known: LogFields): Logger {
+  const write = (fields: LogFields, message: string): void => {
+    const { stack, reason, ...facts } = { ...known, ...fields }
+    const where = Object.entries(facts).flatMap(([name, value]) =>
+      value === undefined ? [] : `${name} ${String(value)}`,
+    )
+    const why = stack ?? reason
+    const lines = `${message}${where.length === 0 ? '' : ` (${where.join(', ')})`}${why === undefined ? '' : `: ${String(why)}`}`
+    process.stderr.write(`${harmless(lines)}\n`)
+  }
+  return { debug() {}, info() {}, warn: write, error: write, child: (fields) => plainLogger({ ...known, ...fields }) }
+}
+
+export const systemHost: Host = {
+  logger: plainLogger({}),
+  get environment() {
+    return process.env
+  },
+  async readFile(path, bytesMax) {
+    try {
+      const facts = await stat(path)
+      if (!facts.isFile()) throw new NitroError('InvalidArgument', 'it is no file')
+      if (facts.size > bytesMax) throw new NitroError('LimitExceeded', `it has more than ${bytesMax} bytes`)
+      return await readFile(path)
+    } catch (error) {
+      if (['ENOENT', 'ENOTDIR'].includes(String((error as { readonly code?: unknown }).code))) return undefined
+      throw error
+    }
+  },
+  onEnd(end) {
+    let firstMs: number | undefined
+    const take = (signal: (typeof endings)[number]): void => {
+      const nowMs = performance.now()
+      if (firstMs === undefined) {
+        firstMs = nowMs
+        return end(signal)
+      }
+      if (nowMs - firstMs < echoMs) return
+      leave()
+      process.kill(process.pid, signal)
+    }
+    const leave = (): void => endings.forEach((signal) => void process.off(signal, take))
+    for (const signal of endings) process.on(signal, take)
+    return leave
+  },
+}

@@ -1,0 +1,77 @@
+/** The transaction of a handler, which also notes that its call or event is done. */
+import type { Condition, Op, RequestOptions, StoreTxn, Txn, TxnResult } from '../../api/index.ts'
+import { txn } from '../../store/index.ts'
+
+/** Commits what a handler has asked for. */
+type Commit = (asked: Txn, options: RequestOptions | undefined) => Promise<TxnResult<[], []>>
+
+/** Begins a transaction as handlers build it. */
+export function handlerTxn(commit: Commit): StoreTxn {
+  return new HandlerTxn(commit, txn()) as unknown as StoreTxn
+}
+
+/** Adds the note to the branches that end the work: the first one, and the other if it writes. */
+export function withNote(asked: Txn, note: Op): Op<Outcome> {
+  const noted = asked.then(note)
+  return isDoneElse(asked) ? noted.else(note) : noted
+}
+
+interface Outcome {
+  readonly succeeded: boolean
+  readonly results: readonly unknown[]
+}
+
+/** What the handler is told of a transaction of {@link withNote}, and whether its note was written. */
+export function ownResult(
+  asked: Txn,
+  { succeeded, results }: Outcome,
+  revision: number,
+): { readonly isNoted: boolean; readonly result: TxnResult<[], []> } {
+  const isNoted = succeeded || isDoneElse(asked)
+  const result = { succeeded, results: isNoted ? results.slice(0, -1) : results, revision }
+  return { isNoted, result: result as unknown as TxnResult<[], []> }
+}
+
+function isDoneElse({ operation }: Txn): boolean {
+  return operation.kind === 'txn' && operation.txn.failure.some(writes)
+}
+
+/** Whether an operation changes anything. */
+function writes(operation: Op['operation']): boolean {
+  if (operation.kind !== 'txn') return operation.kind !== 'range'
+  return [...operation.txn.success, ...operation.txn.failure].some(writes)
+}
+
+class HandlerTxn implements Op {
+  private readonly run: Commit
+  private readonly plain: Txn
+
+  constructor(run: Commit, plain: Txn) {
+    this.run = run
+    this.plain = plain
+  }
+
+  if(...conditions: readonly Condition[]): HandlerTxn {
+    return new HandlerTxn(this.run, this.plain.if(...conditions))
+  }
+
+  then(...ops: readonly Op[]): HandlerTxn {
+    return new HandlerTxn(this.run, this.plain.then(...ops) as unknown as Txn)
+  }
+
+  else(...ops: readonly Op[]): HandlerTxn {
+    return new HandlerTxn(this.run, this.plain.else(...ops) as unknown as Txn)
+  }
+
+  get operation(): Txn['operation'] {
+    return this.plain.operation
+  }
+
+  get result(): Txn['result'] {
+    return this.plain.result
+  }
+
+  commit(options?: RequestOptions): Promise<unknown> {
+    return this.run(this.plain, options)
+  }
+}

@@ -1,0 +1,167 @@
+/** Lets each call with an idempotency key run once in the whole cluster. */
+import { NitroError, asNitroError, emptyBytes, isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Logger } from '../../../../base/index.ts'
+import type { ConditionalResult, Entry, Leases, OpenSession, Store } from '../../../api/index.ts'
+import { unlessAborted } from '../../../waiting/index.ts'
+import type { KeyedCall, KeyedTxn, Once } from '../serve/once.ts'
+import { Claim } from './claim.ts'
+import { AnswerLeases, ClaimSessions, isWithoutLease } from './leases.ts'
+import type { LeasePorts, Seat } from './leases.ts'
+import { answerOf, checkInput, decodeRecord, encodeRecord, hashOf, onceKey } from './record.ts'
+
+export interface OnceOptions extends Pick<LeasePorts, 'clock' | 'scheduler'> {
+  /** The app's node or client. Asked for with the first key. */
+  readonly state: () => Promise<{ readonly store: Store; readonly leases: Leases; readonly session: OpenSession }>
+  readonly namespace: string
+  readonly logger: Logger
+}
+
+export interface ClosableOnce extends Once {
+  /** Frees what still runs, for other instances. To be called when no call runs any more. */
+  close(): Promise<void>
+}
+
+/** Makes the keyed calls of one app. */
+export function createOnce(options: OnceOptions): ClosableOnce {
+  return new ClaimedCalls(options)
+}
+
+type Handle = (txn: KeyedTxn) => Promise<Uint8Array>
+
+/** A keyed call that runs here, or waits here for another instance. */
+interface UnderWay {
+  readonly input: Uint8Array
+  readonly answer: Promise<Uint8Array>
+}
+
+/** A call that runs here because its key is claimed. */
+interface Claimed {
+  readonly claim: Claim
+  readonly seat: Seat
+}
+
+class ClaimedCalls implements ClosableOnce {
+  private readonly options: OnceOptions
+  private readonly claims: ClaimSessions
+  private readonly answers: AnswerLeases
+  private readonly underWay = new Map<string, UnderWay>()
+
+  constructor(options: OnceOptions) {
+    this.options = options
+    this.claims = new ClaimSessions(options)
+    this.answers = new AnswerLeases(options)
+  }
+
+  close(): Promise<void> {
+    return this.claims.close()
+  }
+
+  async run(call: KeyedCall, handle: Handle): Promise<Uint8Array> {
+    const key = onceKey(this.options.namespace, call)
+    const input = hashOf(call.input)
+    const name = `${call.service}/${call.endpoint}/${JSON.stringify([call.user, call.key])}`
+    // Calls of one instance wait in memory. One whose handler has failed has answered nothing, so the next one runs.
+    for (let other = this.underWay.get(name); other !== undefined; other = this.underWay.get(name)) {
+      checkInput(call.key, other.input, input)
+      const answer = await unlessAborted(
+        other.answer.catch(() => undefined),
+        call.signal(),
+      )
+      if (answer !== undefined) return answer.slice()
+    }
+    const answer = this.answer(call, key, input, handle)
+    this.underWay.set(name, { input, answer })
+    try {
+      return await answer
+    } finally {
+      this.underWay.delete(name)
+    }
+  }
+
+  private async answer(call: KeyedCall, key: Uint8Array, input: Uint8Array, handle: Handle): Promise<Uint8Array> {
+    for (;;) {
+      const claimed = await this.claim(call, key, input)
+      if (claimed instanceof Uint8Array) return claimed
+      const answer = await this.handled(claimed, handle)
+      if (answer !== undefined) return answer
+      // The claim was lost on the way, and with it what the handler wanted to write. It runs again unless another instance is at it.
+      call.signal().throwIfAborted()
+    }
+  }
+
+  /** Claims the key; if somebody else has it, waits for the answer. */
+  private async claim(call: KeyedCall, key: Uint8Array, input: Uint8Array): Promise<Claimed | Uint8Array> {
+    for (;;) {
+      const { store } = await this.options.state()
+      const seat = await this.claims.take().catch((error: unknown) => this.refuse(error))
+      const record = { state: 'claimed', lease: seat.lease, claim: seat.claim, input, answer: emptyBytes } as const
+      let placed: ConditionalResult
+      try {
+        placed = await store.putIfAbsent(key, encodeRecord(record), { lease: seat.lease })
+      } catch (error) {
+        seat.leave(true)
+        if (isWithoutLease(error)) continue
+        return this.refuse(error)
+      }
+      if (placed.succeeded) {
+        const { revision } = placed
+        return { seat, claim: new Claim({ store, answers: this.answers, key, record, revision }) }
+      }
+      seat.leave(false)
+      const found = placed.entry as Entry
+      const theirs = decodeRecord(found.value)
+      checkInput(call.key, theirs.input, input)
+      if (theirs.state !== 'claimed') return answerOf(theirs)
+      await changeOf(store, key, found.modRevision, call.signal())
+    }
+  }
+
+  /** Runs the handler; undefined if the claim was lost meanwhile. */
+  private async handled({ claim, seat }: Claimed, handle: Handle): Promise<Uint8Array | undefined> {
+    const { logger } = this.options
+    let isUnclear = false
+    const unclear = (error: unknown): void => {
+      isUnclear = true
+      logger.warn({ reason: messageOf(error) }, 'cannot say what became of an idempotency key')
+    }
+    try {
+      const answer = await handle(claim.txn)
+      if (claim.isLost) return undefined
+      if (claim.answer !== undefined) return claim.answer
+      return await claim.keep(answer).catch((error: unknown) => {
+        unclear(error)
+        return answer
+      })
+    } catch (error) {
+      if (claim.isLost) return undefined
+      const noted = claim.answer ?? (await claim.free().catch(unclear))
+      if (noted === undefined) throw error
+      logger.warn(
+        { reason: messageOf(error) },
+        'a handler threw after its transaction had noted the answer, which counts',
+      )
+      return noted
+    } finally {
+      seat.leave(isUnclear)
+    }
+  }
+
+  /** Throws what the caller gets if its call cannot begin. The reason may name machines, so it is for the log. */
+  private refuse(error: unknown): never {
+    this.options.logger.warn({ reason: messageOf(error) }, 'cannot claim an idempotency key')
+    const { retryable } = asNitroError(error)
+    throw new NitroError('Unavailable', 'this instance cannot claim the idempotency key', { retryable, cause: error })
+  }
+}
+
+/** Resolves when a key has changed after a revision. Rejects with the reason of the signal. */
+async function changeOf(store: Store, key: Uint8Array, revision: number, signal: AbortSignal): Promise<void> {
+  const watch = store.watch({ key, fromRevision: revision + 1, signal })
+  try {
+    for await (const { events } of watch) if (events.length > 0) return
+  } catch (error) {
+    if (!isNitroError(error, 'Compacted')) throw error
+  } finally {
+    watch.close()
+  }
+}

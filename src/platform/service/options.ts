@@ -1,0 +1,232 @@
+/** The options of an app, checked, and completed from the environment. */
+import { NitroError, OptionRules, checkObject, nearestName, readOrigin } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
+import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
+import type { Codec } from './codecs/codec.ts'
+import { serviceName } from './definition/names.ts'
+import type { Environment, Host } from './host.ts'
+import { addressesOf } from './listening.ts'
+import { wrongOption } from './wrong-option.ts'
+
+export const defaultLimits: ServiceLimits = {
+  callsMax: 1_000,
+  messageBytesMax: 4 << 20,
+  creditBytes: 256 << 10,
+}
+
+/** Options that are texts, with what they are read from when they are absent. */
+const texts = {
+  name: 'NITROSTATE_APP_NAME',
+  version: 'NITROSTATE_APP_VERSION',
+  namespace: 'NITROSTATE_APP_NAMESPACE',
+  identity: 'NITROSTATE_APP_IDENTITY',
+  advertise: 'NITROSTATE_APP_ADVERTISE',
+} as const
+
+const appRules = new OptionRules<AppOptions>(
+  {
+    name: 'any',
+    version: 'any',
+    namespace: 'any',
+    identity: 'any',
+    advertise: 'any',
+    cluster: 'any',
+    listen: 'any',
+    discovery: 'any',
+    metadata: 'any',
+    timeoutMs: 'any',
+    drainMs: 'any',
+    codecs: 'any',
+    plugins: 'any',
+    allowOrigin: 'any',
+    limits: 'any',
+    logger: 'any',
+    metrics: 'any',
+    ports: 'any',
+    records: 'any',
+  },
+  { strict: true },
+)
+
+const prefix = 'NITROSTATE_APP_'
+/** All variables, without their prefix. */
+const variables = [...Object.values(texts), `${prefix}LISTEN`, `${prefix}ENDPOINTS`, `${prefix}INSTANCE`].map((name) =>
+  name.slice(prefix.length),
+)
+
+const textMax = 256
+
+/** Options as the app uses them: `undefined` stands only where nothing was said. */
+export interface AppSettings {
+  readonly timeoutMs: number
+  readonly drainMs: number
+  readonly codecs: readonly Codec[]
+  readonly plugins: readonly Plugin[]
+  readonly logger: Logger
+  readonly metadata: Readonly<Record<string, string>>
+  readonly name: string | undefined
+  readonly version: string
+  readonly namespace: string | undefined
+  readonly identity: string | undefined
+  readonly advertise: string | undefined
+  /** What a runner calls this start of the process; it finds the app's entries in the registry by that. */
+  readonly startId: string | undefined
+  readonly cluster: AppOptions['cluster']
+  readonly listen: AppOptions['listen']
+  readonly discovery: AppOptions['discovery']
+  readonly records: AppOptions['records']
+  readonly allowOrigins: ReadonlySet<string>
+  readonly limits: ServiceLimits
+  readonly metrics: AppOptions['metrics']
+  readonly ports: NonNullable<AppOptions['ports']>
+}
+
+/** Throws `InvalidArgument`, which names the option or the variable. */
+export function readOptions(
+  options: AppOptions,
+  { environment, logger }: Pick<Host, 'environment' | 'logger'>,
+): AppSettings {
+  checkObject(options, 'what createApp is given', "{ name: 'greeter' }")
+  appRules.check(options, 'createApp')
+  const text = (name: keyof typeof texts): string | undefined => {
+    const variable = texts[name]
+    const given = options[name]
+    if (given !== undefined) return checkText(given, name)
+    const found = textIn(environment, variable)
+    return found === undefined ? undefined : checkText(found, variable)
+  }
+  warnOfMistyped(environment, options.logger ?? logger)
+  const namespace = text('namespace')
+  const listen = options.listen ?? textIn(environment, 'NITROSTATE_APP_LISTEN')
+  if (listen !== undefined) addressesOf(checkListen(listen))
+  return {
+    name: text('name'),
+    version: text('version') ?? '0.0.0',
+    namespace: namespace === undefined ? undefined : named(namespace, 'namespace'),
+    identity: text('identity'),
+    advertise: text('advertise'),
+    startId: /\/([\da-f]{1,32})$/.exec(textIn(environment, 'NITROSTATE_APP_INSTANCE') ?? '')?.[1],
+    cluster: checkCluster(options.cluster ?? endpointsOf(environment)),
+    listen,
+    discovery: checkDiscovery(options.discovery),
+    records: checkRecords(options.records),
+    metadata: checkMetadata(options.metadata ?? {}),
+    timeoutMs: checkMs(options.timeoutMs ?? 10_000, 'timeoutMs', 1),
+    drainMs: checkMs(options.drainMs ?? 10_000, 'drainMs', 0),
+    codecs: checkEach(options.codecs ?? [], 'codecs', 'protobuf(source)', (one) => typeof one.encode === 'function'),
+    plugins: checkEach(options.plugins ?? [], 'plugins', "{ name: 'audit' }", ({ name }) => typeof name === 'string'),
+    allowOrigins: new Set(
+      checkEach(
+        options.allowOrigin ?? [],
+        'allowOrigin',
+        "'https://app.example'",
+        (one) => typeof one === 'string',
+      ).map((one) => readOrigin(one as string, 'allowOrigin')),
+    ),
+    limits: checkLimits(options.limits ?? {}),
+    logger: options.logger ?? logger,
+    metrics: options.metrics,
+    ports: options.ports ?? {},
+  }
+}
+
+/** A variable without the blanks and line ends that files of variables leave in it; undefined if nothing else is there. */
+function textIn(environment: Environment, variable: string): string | undefined {
+  return environment[variable]?.trim() || undefined
+}
+
+function checkText(value: unknown, name: string): string {
+  if (typeof value === 'string' && value !== '' && value.length <= textMax) return value
+  throw wrongOption(name, value, `a text of 1 to ${textMax} characters`)
+}
+
+function named(value: string, name: string): string {
+  try {
+    return serviceName(value)
+  } catch {
+    throw wrongOption(name, value, 'a name of letters, digits and dashes that begins with a letter')
+  }
+}
+
+/** Others are no mistakes: Kubernetes sets such variables for each of its services, also for one called `nitrostate-app`. */
+function warnOfMistyped(environment: Environment, logger: Logger): void {
+  for (const name of Object.keys(environment)) {
+    if (!name.startsWith(prefix)) continue
+    const rest = name.slice(prefix.length)
+    const nearest = variables.includes(rest) ? undefined : nearestName(rest, variables)
+    if (nearest !== undefined) logger.warn({}, `${name} is no variable of apps; did you mean ${prefix}${nearest}?`)
+  }
+}
+
+function checkListen(value: unknown): number | string {
+  if (typeof value === 'number' || typeof value === 'string') return value
+  throw wrongOption('listen', value, 'a port or an address, such as 8080')
+}
+
+function endpointsOf(environment: Environment): readonly string[] | undefined {
+  const list = (environment['NITROSTATE_APP_ENDPOINTS'] ?? '').split(',').map((one) => one.trim())
+  const endpoints = list.filter((one) => one !== '')
+  return endpoints.length === 0 ? undefined : endpoints
+}
+
+function checkCluster(cluster: AppOptions['cluster']): AppOptions['cluster'] {
+  if (cluster === undefined) return undefined
+  if (Array.isArray(cluster)) {
+    if (cluster.length > 0 && cluster.every((one) => typeof one === 'string' && one !== ''))
+      return cluster as readonly string[]
+    throw wrongOption('cluster', cluster, "a list of addresses such as ['127.0.0.1:7401']")
+  }
+  if (typeof cluster === 'object' && cluster !== null && 'store' in cluster) return cluster
+  throw wrongOption('cluster', cluster, "a node, a client, or a list of addresses such as ['127.0.0.1:7401']")
+}
+
+function checkDiscovery(discovery: AppOptions['discovery']): AppOptions['discovery'] {
+  if (discovery === undefined || typeof (Object(discovery) as { open?: unknown }).open === 'function') return discovery
+  throw wrongOption('discovery', discovery, 'made by fixed, dns or mdns')
+}
+
+function checkRecords(records: AppOptions['records']): AppOptions['records'] {
+  if (records === undefined || typeof (Object(records) as { table?: unknown }).table === 'function') return records
+  throw wrongOption('records', records, 'made by postgresRecords')
+}
+
+function checkMetadata(metadata: unknown): Readonly<Record<string, string>> {
+  const entries = typeof metadata === 'object' && metadata !== null ? Object.entries(metadata) : undefined
+  if (entries !== undefined && entries.length <= 64 && entries.every(([, value]) => typeof value === 'string')) {
+    return Object.fromEntries(entries) as Record<string, string>
+  }
+  throw wrongOption('metadata', metadata, "an object of at most 64 texts, such as { zone: 'a' }")
+}
+
+/** Longer timers do not exist. */
+const msMax = 0x7fff_ffff
+
+function checkMs(value: unknown, name: string, min: number): number {
+  if (typeof value === 'number' && value >= min && value <= msMax) return value
+  throw wrongOption(name, value, `a number of milliseconds from ${min} to ${msMax}`)
+}
+
+function checkEach<T>(list: unknown, name: string, example: string, isRight: (one: T) => boolean): readonly T[] {
+  if (Array.isArray(list) && list.every((one: unknown) => one !== null && one !== undefined && isRight(one as T))) {
+    return list as readonly T[]
+  }
+  throw wrongOption(name, list, `a list such as [${example}]`)
+}
+
+function checkLimits(given: unknown): ServiceLimits {
+  checkObject(given, 'limits', '{ callsMax: 100 }')
+  const limits: Record<string, number> = { ...defaultLimits }
+  for (const [name, value] of Object.entries(given as object)) {
+    if (!Object.hasOwn(defaultLimits, name)) {
+      throw new NitroError(
+        'InvalidArgument',
+        `limits.${name}: there is no such limit; known are ${Object.keys(limits).join(', ')}`,
+      )
+    }
+    if (value === undefined) continue
+    if (!Number.isInteger(value) || value < 1 || value > 1 << 30)
+      throw wrongOption(`limits.${name}`, value, 'a whole number above 0')
+    limits[name] = value as number
+  }
+  return limits as unknown as ServiceLimits
+}

@@ -1,0 +1,70 @@
+/**
+ * Records in the cluster. Behind `\0n` NAMESPACE `/records/` TABLE are `/r` ID with a row, and `/i` KEY with the id that the entry points
+ * to. The stamp of a row is the revision of its last write.
+ */
+import { NitroError, fromLatin1, isNitroError, keyTags, latin1 } from '../../../../base/index.ts'
+import type { Entry, RangeResult, Store } from '../../../api/index.ts'
+import { del, key as testOf, put } from '../../../store/index.ts'
+import { layoutId } from './store.ts'
+import type { Change, Page, RecordStore, Row, Span, TableStore } from './store.ts'
+
+export function engineRecords(store: Store): RecordStore {
+  return { table: (namespace, name) => new EngineTable(store, `\0${keyTags.product}${namespace}/records/${name}/`) }
+}
+
+class EngineTable implements TableStore {
+  private readonly store: Store
+  private readonly rowsAt: string
+  private readonly entriesAt: string
+
+  constructor(store: Store, prefix: string) {
+    this.store = store
+    this.rowsAt = `${prefix}r`
+    this.entriesAt = `${prefix}i`
+  }
+
+  async read(id: string): Promise<Row | undefined> {
+    const entry = await this.store.get(fromLatin1(this.rowsAt + id))
+    return entry && this.rowOf(entry)
+  }
+
+  async rows(span: Span): Promise<Page> {
+    const { entries, more } = await this.range(this.rowsAt, span)
+    return { items: entries.map((entry) => this.rowOf(entry)).map((row) => ({ key: row.id, row })), more }
+  }
+
+  async entries(span: Span): Promise<Page> {
+    const { entries, more } = await this.range(this.entriesAt, span)
+    const items = entries.map(async ({ key, value }) => ({
+      key: latin1(key, this.entriesAt.length),
+      row: await this.read(latin1(value)),
+    }))
+    return { items: await Promise.all(items), more }
+  }
+
+  async change({ id, stamp, layout, bytes, added, removed }: Change): Promise<boolean> {
+    const row = fromLatin1(this.rowsAt + id)
+    const underLayout = layout === undefined ? [] : [testOf(this.rowsAt + layoutId).mod.eq(Number(layout))]
+    const txn = this.store
+      .txn()
+      .if(testOf(row).mod.eq(Number(stamp ?? 0)), ...underLayout)
+      .then(bytes === undefined ? del(row) : put(row, bytes))
+      .then(...added.map((key) => put(fromLatin1(this.entriesAt + key), fromLatin1(id))))
+      .then(...removed.map((key) => del(fromLatin1(this.entriesAt + key))))
+    try {
+      return (await txn.commit()).succeeded
+    } catch (error) {
+      if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'reserved') throw error
+      const message = 'the cluster keeps no records yet: flag 2 comes into force when all members offer it'
+      throw new NitroError('Unavailable', message, { retryable: true, cause: error })
+    }
+  }
+
+  private range(at: string, { start, end, reverse, limit }: Span): Promise<RangeResult> {
+    return this.store.range({ start: fromLatin1(at + start), end: fromLatin1(at + end), reverse, limit })
+  }
+
+  private rowOf({ key, value, modRevision }: Entry): Row {
+    return { id: latin1(key, this.rowsAt.length), bytes: value, stamp: String(modRevision) }
+  }
+}

@@ -1,0 +1,102 @@
+/** What users say about records, checked: ids, options, queries. Ids and positions become bytes, one in each character. */
+import {
+  NitroError,
+  OptionRules,
+  checkObject,
+  fromHex,
+  fromLatin1,
+  hex,
+  isRecord,
+  latin1,
+  text,
+  utf8,
+} from '../../../../base/index.ts'
+import { wrongOption } from '../wrong-option.ts'
+import type { RecordQuery } from './api.ts'
+import { isComparable } from './sortable.ts'
+
+const findRules = new OptionRules<RecordQuery<Record<string, unknown>>>(
+  { where: 'any', order: 'any', reverse: 'any', prefix: 'any', after: 'any', limit: 'any' },
+  { strict: true },
+)
+
+const idBytesMax = 512
+
+export interface Query {
+  readonly where: ReadonlyMap<string, unknown>
+  readonly order: string | undefined
+  readonly reverse: boolean
+  readonly prefix: string
+  /** A position. */
+  readonly after: string | undefined
+  /** Infinity for all. */
+  readonly limit: number
+}
+
+/** Throws `InvalidArgument`, `KeyTooLarge`. */
+export function idOf(typed: unknown): string {
+  if (typed === '') throw wrongOption('the id', typed, 'a text of at least one character')
+  return bytesOf(typed, 'the id')
+}
+
+function bytesOf(typed: unknown, name: string): string {
+  // UTF-8 has the same bytes for all halves of a character.
+  if (typeof typed !== 'string' || /\p{Surrogate}/u.test(typed))
+    throw wrongOption(name, typed, 'a text of whole characters')
+  const bytes = utf8(typed)
+  if (bytes.length <= idBytesMax) return latin1(bytes)
+  throw new NitroError('KeyTooLarge', `${name} has ${bytes.length} bytes; at most ${idBytesMax} are allowed`)
+}
+
+/** An id as users know it. */
+export function typedId(id: string): string {
+  return text(fromLatin1(id))
+}
+
+/** Throws `InvalidArgument`, `KeyTooLarge`. */
+export function queryOf(given: RecordQuery<Record<string, unknown>>, indexes: readonly string[]): Query {
+  checkObject(given, 'the last argument of find()', '{ where, order }')
+  findRules.check(given, 'find()')
+  const { where = {}, order, reverse = false, prefix = '', after, limit = Infinity } = given
+  // A promise or a Map has no fields, so it would select every record.
+  if (!isRecord(where))
+    throw new NitroError('InvalidArgument', "where must be an object such as { email: 'ada@example.org' }")
+  for (const [field, value] of Object.entries(where)) {
+    checkIndexed('where', field, indexes)
+    if (!isComparable(value)) throw wrongOption(`where.${field}`, value, 'a text, number, date, boolean, bytes or null')
+  }
+  if (order !== undefined) checkIndexed('order', order, indexes)
+  if (typeof reverse !== 'boolean') throw wrongOption('reverse', reverse, 'true or false')
+  if (limit !== Infinity && !(Number.isInteger(limit) && limit >= 0))
+    throw wrongOption('limit', limit, 'a whole number')
+  return {
+    where: new Map(Object.entries(where)),
+    order,
+    reverse,
+    prefix: bytesOf(prefix, 'prefix'),
+    limit,
+    after: after === undefined ? undefined : positionAt(after, order),
+  }
+}
+
+function checkIndexed(option: string, field: string, indexes: readonly string[]): void {
+  if (indexes.includes(field)) return
+  const known = indexes.length === 0 ? 'none' : indexes.join(', ')
+  throw new NitroError('InvalidArgument', `${option}: ${field} has no index; the option indexes names ${known}`)
+}
+
+/** A position as users get it. It names its order, because it means nothing in another one. */
+export function cursorOf(position: string, order: string | undefined): string {
+  return order === undefined ? typedId(position) : `${order}~${hex(fromLatin1(position))}`
+}
+
+/** More than a position of the longest id and value has. */
+const positionBytesMax = 2_048
+
+function positionAt(cursor: unknown, order: string | undefined): string {
+  if (order === undefined) return bytesOf(cursor, 'after')
+  const start = `${order}~`
+  const bytes = typeof cursor === 'string' && cursor.startsWith(start) ? fromHex(cursor.slice(start.length)) : undefined
+  if (bytes !== undefined && bytes.length <= positionBytesMax) return latin1(bytes)
+  throw wrongOption('after', cursor, `the cursor of a record that was found in the order of ${order}`)
+}

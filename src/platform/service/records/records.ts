@@ -1,0 +1,206 @@
+/** The tables of an app, and each of them as one part of a program has declared it. */
+import { NitroError, OptionRules, checkObject, durationOf, hex } from '../../../../base/index.ts'
+import type { Random } from '../../../../base/index.ts'
+import { newDate } from '../codecs/dates.ts'
+import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
+import { check, inputRefused, isPromise } from '../definition/check.ts'
+import type { Schema } from '../definition/contract.ts'
+import { serviceName } from '../definition/names.ts'
+import { wrongOption } from '../wrong-option.ts'
+import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
+import { living, matchesOf } from './find.ts'
+import type { Match } from './find.ts'
+import { cursorOf, idOf, queryOf, typedId } from './query.ts'
+import { isExpired } from './row.ts'
+import type { Content } from './row.ts'
+import type { RecordStore, TableStore } from './store.ts'
+import { Table, indexesMax } from './table.ts'
+import type { Capacities, Decide, TablePorts } from './table.ts'
+
+const tableRules = new OptionRules<RecordsOptions<unknown, unknown>>(
+  { schema: 'any', indexes: 'any' },
+  { strict: true },
+)
+
+const putRecordRules = new OptionRules<PutRecordOptions>(
+  { ttlMs: 'any', ifVersion: 'any', ttl: 'any' },
+  { strict: true },
+)
+
+const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({ ifVersion: 'any' }, { strict: true })
+
+const valueBytesMax = 512 * 1024
+const fieldMax = 256
+/** That of leases. */
+const ttlMsMax = 9_000_000_000_000
+const versionBytes = 8
+const usualCapacities: Capacities = { pageRows: 100, sortedRows: 1_000, sortedBytes: 4 << 20 }
+
+export interface TablesPorts extends Omit<TablePorts, 'capacities'> {
+  readonly random: Random
+  /** Where the app's records lie. Throws `Closed` once it has ended. */
+  readonly place: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
+  readonly capacities?: Capacities | undefined
+}
+
+export class Tables {
+  private readonly ports: TablesPorts & TablePorts
+  private readonly tables = new Map<string, Table>()
+
+  constructor(ports: TablesPorts) {
+    this.ports = { ...ports, capacities: ports.capacities ?? usualCapacities }
+  }
+
+  /** Opens nothing. Throws `InvalidArgument`. */
+  records<T, In>(typed: string, options: RecordsOptions<T, In> = {}): Records<T, In> {
+    const name = tableName(typed)
+    checkObject(options, 'the last argument of records()', '{ schema, indexes }')
+    tableRules.check(options, 'records()')
+    const { schema, indexes = [] } = options
+    if (schema !== undefined && typeof (Object(schema) as Partial<Schema>)['~standard']?.validate !== 'function') {
+      throw wrongOption('schema', schema, 'one of zod, valibot or arktype')
+    }
+    if (!isFieldList(indexes))
+      throw wrongOption('indexes', indexes, `a list of at most ${indexesMax} fields, such as ['email']`)
+    return new DeclaredTable(this.table(name), schema, [...indexes], this.ports.random)
+  }
+
+  private table(name: string): Table {
+    const open = async (): Promise<TableStore> => {
+      const { store, namespace } = await this.ports.place()
+      return store.table(namespace, name)
+    }
+    const table = this.tables.get(name) ?? new Table(name, open, this.ports)
+    this.tables.set(name, table)
+    return table
+  }
+
+  /** Waits for what is being written. */
+  async close(): Promise<void> {
+    await Promise.all([...this.tables.values()].map((table) => table.close()))
+  }
+}
+
+function tableName(typed: unknown): string {
+  try {
+    return serviceName(typeof typed === 'string' ? typed : '')
+  } catch {
+    throw wrongOption('the table', typed, 'a name of up to 63 letters, digits and dashes that begins with a letter')
+  }
+}
+
+function isFieldList(list: unknown): boolean {
+  const isField = (one: unknown): boolean =>
+    typeof one === 'string' && /^\P{Surrogate}+$/u.test(one) && one.length <= fieldMax
+  return Array.isArray(list) && list.length <= indexesMax && [...(list as unknown[])].every(isField)
+}
+
+class DeclaredTable<T, In> implements Records<T, In> {
+  private readonly table: Table
+  private readonly schema: Schema<In, T> | undefined
+  private readonly indexes: readonly string[]
+  private readonly random: Random
+
+  constructor(table: Table, schema: Schema<In, T> | undefined, indexes: readonly string[], random: Random) {
+    this.table = table
+    this.schema = schema
+    this.indexes = indexes
+    this.random = random
+  }
+
+  async get(typed: string): Promise<Stored<T> | undefined> {
+    const id = idOf(typed)
+    const row = await (await this.table.store()).read(id)
+    const match = row && living(row, undefined, this.nowMs)
+    return match && storedOf(match)
+  }
+
+  async put(typed: string, value: In, options: PutRecordOptions = {}): Promise<{ readonly version: string }> {
+    const id = idOf(typed)
+    checkObject(options, 'the last argument of put()', '{ ttlMs, ifVersion }')
+    putRecordRules.check(options, 'put()')
+    const { ifVersion } = options
+    const ttlMs = durationOf(options, 'ttl')
+    if (ifVersion !== null) checkVersion(ifVersion)
+    if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs >= 1 && ttlMs <= ttlMsMax)) {
+      throw wrongOption('ttlMs', ttlMs, `a number of milliseconds from 1 to ${ttlMsMax}`)
+    }
+    const encoding = this.encode(value)
+    // It may fail before its turn has come, and is told then.
+    encoding.catch(() => undefined)
+    const version = hex(this.random.bytes(versionBytes))
+    await this.table.write(id, this.indexes, async (): Promise<Decide> => {
+      const encoded = await encoding
+      return (stored) => {
+        this.require(typed, stored, ifVersion)
+        return { version, encoded, expiresAtMs: ttlMs === undefined ? 0 : Math.floor(this.nowMs + ttlMs) }
+      }
+    })
+    return { version }
+  }
+
+  /** At once, unless the schema needs time: the caller may change its object after the call. */
+  private async encode(given: In): Promise<Uint8Array> {
+    const checked = this.schema === undefined ? given : check(this.schema, given, inputRefused)
+    const value = isPromise(checked) ? await checked : checked
+    if (value === undefined) throw new NitroError('InvalidArgument', 'the record has no value; use delete to remove it')
+    const encoded = encodeMsgpack(value)
+    if (encoded.length <= valueBytesMax) return encoded
+    throw new NitroError(
+      'ValueTooLarge',
+      `the record has ${encoded.length} bytes; at most ${valueBytesMax} are allowed`,
+    )
+  }
+
+  async delete(typed: string, options: { readonly ifVersion?: string | undefined } = {}): Promise<boolean> {
+    const id = idOf(typed)
+    checkObject(options, 'the last argument of delete()', '{ ifVersion }')
+    deleteRecordRules.check(options, 'delete()')
+    const { ifVersion } = options
+    checkVersion(ifVersion)
+    let wasThere = false
+    const decide: Decide = (stored) => {
+      wasThere = this.require(typed, stored, ifVersion)
+      return undefined
+    }
+    await this.table.write(id, this.indexes, () => decide)
+    return wasThere
+  }
+
+  /** Tells whether there is a record. Throws `Conflict` if it has not the version that is wanted. */
+  private require(id: string, stored: Content | undefined, wanted: string | null | undefined): boolean {
+    const version = stored === undefined || isExpired(stored, this.nowMs) ? null : stored.version
+    if (wanted === undefined || wanted === version) return version !== null
+    const state = version === null ? 'does not exist' : wanted === null ? 'exists' : 'has another version'
+    const message = `the record ${JSON.stringify(id)} of ${this.table.name} ${state}`
+    throw new NitroError('Conflict', message, { retryable: false })
+  }
+
+  async *find(given: RecordQuery<T> = {}): AsyncIterable<Found<T>> {
+    const query = queryOf(given, this.indexes)
+    let left = query.limit
+    if (left === 0) return
+    for await (const match of matchesOf(this.table, this.indexes, query)) {
+      yield { ...storedOf<T>(match), cursor: cursorOf(match.position, query.order) }
+      if (--left === 0) return
+    }
+  }
+
+  private get nowMs(): number {
+    return this.table.ports.clock.wallMs()
+  }
+}
+
+function checkVersion(version: unknown): void {
+  if (version !== undefined && typeof version !== 'string')
+    throw wrongOption('ifVersion', version, 'the version of a record')
+}
+
+function storedOf<T>({ id, value, content: { version, expiresAtMs } }: Match): Stored<T> {
+  return {
+    id: typedId(id),
+    value: value as T,
+    version,
+    expiresAt: expiresAtMs === 0 ? undefined : newDate(expiresAtMs),
+  }
+}

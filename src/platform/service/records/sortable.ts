@@ -1,0 +1,69 @@
+/**
+ * Values of fields as bytes that sort as the values do, one byte in each character. No form is the beginning of another one, so an id can
+ * follow. The first byte tells the kind.
+ */
+import { latin1, utf8 } from '../../../../base/index.ts'
+import { isDate } from '../codecs/dates.ts'
+
+/** In their order. These bytes are stored. */
+const kinds = {
+  missing: '\x01',
+  null: '\x02',
+  false: '\x03',
+  true: '\x04',
+  number: '\x05',
+  negative: '\x06',
+  bigint: '\x07',
+  date: '\x08',
+  text: '\x09',
+  bytes: '\x0a',
+  other: '\x0b',
+} as const
+
+/** Of longer values, an index keeps this many bytes. */
+export const indexedBytesMax = 256
+
+const scratch = new DataView(new ArrayBuffer(8))
+const scratchBytes = new Uint8Array(scratch.buffer)
+
+/** The form of a value. Values that are longer than `bytesMax` and begin alike have the same one, and so have all objects and lists. */
+export function sortable(value: unknown, bytesMax: number = indexedBytesMax): string {
+  if (value === undefined) return kinds.missing
+  if (value === null) return kinds.null
+  if (typeof value === 'boolean') return value ? kinds.true : kinds.false
+  if (typeof value === 'number') return kinds.number + double(value)
+  if (typeof value === 'bigint') return integer(value, bytesMax)
+  if (typeof value === 'string') return kinds.text + closed(utf8(value), bytesMax)
+  if (value instanceof Uint8Array) return kinds.bytes + closed(value, bytesMax)
+  return typeof value === 'object' && isDate(value) ? kinds.date + double(value.getTime()) : kinds.other
+}
+
+/** Whether an index can tell a value from others. */
+export function isComparable(value: unknown): boolean {
+  return sortable(value, 0) !== kinds.other
+}
+
+/** IEEE 754 sorts as bytes once the sign is turned, and all bits of negative numbers. -0 is 0, and NaN comes last. */
+function double(value: number): string {
+  if (Number.isNaN(value)) return '\xff'.repeat(8)
+  scratch.setFloat64(0, Math.abs(value))
+  scratch.setUint8(0, scratch.getUint8(0) | 0x80)
+  return value < 0 ? inverted(latin1(scratchBytes)) : latin1(scratchBytes)
+}
+
+/** Of two magnitudes, the one with more digits is greater. */
+function integer(value: bigint, bytesMax: number): string {
+  const digits = (value < 0n ? -value : value).toString(16)
+  const magnitude = double(digits.length) + digits.slice(0, bytesMax)
+  return value < 0n ? kinds.negative + inverted(magnitude) : kinds.bigint + magnitude
+}
+
+/** A zero begins the end, 00 01, or 00 02 of what was cut. A zero within is 00 ff, which sorts behind both. */
+function closed(bytes: Uint8Array, bytesMax: number): string {
+  const kept = latin1(bytes, 0, Math.min(bytes.length, bytesMax))
+  return kept.replaceAll('\0', '\0\xff') + (bytes.length > bytesMax ? '\0\x02' : '\0\x01')
+}
+
+function inverted(bytes: string): string {
+  return Array.from(bytes, (byte) => String.fromCharCode(0xff - byte.charCodeAt(0))).join('')
+}

@@ -1,0 +1,195 @@
+/**
+ * One table, and all that changes it. A change is made only if neither its row nor the layout has changed since they were read. So every
+ * writer keeps all indexes of the table, also those that it has not declared, and a new index lacks only records that are older than it.
+ */
+import { NitroError, messageOf } from '../../../../base/index.ts'
+import type { Clock, Logger } from '../../../../base/index.ts'
+import { behindAll, pagesOf } from './pages.ts'
+import { decodeContent, decodeLayout, encodeContent, encodeLayout, entriesOf, expiryIndex, isExpired } from './row.ts'
+import type { Content, Layout } from './row.ts'
+import { sortable } from './sortable.ts'
+import { layoutId } from './store.ts'
+import type { Page, Row, Span, TableStore } from './store.ts'
+
+export const indexesMax = 16
+const attemptsMax = 100
+/** How often writes look for records whose time is over. */
+const sweepMs = 1_000
+
+/** How much is held at once. */
+export interface Capacities {
+  /** Rows of one read. */
+  readonly pageRows: number
+  /** Rows that a query puts in order by itself, and their bytes. */
+  readonly sortedRows: number
+  readonly sortedBytes: number
+}
+
+export interface TablePorts {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly capacities: Capacities
+}
+
+/** What is to become of a record, given what is stored: the same leaves it, and undefined deletes it. It may be asked several times. */
+export type Decide = (stored: Content | undefined) => Omit<Content, 'indexed'> | undefined
+
+interface KnownLayout extends Layout {
+  readonly stamp: string
+}
+
+export class Table {
+  readonly name: string
+  readonly ports: TablePorts
+  /** Throws `Closed` once the app has ended. */
+  readonly store: () => Promise<TableStore>
+  /** The last write of each id that has one under way. */
+  private readonly writing = new Map<string, Promise<unknown>>()
+  private known: KnownLayout | undefined
+  private declaring: Promise<KnownLayout> | undefined
+  private filling: Promise<void> | undefined
+  private sweeping: Promise<void> | undefined
+  private sweptAtMs = -Infinity
+  private isEnding = false
+
+  constructor(name: string, store: () => Promise<TableStore>, ports: TablePorts) {
+    this.name = name
+    this.store = store
+    this.ports = ports
+  }
+
+  /** Changes a record after all earlier writes of this app to it, since they would only make each other begin again. */
+  write(id: string, fields: readonly string[], deciding: () => Promise<Decide> | Decide): Promise<void> {
+    const run = async (): Promise<void> => {
+      await this.change(id, fields, await deciding())
+      this.sweepSoon()
+    }
+    const written = (this.writing.get(id) ?? Promise.resolve()).then(run)
+    const over = (): void => void (this.writing.get(id) === settled && this.writing.delete(id))
+    const settled: Promise<void> = written.then(over, over)
+    this.writing.set(id, settled)
+    return written
+  }
+
+  /** `seen` saves the first read. */
+  private async change(id: string, fields: readonly string[], decide: Decide, seen?: Row): Promise<void> {
+    const store = await this.store()
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const [layout, row] = await Promise.all([this.layoutWith(fields), (attempt === 0 && seen) || store.read(id)])
+      const before = row && decodeContent(row.bytes)
+      const decided = decide(before)
+      if (decided === before) return
+      const after = decided && { ...decided, indexed: layout.fields.length }
+      const old = entriesOf(id, before, layout)
+      const keys = entriesOf(id, after, layout)
+      const isDone = await store.change({
+        id,
+        stamp: row?.stamp,
+        layout: layout.stamp,
+        bytes: after && encodeContent(after),
+        added: keys.filter((key) => !old.includes(key)),
+        removed: old.filter((key) => !keys.includes(key)),
+      })
+      if (isDone) return
+      if (this.known === layout) this.known = undefined
+    }
+    throw new NitroError('Conflict', `others change this record of ${this.name} all the time`)
+  }
+
+  /** A layout with these fields, which are added if the table lacks them. Throws `LimitExceeded`. */
+  private async layoutWith(fields: readonly string[]): Promise<KnownLayout> {
+    for (;;) {
+      const { known, declaring } = this
+      if (known !== undefined && fields.every((field) => known.fields.includes(field))) return known
+      if (declaring === undefined) break
+      // Its failure may be one of other fields.
+      const layout = await declaring.catch((error: unknown) => {
+        if (!(error instanceof NitroError) || error.code !== 'LimitExceeded') throw error
+      })
+      if (layout !== undefined && fields.every((field) => layout.fields.includes(field))) return layout
+    }
+    this.declaring = this.changeLayout((layout) => {
+      const all = [...new Set([...(layout?.fields ?? []), ...fields])]
+      if (all.length === layout?.fields.length) return undefined
+      // A table without a layout has no records yet.
+      if (all.length <= indexesMax) return { fields: all, whole: layout?.whole ?? all.length }
+      const message = `${this.name} would have ${all.length} indexes (${all.join(', ')}); at most ${indexesMax} are allowed`
+      throw new NitroError('LimitExceeded', message)
+    }).finally(() => (this.declaring = undefined))
+    return this.declaring
+  }
+
+  /** Changes the layout until `next` finds nothing to change. It always does if there is none. */
+  private async changeLayout(next: (layout: Layout | undefined) => Layout | undefined): Promise<KnownLayout> {
+    const store = await this.store()
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const row = await store.read(layoutId)
+      const layout = row && { ...decodeLayout(row.bytes), stamp: row.stamp }
+      const wanted = next(layout)
+      if (wanted === undefined) {
+        if (layout === undefined) throw new NitroError('NotFound', `the table ${this.name} was deleted meanwhile`)
+        this.known = layout
+        return layout
+      }
+      const bytes = encodeLayout(wanted)
+      await store.change({ id: layoutId, stamp: row?.stamp, layout: undefined, bytes, added: [], removed: [] })
+    }
+    throw new NitroError('Conflict', `others change the indexes of ${this.name} all the time`)
+  }
+
+  /** A layout with all `declared` fields, in which the indexes of the `needed` ones have all records. */
+  async wholeIndexes(declared: readonly string[], needed: readonly string[]): Promise<Layout> {
+    for (;;) {
+      const layout = await this.layoutWith(declared)
+      if (needed.every((field) => layout.fields.indexOf(field) < layout.whole)) return layout
+      this.filling ??= this.fill(layout.fields).finally(() => (this.filling = undefined))
+      await this.filling
+    }
+  }
+
+  /** Gives all records the entries that they lack. Several apps may do so at once, and any of them goes on where one has died. */
+  private async fill(fields: readonly string[]): Promise<void> {
+    const count = fields.length
+    const decide: Decide = (stored) => (stored !== undefined && stored.indexed < count ? { ...stored } : stored)
+    const span = { start: '\0', end: behindAll, reverse: false, limit: Infinity }
+    for await (const items of this.pages('rows', span)) await this.changeAll(items, fields, decide)
+    await this.changeLayout((layout) => (layout && layout.whole < count ? { ...layout, whole: count } : undefined))
+  }
+
+  /** The pages of a span of rows or entries. */
+  pages(of: 'rows' | 'entries', span: Span): AsyncIterable<Page['items']> {
+    return pagesOf(async (part) => (await this.store())[of](part), span, this.ports.capacities.pageRows)
+  }
+
+  private async changeAll(items: Page['items'], fields: readonly string[], decide: Decide): Promise<void> {
+    await Promise.all(items.flatMap(({ row }) => (row === undefined ? [] : [this.change(row.id, fields, decide, row)])))
+  }
+
+  /** Whoever writes also clears up, so records whose time is over can't pile up, and an app that only reads needs no right to write. */
+  private sweepSoon(): void {
+    const { clock, logger } = this.ports
+    if (this.sweeping !== undefined || this.isEnding || clock.monotonicMs() - this.sweptAtMs < sweepMs) return
+    this.sweptAtMs = clock.monotonicMs()
+    this.sweeping = this.sweep(clock.wallMs())
+      .catch((error: unknown) => {
+        logger.warn({ table: this.name, reason: messageOf(error) }, 'records whose time is over were not deleted')
+      })
+      .finally(() => (this.sweeping = undefined))
+  }
+
+  private async sweep(nowMs: number): Promise<void> {
+    const decide: Decide = (stored) => (stored !== undefined && isExpired(stored, nowMs) ? undefined : stored)
+    const span = { start: expiryIndex, end: expiryIndex + sortable(nowMs) + behindAll, reverse: false, limit: Infinity }
+    for await (const items of this.pages('entries', span)) {
+      await this.changeAll(items, [], decide)
+      if (this.isEnding) return
+    }
+  }
+
+  /** Waits for writes under way, and for one page of a sweep: so programs that write once and end clear up, too. */
+  async close(): Promise<void> {
+    await Promise.all(this.writing.values())
+    this.isEnding = true
+    await this.sweeping
+  }
+}

@@ -1,0 +1,54 @@
+/** Gives roles the right to call, and with it the right to see where a service is. */
+import { equalBytes } from '../../../../base/index.ts'
+import type { Auth, AuthRole, Permission, RequestOptions } from '../../../api/index.ts'
+import { callPermission, calledBy, findPermission } from './permission.ts'
+import type { CallPermission } from './permission.ts'
+
+/**
+ * Lets a role call one endpoint (`shop/billing/refund`), all of a service (`shop/billing`), or all services of a namespace (`shop`). Throws
+ * `InvalidArgument`, and what `auth.roleGrantPermission` throws.
+ */
+export async function allowCalls(auth: Auth, role: string, what: string, options?: RequestOptions): Promise<void> {
+  const call = callPermission(what)
+  const find = findPermission(what)
+  const { permissions } = await auth.roleGet(role, options)
+  const access = permissions.find((one) => isSame(one, find))?.access
+  // A grant replaces the one for the same keys, and services write their own entries.
+  if (access === undefined || access === 'write') {
+    await auth.roleGrantPermission(role, { ...find, access: access === undefined ? 'read' : 'readwrite' }, options)
+  }
+  await auth.roleGrantPermission(role, call, options)
+}
+
+/** Undoes {@link allowCalls}, for the same `what`. Throws `InvalidArgument`, and what `auth.roleRevokePermission` throws. */
+export async function forbidCalls(auth: Auth, role: string, what: string, options?: RequestOptions): Promise<void> {
+  const call = callPermission(what)
+  const find = findPermission(what)
+  await auth.roleRevokePermission(role, call.key, call.rangeEnd, options)
+  const { permissions } = await auth.roleGet(role, options)
+  if (permissions.some((one) => isSame(one, find) && one.access === 'read') && !isNeeded(permissions, find)) {
+    await auth.roleRevokePermission(role, find.key, find.rangeEnd, options)
+  }
+}
+
+/** The permissions of a role without those that only go with a right to call. */
+export function withoutFinding({ permissions }: AuthRole): readonly Permission[] {
+  const implied = permissions.flatMap((one) => findingOf(one) ?? [])
+  return permissions.filter((one) => one.access !== 'read' || !implied.some((find) => isSame(one, find)))
+}
+
+function isNeeded(permissions: readonly Permission[], find: CallPermission): boolean {
+  return permissions.some((one) => isSame(findingOf(one), find))
+}
+
+/** What goes with a right to call; undefined for other permissions. */
+function findingOf({ key, rangeEnd }: Permission): CallPermission | undefined {
+  const what = calledBy(key, rangeEnd)
+  return what === undefined ? undefined : findPermission(what)
+}
+
+function isSame(one: Pick<Permission, 'key' | 'rangeEnd'> | undefined, other: CallPermission): boolean {
+  return one !== undefined && equalBytes(one.key, other.key) && equalBytes(one.rangeEnd ?? none, other.rangeEnd ?? none)
+}
+
+const none = new Uint8Array()

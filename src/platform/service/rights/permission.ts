@@ -1,0 +1,69 @@
+/**
+ * The right to call, as a key. To call an endpoint is to be allowed to read `\0n` NAMESPACE `/calls/SERVICE/ENDPOINT`, where nothing is
+ * stored. People write `NAMESPACE/SERVICE/ENDPOINT`, or less of it for all that lies below.
+ */
+import { NitroError, fromLatin1, keyTags, latin1, prefixEnd, text } from '../../../../base/index.ts'
+import type { Access } from '../../../api/index.ts'
+import { endpointName, serviceName } from '../definition/names.ts'
+
+const tag = `\0${keyTags.product}`
+const calls = '/calls/'
+const entries = '/services/'
+
+/** The right to call, in the form that `auth` takes. */
+export interface CallPermission {
+  readonly access: Access & 'read'
+  readonly key: Uint8Array
+  /** Absent for one endpoint. */
+  readonly rangeEnd?: Uint8Array
+}
+
+/** The key whose readers may call an endpoint. Names are canonical. */
+export function callKey(namespace: string, service: string, endpoint: string): string {
+  return `${tag}${namespace}${calls}${service}/${endpoint}`
+}
+
+/**
+ * The permission to call one endpoint (`shop/billing/refund`), all of a service (`shop/billing`), or all services of a namespace (`shop`),
+ * in the form that `auth` takes. Throws `InvalidArgument`.
+ */
+export function callPermission(what: string): CallPermission {
+  const [namespace = '', service, endpoint, ...more] = what.split('/')
+  if (more.length > 0) {
+    const message = `"${what}" names no calls: write NAMESPACE/SERVICE, or NAMESPACE/SERVICE/ENDPOINT, as in shop/billing/refund`
+    throw new NitroError('InvalidArgument', message)
+  }
+  let key = `${tag}${serviceName(namespace)}${calls}`
+  if (service !== undefined) key += `${serviceName(service)}/`
+  if (service !== undefined && endpoint !== undefined) {
+    key += endpointName(serviceName(service), endpoint)
+    return { access: 'read', key: fromLatin1(key) }
+  }
+  return { access: 'read', key: fromLatin1(key), rangeEnd: fromLatin1(prefixEnd(key) as string) }
+}
+
+/** The permission to see where the services are that a permission to call names: the entries of `what` in the registry. */
+export function findPermission(what: string): Required<CallPermission> {
+  const [namespace = '', service] = what.split('/')
+  const all = `${tag}${serviceName(namespace)}${entries}`
+  const key = service === undefined ? all : `${all}${serviceName(service)}/`
+  return { access: 'read', key: fromLatin1(key), rangeEnd: fromLatin1(prefixEnd(key) as string) }
+}
+
+/** The inverse of {@link callPermission}; undefined for a permission of other keys. */
+export function calledBy(key: Uint8Array, rangeEnd: Uint8Array | undefined): string | undefined {
+  const start = latin1(key)
+  const at = start.indexOf(calls)
+  if (!start.startsWith(tag) || at < 0) return undefined
+  const namespace = text(key.subarray(tag.length, at))
+  const what = `${namespace}/${text(key.subarray(at + calls.length))}`.replace(/\/$/, '')
+  try {
+    const same = callPermission(what)
+    const isSame = latin1(same.key) === start && latin1(same.rangeEnd ?? noEnd) === latin1(rangeEnd ?? noEnd)
+    return isSame ? what : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const noEnd = new Uint8Array()

@@ -1,0 +1,76 @@
+/** What handlers are told of their call. Each part is made when it is asked for. */
+import { NitroError } from '../../../../base/index.ts'
+import type { StoreTxn } from '../../../api/index.ts'
+import type { Context } from '../api.ts'
+import { check, isPromise } from '../definition/check.ts'
+import type { HandledCall } from './handled-call.ts'
+import type { BeginTxn } from './late-store.ts'
+import { outputRefused } from './outcome.ts'
+
+export class HandlerContext implements Context {
+  // Private to the engine, too: a handler that logs its context must not log certificates and tokens.
+  readonly #call: HandledCall
+  readonly #beginTxn: BeginTxn
+
+  constructor(call: HandledCall, beginTxn: BeginTxn) {
+    this.#call = call
+    this.#beginTxn = beginTxn
+  }
+
+  get signal(): AbortSignal {
+    return this.#call.signal
+  }
+
+  get remainingMs(): number {
+    const { deadlineMs, clock } = this.#call
+    return Math.max(0, deadlineMs - clock.monotonicMs())
+  }
+
+  get messageBytes(): number {
+    return this.#call.message?.length ?? 0
+  }
+
+  get service(): string {
+    return this.#call.route.service
+  }
+
+  get endpoint(): string {
+    return this.#call.route.endpoint
+  }
+
+  get user(): string | undefined {
+    return this.#call.user
+  }
+
+  get headers(): ReadonlyMap<string, string> {
+    return this.#call.arrival.head.headers
+  }
+
+  get replyHeaders(): Map<string, string> {
+    return this.#call.replyHeaders
+  }
+
+  /** Not a method, so that handlers can take it out of their context. */
+  get txn(): (result?: unknown) => StoreTxn {
+    return (result) => {
+      const { keyedTxn } = this.#call
+      return keyedTxn === undefined ? this.#beginTxn() : keyedTxn(() => encoded(this.#call, result))
+    }
+  }
+}
+
+/** The length of the message that a handler of this app was called with. */
+export function messageBytesOf(context: Context): number {
+  return context instanceof HandlerContext ? context.messageBytes : 0
+}
+
+/** The answer that a transaction notes. */
+function encoded({ route, codec }: HandledCall, result: unknown): Uint8Array {
+  const { schema, place } = route.output
+  const value = schema === undefined ? result : check(schema, result, outputRefused)
+  if (!isPromise(value)) return codec.encode(value, place)
+  throw new NitroError(
+    'InvalidArgument',
+    `txn(result) needs an output schema that checks at once; that of ${route.endpoint} does not`,
+  )
+}

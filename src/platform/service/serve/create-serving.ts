@@ -1,0 +1,134 @@
+/** The handlers of an app: which calls are taken, how many run at once, and how they end when the app does. */
+import { NitroError, SharedTurns } from '../../../../base/index.ts'
+import type { Handlers } from '../api.ts'
+import { codecTable } from '../codecs/table.ts'
+import type { CodecTable } from '../codecs/table.ts'
+import type { Definition } from '../definition/contract.ts'
+import type { Description } from '../definition/describe.ts'
+import type { Arrival, Headers } from '../wire/arrival.ts'
+import { EndpointTable } from './endpoints.ts'
+import { HandledCall } from './handled-call.ts'
+import { beginsLate } from './late-store.ts'
+import type { BeginTxn } from './late-store.ts'
+import type { Serving, ServingOptions } from './serving.ts'
+import { admit } from './steps.ts'
+import type { Host } from './steps.ts'
+import { UnderWay } from './under-way.ts'
+
+const noHeaders: Headers = new Map()
+
+/** Makes the answering side of an app, without any handlers yet. */
+export function createServing(options: ServingOptions): Serving {
+  return new HandlerHost(options)
+}
+
+class HandlerHost implements Serving, Host {
+  readonly options: ServingOptions
+  readonly underWay: UnderWay
+  readonly turns: SharedTurns
+  readonly beginTxn: BeginTxn
+  running = 0
+  onDone: (() => void) | undefined = undefined
+  private readonly endpoints: EndpointTable
+  private readonly codecs: CodecTable
+  private isDraining = false
+  private readonly whenDrained: (() => void)[] = []
+
+  constructor(options: ServingOptions) {
+    this.options = options
+    const { clock, scheduler, engine } = options
+    this.underWay = new UnderWay(clock, scheduler)
+    this.turns = new SharedTurns({ clock, scheduler })
+    this.beginTxn = beginsLate(engine, clock, scheduler)
+    this.endpoints = new EndpointTable(options.version)
+    this.codecs = codecTable(options.codecs)
+  }
+
+  get services(): readonly string[] {
+    return this.endpoints.names
+  }
+
+  add(service: string | Definition, handlers: Handlers, isQueued?: boolean): void {
+    this.endpoints.add(service, handlers, isQueued)
+  }
+
+  describe(service: string): Description | undefined {
+    return this.endpoints.describe(service)
+  }
+
+  take(arrival: Arrival): void {
+    let call: HandledCall
+    try {
+      call = this.accept(arrival)
+    } catch (error) {
+      return arrival.fail(error as NitroError, noHeaders)
+    }
+    this.running++
+    admit(this, call)
+  }
+
+  end(call: HandledCall): void {
+    if (call.hasEnded) return
+    call.hasEnded = true
+    this.underWay.delete(call)
+    this.running--
+    if (call.hasBegun && !call.route.isDescribing) {
+      this.count(call)
+      this.onDone?.()
+    }
+    if (this.isDraining && this.running === 0) this.drained()
+  }
+
+  drain(patienceMs: number): Promise<void> {
+    this.isDraining = true
+    const { scheduler } = this.options
+    return new Promise((resolve) => {
+      const abort = (): void => {
+        this.underWay.abort(({ hasBegun }) => stopping(hasBegun))
+        // Handlers that end when they are aborted do so in this turn.
+        scheduler.endOfTurn(() => this.drained())
+      }
+      const timer = this.running === 0 ? undefined : scheduler.after(patienceMs, abort)
+      this.whenDrained.push(() => {
+        timer?.cancel()
+        resolve()
+      })
+      if (timer === undefined) this.drained()
+    })
+  }
+
+  private count({ arrivedMs, hasFailed }: HandledCall): void {
+    const { metrics, clock } = this.options
+    if (metrics === undefined) return
+    metrics.add('nitrostate_service_calls_answered_total')
+    if (hasFailed) metrics.add('nitrostate_service_handlers_failed_total')
+    metrics.observe('nitrostate_service_handler_duration_seconds', (clock.monotonicMs() - arrivedMs) / 1000)
+  }
+
+  private drained(): void {
+    this.underWay.close()
+    for (const run of this.whenDrained.splice(0)) run()
+  }
+
+  private accept(arrival: Arrival): HandledCall {
+    const { clock, limits, timeoutMs } = this.options
+    const { head } = arrival
+    if (this.isDraining) throw stopping(false)
+    const route = this.endpoints.find(head.service, head.endpoint)
+    const codec = this.codecs.named(head.codec)
+    if (this.running >= limits.callsMax) {
+      throw new NitroError('Overloaded', `this app runs ${this.running} calls already`)
+    }
+    if (head.timeoutMs !== undefined && head.timeoutMs <= 0) {
+      throw new NitroError('Timeout', 'the deadline passed on the way', { executed: 'no' })
+    }
+    // A stream may be as long as both sides want.
+    const isStream = route.input.isMany || route.output.isMany
+    const patienceMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
+    return new HandledCall(arrival, route, codec, clock, patienceMs)
+  }
+}
+
+function stopping(hasBegun: boolean): NitroError {
+  return new NitroError('Unavailable', 'this instance stops', { executed: hasBegun ? 'maybe' : 'no' })
+}

@@ -1,0 +1,25 @@
+/** Transactions for handlers. Most handlers need none, so the cluster is asked for when the first one is committed. */
+import { NitroError } from '../../../../base/index.ts'
+import type { Clock, Scheduler } from '../../../../base/index.ts'
+import type { Engine, StoreTxn } from '../../../api/index.ts'
+import { createStore } from '../../../store/index.ts'
+
+/** Begins a transaction, which can be built before there is an engine. */
+export type BeginTxn = () => StoreTxn
+
+export function beginsLate(engine: (() => Promise<Engine>) | undefined, clock: Clock, scheduler: Scheduler): BeginTxn {
+  if (engine === undefined) {
+    return () => {
+      throw new NitroError('Unavailable', 'this app has no cluster for transactions')
+    }
+  }
+  const late: Engine = {
+    command: async (...request) => (await engine()).command(...request),
+    query: async (...request) => (await engine()).query(...request),
+    watch: () => {
+      throw new NitroError('InvalidArgument', 'a transaction watches nothing')
+    },
+  }
+  const store = createStore(late, { clock, scheduler })
+  return () => store.txn()
+}

@@ -1,0 +1,49 @@
+/** Answers calls: from an arrival to a handler, and back. */
+import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
+import type { Engine } from '../../../api/index.ts'
+import type { Around, Handlers, ServiceLimits } from '../api.ts'
+import type { Codec } from '../codecs/codec.ts'
+import type { Definition } from '../definition/contract.ts'
+import type { Description } from '../definition/describe.ts'
+import type { Rights } from '../rights/rights.ts'
+import type { Arrival } from '../wire/arrival.ts'
+import type { Once } from './once.ts'
+
+export interface ServingOptions {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly limits: ServiceLimits
+  /** For calls without a deadline, to endpoints without one. */
+  readonly timeoutMs: number
+  readonly version: string
+  /** In addition to those that every app has. */
+  readonly codecs: readonly Codec[]
+  readonly rights: Rights
+  readonly around: readonly Around[]
+  readonly logger: Logger
+  readonly metrics: Metrics | undefined
+  /** Where `context.txn()` is committed, as nodes and clients have one. Asked for at each commit; without it `txn` throws `Unavailable`. */
+  readonly engine?: (() => Promise<Engine>) | undefined
+  /** Without it, calls with an idempotency key are refused. */
+  readonly once?: Once | undefined
+}
+
+/** The handlers of one app. */
+export interface Serving {
+  /**
+   * Adds all handlers or none. Throws `InvalidArgument` for names that collide, for endpoints without a handler, and for handlers without
+   * an endpoint. `isQueued` says that the handlers only put their inputs into queues.
+   */
+  add(service: string | Definition, handlers: Handlers, isQueued?: boolean): void
+  /** Names of all services that have handlers. */
+  readonly services: readonly string[]
+  /** Takes one call. Never throws. */
+  take(arrival: Arrival): void
+  describe(service: string): Description | undefined
+  /** Calls that run at this moment. */
+  readonly running: number
+  /** Answers new calls `Unavailable`, waits for those that run, and aborts them after `patienceMs`. */
+  drain(patienceMs: number): Promise<void>
+  /** Called after each call that a handler has seen. */
+  onDone: (() => void) | undefined
+}

@@ -1,0 +1,144 @@
+/**
+ * The way of a call from its arrival to its answer. Each step ends by calling the next one:
+ *
+ *   admit     may the caller call?
+ *   read      the input is decoded and checked
+ *   begin     plugins and the handler run
+ *   handled   one answer is checked and sent; many go to `sendAll`
+ *
+ * A step goes on at once if its value is there, and waits only for a promise. So a call whose parts are all synchronous ends in the turn
+ * in which it arrives, without a promise or timer.
+ */
+import { asNitroError } from '../../../../base/index.ts'
+import type { SharedTurns } from '../../../../base/index.ts'
+import { within } from '../ambient.ts'
+import { isPromise } from '../definition/check.ts'
+import { passAround } from './around.ts'
+import { HandlerContext } from './context.ts'
+import type { HandledCall } from './handled-call.ts'
+import { runOnce } from './keyed.ts'
+import type { BeginTxn } from './late-store.ts'
+import { inputOf, outputOf } from './messages.ts'
+import { errorFor } from './outcome.ts'
+import type { ServingOptions } from './serving.ts'
+import { answersOf, inputsOf, onlyInput, sendAll } from './streams.ts'
+import type { UnderWay } from './under-way.ts'
+
+/** What the steps of all calls share. */
+export interface Host {
+  readonly options: ServingOptions
+  readonly underWay: UnderWay
+  /** The time that streams of answers share. */
+  readonly turns: SharedTurns
+  readonly beginTxn: BeginTxn
+  /** The handler has ended and the caller was told. Only the first time counts. */
+  end(call: HandledCall): void
+}
+
+type Step<T> = (host: Host, call: HandledCall, value: T) => void
+
+/** The first step. Never throws. */
+export function admit(host: Host, call: HandledCall): void {
+  const { arrival, route } = call
+  try {
+    const user = host.options.rights.admit(arrival.shown, route.service, route.endpoint)
+    if (isPromise(user)) wait(host, call, user, admitted)
+    else admitted(host, call, user)
+  } catch (error) {
+    failed(host, call, error)
+  }
+}
+
+function admitted(host: Host, call: HandledCall, user: string | undefined): void {
+  const { arrival, route } = call
+  call.user = user
+  if (route.input.isMany) begin(host, call, inputsOf(call, host.options.limits.messageBytesMax))
+  else if (arrival.input === undefined) wait(host, call, onlyInput(arrival), read)
+  else read(host, call, arrival.input)
+}
+
+function read(host: Host, call: HandledCall, message: Uint8Array | undefined): void {
+  call.message = message
+  const input = message === undefined ? undefined : inputOf(call, message, host.options.limits.messageBytesMax)
+  if (isPromise(input)) wait(host, call, input, begin)
+  else begin(host, call, input)
+}
+
+function begin(host: Host, call: HandledCall, input: unknown): void {
+  // The deadline may have passed while the caller's rights or the input were waited for.
+  if (call.givenUp !== undefined) return host.end(call)
+  if (call.arrival.head.idempotencyKey !== undefined) {
+    const answer = runOnce(host.options, call, () => run(host, call, input))
+    return wait(host, call, answer, reply, refuse)
+  }
+  const result = run(host, call, input)
+  if (isPromise(result)) wait(host, call, result, handled)
+  else handled(host, call, result)
+}
+
+/** Runs plugins and the handler. */
+function run(host: Host, call: HandledCall, input: unknown): unknown {
+  call.hasBegun = true
+  const { around } = host.options
+  const { route, arrival } = call
+  const context = new HandlerContext(call, host.beginTxn)
+  const handle = (): unknown => route.handler(input, context)
+  if (around.length === 0 || route.isQueued) return within(call, handle)
+  const { service, endpoint } = route
+  const passing = { service, endpoint, input, headers: new Map(arrival.head.headers) }
+  return within(call, () => passAround(around, passing, handle))
+}
+
+function handled(host: Host, call: HandledCall, result: unknown): void {
+  const { messageBytesMax } = host.options.limits
+  const answers = answersOf(call.route.output, result)
+  if (answers !== undefined) {
+    // A generator runs where its next answer is asked for.
+    const sending = within(call, () => sendAll(call, answers, messageBytesMax, host.turns))
+    return wait(host, call, sending, sent)
+  }
+  const message = outputOf(call, result, messageBytesMax)
+  if (isPromise(message)) wait(host, call, message, reply)
+  else reply(host, call, message)
+}
+
+function sent(host: Host, call: HandledCall): void {
+  call.arrival.end(call.answerHeaders)
+  host.end(call)
+}
+
+function reply(host: Host, call: HandledCall, message: Uint8Array): void {
+  call.arrival.reply(message, call.answerHeaders)
+  host.end(call)
+}
+
+function failed(host: Host, call: HandledCall, thrown: unknown): void {
+  refuse(host, call, errorFor(call, thrown, host.options.logger))
+}
+
+function refuse(host: Host, call: HandledCall, error: unknown): void {
+  call.arrival.fail(asNitroError(error), call.answerHeaders)
+  call.hasFailed = true
+  host.end(call)
+}
+
+/** Goes on with the next step when the promise is settled. */
+function wait<T>(
+  host: Host,
+  call: HandledCall,
+  promise: PromiseLike<T>,
+  next: Step<T>,
+  otherwise: Step<unknown> = failed,
+): void {
+  host.underWay.add(call)
+  promise.then(
+    (value) => {
+      try {
+        next(host, call, value)
+      } catch (error) {
+        failed(host, call, error)
+      }
+    },
+    (error: unknown) => otherwise(host, call, error),
+  )
+}

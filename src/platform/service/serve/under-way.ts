@@ -1,0 +1,74 @@
+/** The calls that did not end in the turn they came in, and their deadlines. */
+import { NitroError, timerMsMax } from '../../../../base/index.ts'
+import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
+import type { HandledCall } from './handled-call.ts'
+
+/**
+ * One timer is set, for the earliest deadline. Most calls end long before theirs, so a timer for each would be made in vain. When it
+ * fires, all calls are looked at: there are at most as many as may run at once.
+ */
+export class UnderWay {
+  private readonly calls = new Set<HandledCall>()
+  private readonly clock: Clock
+  private readonly scheduler: Scheduler
+  private timer: Timer | undefined = undefined
+  private timerAtMs = Infinity
+
+  constructor(clock: Clock, scheduler: Scheduler) {
+    this.clock = clock
+    this.scheduler = scheduler
+  }
+
+  add(call: HandledCall): void {
+    this.calls.add(call)
+    if (call.deadlineMs < this.timerAtMs && call.givenUp === undefined)
+      this.wakeAt(call.deadlineMs, this.clock.monotonicMs())
+  }
+
+  delete(call: HandledCall): void {
+    this.calls.delete(call)
+  }
+
+  /** Tells all callers the same error, and aborts the handlers. */
+  abort(why: (call: HandledCall) => NitroError): void {
+    for (const call of this.calls) fail(call, why(call))
+  }
+
+  /** Drops the timer. */
+  close(): void {
+    this.timer?.cancel()
+    this.timer = undefined
+    this.timerAtMs = Infinity
+  }
+
+  private wakeAt(atMs: number, nowMs: number): void {
+    this.timer?.cancel()
+    this.timerAtMs = atMs
+    const delayMs = Math.min(Math.max(0, atMs - nowMs), timerMsMax)
+    this.timer = this.scheduler.after(delayMs, () => this.look())
+  }
+
+  private look(): void {
+    this.close()
+    const nowMs = this.clock.monotonicMs()
+    let nextMs = Infinity
+    for (const call of this.calls) {
+      if (call.givenUp !== undefined) continue
+      if (call.deadlineMs <= nowMs) fail(call, timedOut(call))
+      else if (call.deadlineMs < nextMs) nextMs = call.deadlineMs
+    }
+    if (nextMs < this.timerAtMs) this.wakeAt(nextMs, nowMs)
+  }
+}
+
+/** Tells the caller, then the handler. */
+function fail(call: HandledCall, error: NitroError): void {
+  if (call.givenUp !== undefined) return
+  call.arrival.fail(error, call.answerHeaders)
+  call.giveUp(error)
+}
+
+function timedOut({ route, hasBegun }: HandledCall): NitroError {
+  const message = `${route.service}.${route.endpoint} did not answer before the deadline`
+  return new NitroError('Timeout', message, { executed: hasBegun ? 'maybe' : 'no' })
+}

@@ -1,0 +1,74 @@
+/**
+ * Secrets in settings. Each is encrypted for its place, so that nobody can put it elsewhere and have it read there:
+ *
+ *   u8 format 1, 4 bytes: which key, 12 bytes nonce, the encrypted canonical value with its tag
+ */
+import {
+  ByteReader,
+  NitroError,
+  concatBytes,
+  decodeValue,
+  encodeValue,
+  equalBytes,
+  utf8,
+} from '../../../../base/index.ts'
+import type { Random, Value } from '../../../../base/index.ts'
+import { decrypt, deriveKey, encrypt, nonceBytes } from './cipher.ts'
+
+const format = 1
+const keyIdBytes = 4
+
+export interface SealPorts {
+  readonly random: Random
+  /** Asks the cluster for the key of the namespace. */
+  readonly namespaceKey: () => Promise<Uint8Array>
+}
+
+interface Key {
+  readonly bytes: Uint8Array
+  /** Tells keys apart, and nothing about them. */
+  readonly id: Uint8Array
+}
+
+/** Seals and opens the secrets of one namespace. */
+export class Seals {
+  private readonly ports: SealPorts
+  private known: Key | undefined
+
+  constructor(ports: SealPorts) {
+    this.ports = ports
+  }
+
+  /** Encrypts a value for a place. Throws `EncryptionRequired`, `PermissionDenied`. */
+  async seal(place: string, value: Value): Promise<Uint8Array> {
+    const message = encodeValue(value)
+    // Nobody could read what is sealed with the key of an authority that was replaced meanwhile.
+    const { bytes, id } = await this.fetch()
+    const nonce = this.ports.random.bytes(nonceBytes)
+    return concatBytes([Uint8Array.of(format), id, nonce, encrypt(bytes, nonce, message, utf8(place))])
+  }
+
+  /** Throws `DataCorrupt` for bytes that were changed, are of another place, or were sealed under another authority. */
+  async open(place: string, sealed: Uint8Array): Promise<Value> {
+    const reader = new ByteReader(sealed)
+    const version = reader.u8()
+    if (version !== format) throw new NitroError('UnsupportedFormat', `a secret of format ${version}`)
+    const id = reader.raw(keyIdBytes)
+    const nonce = reader.raw(nonceBytes)
+    const key = this.known !== undefined && equalBytes(this.known.id, id) ? this.known : await this.fetch()
+    if (!equalBytes(key.id, id)) {
+      throw new NitroError('DataCorrupt', 'the secret is of an earlier authority of the cluster: it must be set anew')
+    }
+    const message = decrypt(key.bytes, nonce, reader.raw(reader.remaining), utf8(place))
+    if (message === undefined)
+      throw new NitroError('DataCorrupt', 'the secret was changed, or moved from another place')
+    return decodeValue(message)
+  }
+
+  private async fetch(): Promise<Key> {
+    const key = await this.ports.namespaceKey()
+    const id = deriveKey(key, 'nitrostate settings id').subarray(0, keyIdBytes)
+    this.known = { bytes: deriveKey(key, 'nitrostate settings'), id }
+    return this.known
+  }
+}

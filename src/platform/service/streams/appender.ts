@@ -1,0 +1,214 @@
+/**
+ * The appends of one app to one stream. Two commands are under way; what comes meanwhile goes together in the next.
+ *
+ * Commands under way may overtake each other when one is repeated. So a key is in one of them at most, and a command has no deadline: its
+ * keys are free again only when it can't enter the log any more. Deadlines are those of single appends, which then stop waiting for it.
+ */
+import { NitroError, timerMsMax } from '../../../../base/index.ts'
+import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../../../base/index.ts'
+import type { NewStreamEvent, RequestOptions } from '../../../api/index.ts'
+import { Aborts } from '../call/aborts.ts'
+import type { Abortable } from '../call/aborts.ts'
+import type { Encoded } from './events.ts'
+
+const commandsMax = 2
+/** Stands for no deadline: twelve days. */
+const commandMs = 2 ** 30
+
+export interface AppenderLimits {
+  /** Appends that have no answer yet, and their bytes; more are `Overloaded`. */
+  readonly appendsMax: number
+  readonly bytesMax: number
+  /** Appends join a command while it is no longer than this. */
+  readonly commandBytes: number
+}
+
+const defaultLimits: AppenderLimits = { appendsMax: 65_536, bytesMax: 64 << 20, commandBytes: 1 << 20 }
+
+export interface AppenderPorts {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly metrics: Metrics | undefined
+  /** Runs one command, and gives the sequence of each event. */
+  readonly send: (events: readonly NewStreamEvent[], options: RequestOptions) => Promise<readonly number[]>
+  readonly limits?: AppenderLimits | undefined
+}
+
+/** What is asked for. */
+export interface AppendWish extends Encoded {
+  readonly key: string | undefined
+  readonly timeoutMs: number
+  readonly signal: AbortSignal | undefined
+  /** The append keeps its turn, but is not sent before this resolves, and fails if it rejects. */
+  readonly after: Promise<unknown> | undefined
+}
+
+interface Append extends Abortable {
+  readonly wish: AppendWish
+  readonly deadlineMs: number
+  readonly resolve: (answer: { readonly sequence: number }) => void
+  readonly reject: (reason: unknown) => void
+  isReady: boolean
+  isSent: boolean
+}
+
+export class Appender {
+  private readonly ports: AppenderPorts
+  private readonly limits: AppenderLimits
+  private readonly aborts = new Aborts()
+  private readonly ending = new AbortController()
+  /** Appends without an answer, and of these the ones in no command; both in the order of their calls. */
+  private readonly open = new Set<Append>()
+  private readonly waiting = new Set<Append>()
+  /** The keys of the commands under way. */
+  private readonly busy = new Set<string>()
+  private bytes = 0
+  private commands = 0
+  private isPlanned = false
+  private alarm: { readonly atMs: number; readonly timer: Timer } | undefined
+  private whenIdle: (() => void) | undefined
+
+  constructor(ports: AppenderPorts) {
+    this.ports = ports
+    this.limits = ports.limits ?? defaultLimits
+  }
+
+  append(wish: AppendWish): Promise<{ readonly sequence: number }> {
+    return new Promise((resolve, reject) => {
+      const { signal, after, bytes } = wish
+      const deadlineMs = this.ports.clock.monotonicMs() + wish.timeoutMs
+      const stopped = (reason: unknown): void => this.fail(append, reason)
+      const append: Append = { wish, deadlineMs, resolve, reject, stopped, isReady: after === undefined, isSent: false }
+      after?.then(() => {
+        append.isReady = true
+        this.plan()
+      }, stopped)
+      if (this.ending.signal.aborted) throw closed('no')
+      signal?.throwIfAborted()
+      if (this.open.size >= this.limits.appendsMax || this.bytes + bytes > this.limits.bytesMax) {
+        throw new NitroError('Overloaded', `${this.open.size} appends of ${this.bytes} bytes wait already: await some`)
+      }
+      this.open.add(append)
+      this.waiting.add(append)
+      this.bytes += bytes
+      if (signal !== undefined) this.aborts.join(signal, append)
+      this.wakeAt(deadlineMs)
+      this.plan()
+    })
+  }
+
+  /** Resolves when every append has its answer. For one caller. */
+  drained(): Promise<void> {
+    return this.open.size === 0 ? Promise.resolve() : new Promise((resolve) => (this.whenIdle = resolve))
+  }
+
+  close(): void {
+    this.ending.abort()
+    const errors = { no: closed('no'), maybe: closed('maybe') }
+    for (const append of this.open) this.fail(append, append.isSent ? errors.maybe : errors.no)
+  }
+
+  private plan(): void {
+    if (this.isPlanned || this.commands === commandsMax || this.waiting.size === 0) return
+    this.isPlanned = true
+    this.ports.scheduler.endOfTurn(() => {
+      this.isPlanned = false
+      while (this.commands < commandsMax) {
+        const batch = this.nextBatch()
+        if (batch.length === 0) break
+        void this.send(batch)
+      }
+    })
+  }
+
+  private nextBatch(): readonly Append[] {
+    const batch: Append[] = []
+    const passed = new Set<string>()
+    let bytes = 0
+    for (const append of this.waiting) {
+      const { key } = append.wish
+      if (!append.isReady || (key !== undefined && (this.busy.has(key) || passed.has(key)))) {
+        if (key !== undefined) passed.add(key)
+        continue
+      }
+      bytes += append.wish.bytes
+      if (batch.length > 0 && bytes > this.limits.commandBytes) break
+      batch.push(append)
+    }
+    return batch
+  }
+
+  private async send(batch: readonly Append[]): Promise<void> {
+    const events: NewStreamEvent[] = []
+    for (const append of batch) {
+      append.isSent = true
+      this.waiting.delete(append)
+      if (append.wish.key !== undefined) this.busy.add(append.wish.key)
+      for (const event of append.wish.events) events.push(event)
+    }
+    this.commands++
+    try {
+      const sequences = await this.ports.send(events, { timeoutMs: commandMs, signal: this.ending.signal })
+      this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
+      let count = 0
+      for (const append of batch) {
+        count += append.wish.events.length
+        if (this.settle(append)) append.resolve({ sequence: sequences[count - 1] as number })
+      }
+    } catch (error) {
+      for (const append of batch) this.fail(append, error)
+    }
+    for (const { wish } of batch) if (wish.key !== undefined) this.busy.delete(wish.key)
+    this.commands--
+    this.plan()
+  }
+
+  private fail(append: Append, reason: unknown): void {
+    if (!this.settle(append)) return
+    append.reject(reason)
+    // Others of its key may have waited behind it.
+    if (this.waiting.delete(append)) this.plan()
+  }
+
+  /** False if the append has its answer already. */
+  private settle(append: Append): boolean {
+    if (!this.open.delete(append)) return false
+    const { bytes, signal } = append.wish
+    this.bytes -= bytes
+    if (signal !== undefined) this.aborts.leave(signal, append)
+    if (this.open.size === 0) {
+      this.alarm?.timer.cancel()
+      this.alarm = undefined
+      this.whenIdle?.()
+    }
+    return true
+  }
+
+  private wakeAt(atMs: number): void {
+    if (atMs >= (this.alarm?.atMs ?? Infinity)) return
+    const { clock, scheduler } = this.ports
+    this.alarm?.timer.cancel()
+    const delayMs = Math.min(timerMsMax, Math.max(1, atMs - clock.monotonicMs()))
+    this.alarm = { atMs, timer: scheduler.after(delayMs, () => this.expire()) }
+  }
+
+  private expire(): void {
+    this.alarm = undefined
+    const nowMs = this.ports.clock.monotonicMs()
+    const errors = { no: late('no'), maybe: late('maybe') }
+    let earliestMs = Infinity
+    for (const append of this.open) {
+      if (append.deadlineMs <= nowMs) this.fail(append, append.isSent ? errors.maybe : errors.no)
+      else earliestMs = Math.min(earliestMs, append.deadlineMs)
+    }
+    this.wakeAt(earliestMs)
+  }
+}
+
+function late(executed: Executed): NitroError {
+  return new NitroError('Timeout', 'the cluster has not answered the append before its deadline', { executed })
+}
+
+function closed(executed: Executed): NitroError {
+  return new NitroError('Closed', 'the app was closed', { executed })
+}

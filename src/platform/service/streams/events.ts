@@ -1,0 +1,118 @@
+/**
+ * Events between their values and their bytes. What is stored is the value as it was given, in MessagePack: a schema makes something else
+ * of it where it is read. Everything for which the cluster would refuse one event is found here, before it joins others in a command.
+ */
+import { NitroError, messageOf, text, utf8 } from '../../../../base/index.ts'
+import { decodeAppended, encodeAppendArgs, maxCommandBytes, streamLimits } from '../../../../execution/codec.ts'
+import type { StreamRecord } from '../../../../execution/codec.ts'
+import type { Op, StreamEvent } from '../../../api/index.ts'
+import { newDate } from '../codecs/dates.ts'
+import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
+import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
+import { check, inputRefused, isPromise } from '../definition/check.ts'
+import type { Schema, SchemaIssue } from '../definition/contract.ts'
+import { wrongOption } from '../wrong-option.ts'
+import type { AppendOptions, Event } from './api.ts'
+
+/** What an event has in a command beside value, key and id, at most. */
+const framingBytes = 8
+/** Events of one command; the rest is for its header and the name of the stream. */
+const commandBytesMax = maxCommandBytes - 2048
+
+/** The events of one append. */
+export interface Encoded {
+  readonly events: readonly StreamRecord[]
+  /** What they take of a command, at most. */
+  readonly bytes: number
+}
+
+/** Throws `ValueTooLarge`, `KeyTooLarge`, `RequestTooLarge`, `NotCanonical`, `InvalidArgument`. */
+export function encodeEvents(values: readonly unknown[], options: Pick<AppendOptions, 'key' | 'id'>): Encoded {
+  const key = nameBytes(options.key, 'key')
+  const first = nameBytes(options.id, 'id')
+  const events: StreamRecord[] = []
+  let bytes = 0
+  for (const one of values) {
+    const value = encodeMsgpack(one)
+    if (value.length > streamLimits.eventBytes)
+      throw tooLarge('ValueTooLarge', 'the event', value.length, streamLimits.eventBytes)
+    // Each event of a list needs an id of its own, which no other append has.
+    const id = first === undefined || events.length === 0 ? first : nameBytes(`${options.id}\0${events.length}`, 'id')
+    bytes += value.length + (key?.length ?? 0) + (id?.length ?? 0) + framingBytes
+    if (bytes > commandBytesMax) throw tooLarge('RequestTooLarge', 'the list of events', bytes, commandBytesMax)
+    events.push({ value, key, id })
+  }
+  return { events, bytes }
+}
+
+/** An append as an operation of a transaction. It is made here, since the cluster may not have been reached yet. */
+export function appendOp(stream: string, { events }: Encoded): Op<{ readonly sequence: number }> {
+  return {
+    operation: { kind: 'stream', method: 'append', args: encodeAppendArgs(utf8(stream), events) },
+    result(answer) {
+      const sequence = answer.kind === 'stream' ? decodeAppended(answer.payload).at(-1) : undefined
+      if (sequence === undefined) throw new NitroError('MalformedFrame', 'an append was answered without a sequence')
+      return { sequence }
+    },
+  }
+}
+
+/** Throws what the schema refuses. Gives a promise only if the schema needs one. */
+export function checkValues(schema: Schema, values: readonly unknown[]): Promise<unknown> | undefined {
+  const late: Promise<unknown>[] = []
+  for (const value of values) {
+    const checked = check(schema, value, inputRefused)
+    if (!isPromise(checked)) continue
+    const promise = Promise.resolve(checked)
+    // Nobody waits for it if a later value is refused at once.
+    promise.catch(() => undefined)
+    late.push(promise)
+  }
+  return late.length === 0 ? undefined : Promise.all(late)
+}
+
+/** An event that no further attempt can read. */
+export class Unreadable extends NitroError {
+  constructor(sequence: number, why: string) {
+    super('InvalidArgument', `event ${sequence} can't be read: ${why}`, { details: { sequence } })
+  }
+}
+
+/** The event for users, as a promise only if the schema needs one. Throws {@link Unreadable}, and what the schema throws. */
+export function decodeEvent(event: StreamEvent, schema: Schema | undefined): Event<unknown> | Promise<Event<unknown>> {
+  let stored: unknown
+  try {
+    stored = decodeMsgpack(event.value)
+  } catch (error) {
+    throw new Unreadable(event.sequence, messageOf(error))
+  }
+  if (schema === undefined) return eventOf(event, stored)
+  const refuse = (issues: readonly SchemaIssue[]): Unreadable =>
+    new Unreadable(event.sequence, inputRefused(issues).message)
+  const value = check(schema, stored, refuse)
+  return isPromise(value) ? Promise.resolve(value).then((late) => eventOf(event, late)) : eventOf(event, value)
+}
+
+function eventOf({ sequence, key, atMs, burial }: StreamEvent, value: unknown): Event<unknown> {
+  return { value, sequence, key: key && text(key), at: newDate(atMs), burial }
+}
+
+function nameBytes(given: unknown, what: string): Uint8Array | undefined {
+  if (given === undefined) return undefined
+  // Half of a surrogate pair would be replaced, so that two keys became one.
+  if (typeof given !== 'string' || given === '' || /\p{Surrogate}/u.test(given)) {
+    throw wrongOption(what, given, 'a text that is not empty')
+  }
+  const bytes = utf8(given)
+  if (bytes.length <= streamLimits.keyBytes) return bytes
+  throw tooLarge('KeyTooLarge', `the ${what}`, bytes.length, streamLimits.keyBytes)
+}
+
+function tooLarge(
+  code: 'ValueTooLarge' | 'KeyTooLarge' | 'RequestTooLarge',
+  what: string,
+  bytes: number,
+  limit: number,
+): NitroError {
+  return new NitroError(code, `${what} has ${bytes} bytes; at most ${limit} are allowed`, { details: { bytes, limit } })
+}

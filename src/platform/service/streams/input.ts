@@ -1,0 +1,92 @@
+/** Checks what users give to streams. Everything here throws `InvalidArgument`. */
+import { NitroError, OptionRules, checkObject, durationOf, timerMsMax } from '../../../../base/index.ts'
+import { streamLimits } from '../../../../execution/codec.ts'
+import type { StreamSettings } from '../../../api/index.ts'
+import { isDate, newDate } from '../codecs/dates.ts'
+import type { Schema } from '../definition/contract.ts'
+import { wrongOption } from '../wrong-option.ts'
+import type { ConsumeOptions, From, StreamOptions } from './api.ts'
+
+const streamRules = new OptionRules<StreamOptions>(
+  { schema: 'any', partitions: 'any', retainBytes: 'any', retainMs: 'any' },
+  { strict: true },
+)
+
+const consumeRules = new OptionRules<ConsumeOptions>(
+  { from: 'any', attempts: 'any', ttlMs: 'any', ttl: 'any' },
+  { strict: true },
+)
+
+/** The dead letters of a stream with the longest name can be named, too. */
+export function streamName(name: unknown): string {
+  if (typeof name === 'string' && /^[a-z0-9][\w.-]{0,254}(\.dead\.[\w-]{1,63})?$/i.test(name)) return name
+  throw wrongOption('the name of the stream', name, 'up to 255 letters, digits, dots, dashes and underscores')
+}
+
+/** Without dots, so that the name of a stream of dead letters tells whose they are. */
+export function groupName(name: unknown): string {
+  if (typeof name === 'string' && /^[a-z0-9][\w-]{0,62}$/i.test(name)) return name
+  throw wrongOption('the name of the group', name, 'up to 63 letters, digits, dashes and underscores')
+}
+
+export function readStreamOptions(options: StreamOptions): {
+  readonly schema: Schema | undefined
+  readonly settings: Partial<StreamSettings>
+} {
+  checkObject(options, 'the second argument of stream()', '{ partitions: 8 }')
+  streamRules.check(options, 'stream()')
+  const { schema, partitions, retainBytes, retainMs } = options
+  if (schema !== undefined && typeof (Object(schema) as Partial<Schema>)['~standard']?.validate !== 'function') {
+    throw wrongOption('schema', schema, 'a Standard Schema, such as one of zod')
+  }
+  const settings = {
+    ...(partitions === undefined ? {} : { partitions: whole(partitions, 'partitions', 1, streamLimits.partitions) }),
+    ...(retainBytes === undefined ? {} : { retainBytes: whole(retainBytes, 'retainBytes', 1) }),
+    ...(retainMs === undefined ? {} : { retainMs: whole(retainMs, 'retainMs', 1) }),
+  }
+  return { schema, settings }
+}
+
+/** Options of a consumer, with their defaults. */
+export interface ConsumeTerms {
+  readonly from: From
+  readonly attempts: number
+  readonly ttlMs: number
+}
+
+export function readConsumeOptions(options: ConsumeOptions): ConsumeTerms {
+  checkObject(options, 'the third argument of consume()', "{ from: 'earliest' }")
+  consumeRules.check(options, 'consume()')
+  const { from, attempts = 5 } = options
+  const ttlMs = durationOf(options, 'ttl') ?? 10_000
+  return {
+    from: checkFrom(from),
+    attempts: whole(attempts, 'attempts', 1),
+    ttlMs: whole(ttlMs, 'ttlMs', 1_000, timerMsMax),
+  }
+}
+
+export function checkFrom(from: unknown): From {
+  if (from === 'earliest' || from === 'latest') return from
+  if (typeof from === 'number' && Number.isSafeInteger(from) && from >= 0) return from
+  if (isDate(from) && !Number.isNaN(from.getTime())) return newDate(Math.max(0, from.getTime()))
+  const must = "'earliest', 'latest', a sequence or a Date"
+  throw from === undefined
+    ? new NitroError('InvalidArgument', `from is missing: say ${must}`)
+    : wrongOption('from', from, must)
+}
+
+export function checkTimeout(timeoutMs: unknown): number {
+  if (typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= timerMsMax) return timeoutMs
+  throw wrongOption('timeoutMs', timeoutMs, `above 0 and at most ${timerMsMax}`)
+}
+
+export function checkSignal(signal: unknown): void {
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw wrongOption('signal', signal, 'an AbortSignal')
+}
+
+function whole(value: unknown, name: string, least: number, most = Number.MAX_SAFE_INTEGER): number {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= most) return value
+  const range = most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`
+  throw wrongOption(name, value, `a whole number ${range}`)
+}

@@ -1,0 +1,313 @@
+/**
+ * One partition of a group, for as long as a consumer holds its grant: one event after the other, each until it is handled or buried.
+ *
+ * Each partition has a barrier, which is raised while somebody works on it. Who takes the partition over and finds it raised knows that
+ * one of the next events may have ended a process, and counts in the log how often each is begun.
+ */
+import { NitroError, messageOf, stackOf } from '../../../../base/index.ts'
+import type { SharedTurns, Timer } from '../../../../base/index.ts'
+import type { Barrier, OwnedItem, StreamEvent, StreamPlace } from '../../../api/index.ts'
+import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
+import { within } from '../ambient.ts'
+import type { Around, Context } from '../api.ts'
+import { passAround } from '../serve/around.ts'
+import type { Event } from './api.ts'
+import { Attempt } from './attempt.ts'
+import type { Tenure } from './attempt.ts'
+import { Unreadable, decodeEvent } from './events.ts'
+import type { Place, Places } from './places.ts'
+import { waitMs } from './reading.ts'
+import type { Described } from './reading.ts'
+import type { Persistence, Site, StreamPorts } from './site.ts'
+
+/** After a death, so many events are written down before they are begun. */
+const carefulEvents = 1_000
+/** With fewer, an event may only have been under way beside another one that ended the process. */
+const deathsLeast = 3
+const firstPauseMs = 100
+const longestPauseMs = 30_000
+/** How often a handover that waits for a handler checks that the consumer is still healthy. */
+const healthCheckMs = 50
+/** How long the last write of a place may take. */
+export const partingMs = 1_000
+
+/** What the partitions of a consumer have in common. */
+export interface Work extends Omit<StreamPorts, 'site'>, Described {
+  readonly owner: object
+  readonly handler: (event: Event<unknown>, context: Context) => unknown
+  readonly around: readonly Around[]
+  readonly attempts: number
+  readonly drainMs: number
+  /** Aborts when the consumer leaves its group, to close or to start over. */
+  readonly leaving: AbortSignal
+  readonly turns: SharedTurns
+  /** Runs an attempt while no other event of this app runs that may have ended a process. */
+  readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
+  readonly persistence: Persistence
+  readonly places: Places
+  readonly state: Site['state']
+  readonly stream: string
+  readonly number: number
+  readonly group: string
+  readonly pageBytes: number
+  readonly barrierOf: (partition: number) => Barrier
+  /** What the consumer knows of its grants or places is not true any more. */
+  readonly startOver: (why: unknown) => void
+}
+
+/** How an attempt has ended; undefined if the event is handled. */
+type Failure = { readonly error: unknown } | undefined
+
+export class Partition {
+  private readonly work: Work
+  private readonly owned: OwnedItem
+  private readonly place: Place
+  private readonly tenure: Tenure
+  /** Aborts when handlers have no more time. Until then `owned.signal` only says that no event is to be begun. */
+  private readonly over = new AbortController()
+  /** The sequence of the next event of the stream, as far as is known. */
+  private end = 0
+  /** How often the event at the place has been begun. */
+  private begun = 0
+  /** Events below `carefulBelow` were there when a predecessor died; `carefulLeft` more of them are written down. */
+  private carefulBelow = 0
+  private carefulLeft = carefulEvents
+  /** Whether the log has this consumer's place, so that it is to be written at the end. */
+  private isTaken = false
+  private isAttempting = false
+  private windDownTimer: Timer | undefined
+
+  constructor(work: Work, owned: OwnedItem) {
+    const { owner, name, clock, state, stream, number, group } = work
+    const partition = Number(owned.item)
+    const guard = owned.guard()
+    const lost = (): void => this.giveUp(new NitroError('LockLost', `the grant of partition ${partition} is over`))
+    this.work = work
+    this.owned = owned
+    this.place = { partition, guard, next: 0, attempts: 0, lost }
+    this.tenure = {
+      owner,
+      name,
+      clock,
+      store: state.store,
+      guard,
+      signal: this.over.signal,
+      deadlineMs: Infinity,
+      behind: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }], { number }),
+    }
+  }
+
+  get lag(): number {
+    return Math.max(0, this.end - this.place.next)
+  }
+
+  /** A partition that is busy reads nothing, and must be told how the stream grows. */
+  grown(end: number): void {
+    if (this.lag > 0) this.end = Math.max(this.end, end)
+  }
+
+  /** Resolves when the partition can go to another consumer. */
+  async run(): Promise<void> {
+    const { scheduler } = this.work
+    const { owned, over } = this
+    const leave = onAbort(owned.signal, () => this.windDown())
+    const working = this.handleAll().catch((error: unknown) => {
+      if (!owned.signal.aborted) this.giveUp(error)
+    })
+    await Promise.race([working, whenAborted(over.signal)])
+    leave()
+    this.windDownTimer?.cancel()
+    const isCutShort = over.signal.aborted
+    over.abort(owned.signal.reason)
+    if (this.isTaken) await atMost(scheduler, partingMs, this.handOver(isCutShort))
+  }
+
+  private async handOver(isCutShort: boolean): Promise<void> {
+    const { places, barrierOf } = this.work
+    const { place } = this
+    const isInOrder = !isCutShort && !this.isCareful(place.next)
+    place.attempts = this.begun
+    await Promise.all([places.write(place), isInOrder && barrierOf(place.partition).lift({ timeoutMs: partingMs })])
+  }
+
+  /** Ends at once, and leaves the log as it is. */
+  giveUp(why: unknown): void {
+    if (this.over.signal.aborted) return
+    this.isTaken = false
+    this.over.abort(why)
+    if (!this.owned.signal.aborted) this.work.startOver(why)
+  }
+
+  /**
+   * A healthy consumer hands a partition over between events, however long the running one takes: aborting a handler does not stop it, so
+   * the next owner would run the event at the same time. `owned.signal` has aborted already, and can't tell of a later loss of the grant.
+   */
+  private windDown(): void {
+    const { clock, scheduler, drainMs, leaving } = this.work
+    try {
+      this.owned.throwIfLost()
+    } catch (error) {
+      return this.giveUp(error)
+    }
+    if (this.isAttempting && !leaving.aborted) {
+      this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown())
+      return
+    }
+    this.tenure.deadlineMs = clock.monotonicMs() + drainMs
+    this.windDownTimer = scheduler.after(drainMs, () => this.over.abort(this.owned.signal.reason))
+  }
+
+  private get isEnding(): boolean {
+    return this.owned.signal.aborted || this.over.signal.aborted
+  }
+
+  private isCareful(sequence: number): boolean {
+    return sequence < this.carefulBelow && this.carefulLeft > 0
+  }
+
+  private async handleAll(): Promise<void> {
+    const { state, stream, number, pageBytes, persistence, places, turns } = this.work
+    const { place } = this
+    const { signal } = this.owned
+    await this.takeOver()
+    while (!this.isEnding) {
+      const options = { from: place.next, number, partitions: [place.partition], maxBytes: pageBytes, signal }
+      // What is left may be of other partitions alone; then the place moves over it at once.
+      const wait = this.lag > 0 ? 0 : waitMs
+      const { events, first, next, upTo, hasGap } = await persistence.run(signal, () =>
+        state.streams.read(stream, { ...options, waitMs: wait }),
+      )
+      this.end = next
+      if (hasGap) this.skipTo(first)
+      for (const event of events) {
+        if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
+        while (places.isDue) await places.sent()
+        if (this.isEnding || !(await this.settle(event))) return
+      }
+      if (upTo > place.next) this.moveTo(upTo)
+    }
+  }
+
+  private async takeOver(): Promise<void> {
+    const { state, stream, number, group, persistence, barrierOf } = this.work
+    const { signal } = this.owned
+    const status = await persistence.run(signal, () => state.streams.status(stream, { group, signal }))
+    const found: StreamPlace | undefined = status?.groups[0]?.places[this.place.partition]
+    if (found === undefined || status?.number !== number) throw new NitroError('NotFound', 'the group was removed')
+    this.place.next = found.next
+    this.end = status.next
+    this.begun = found.attempts
+    // Not given up for the signal: a barrier that is raised must be lifted again.
+    const wasLifted = await persistence.run(signal, () => barrierOf(this.place.partition).raise())
+    this.carefulBelow = wasLifted ? 0 : status.next
+    this.isTaken = !this.over.signal.aborted
+  }
+
+  private skipTo(first: number): void {
+    const { partition, next } = this.place
+    this.work.metrics?.add('nitrostate_stream_gaps_total')
+    this.work.logger.warn(
+      { partition, from: next, to: first - 1 },
+      'retention has dropped events that a group had not read',
+    )
+    this.moveTo(first)
+  }
+
+  private moveTo(next: number, isWritten = false): void {
+    if (this.over.signal.aborted) return
+    this.place.next = next
+    this.place.attempts = 0
+    this.begun = 0
+    if (!isWritten) this.work.places.changed(this.place)
+  }
+
+  /** Handles an event, or buries it. False if the partition is given up before. */
+  private async settle(event: StreamEvent): Promise<boolean> {
+    const { attempts, scheduler, alone } = this.work
+    const isCareful = this.isCareful(event.sequence)
+    if (isCareful) this.carefulLeft--
+    if (this.begun >= Math.max(attempts, deathsLeast)) return this.bury(event, 'its process ended while it was handled')
+    let failure = await (this.begun > 0 ? alone(() => this.suspect(event)) : this.attempt(event, isCareful))
+    while (failure !== undefined && !this.over.signal.aborted) {
+      const { error } = failure
+      if (error instanceof Unreadable || this.begun >= attempts) return this.bury(event, messageOf(error))
+      await pause(scheduler, Math.min(longestPauseMs, firstPauseMs * 2 ** (this.begun - 1)), this.owned.signal)
+      if (this.isEnding) return false
+      failure = await this.attempt(event, true)
+    }
+    return this.place.next > event.sequence
+  }
+
+  /** The next suspect may end the process, so by then the log must know that this one has not. */
+  private async suspect(event: StreamEvent): Promise<Failure> {
+    if (this.isEnding) return undefined
+    const failure = await this.attempt(event, true)
+    if (!this.over.signal.aborted) await this.work.places.write(this.place)
+    return failure
+  }
+
+  private async attempt(event: StreamEvent, isCounted: boolean): Promise<Failure> {
+    const { place, over } = this
+    const { metrics, places } = this.work
+    this.isAttempting = true
+    place.next = event.sequence
+    if (isCounted) {
+      // After a death, the predecessor may have begun the event once.
+      place.attempts = Math.max(1, this.begun) + 1
+      await places.write(place)
+      if (over.signal.aborted) return undefined
+    }
+    this.begun++
+    const attempt = new Attempt(this.tenure, event.sequence)
+    let failure: Failure
+    try {
+      await within(attempt, () => this.call(event, attempt))
+    } catch (error) {
+      failure = { error }
+      this.tell(event, error)
+    }
+    const committing = Attempt.end(attempt)
+    if (committing !== undefined) await committing
+    this.isAttempting = false
+    const found = Attempt.place(attempt)
+    if (found === 'unknown')
+      this.giveUp(new NitroError('LockLost', `the transaction of event ${event.sequence} has no answer`))
+    else if (found === 'behind' || failure === undefined) {
+      metrics?.add('nitrostate_stream_events_handled_total')
+      this.moveTo(event.sequence + 1, found === 'behind')
+      return undefined
+    }
+    return failure
+  }
+
+  private call(stored: StreamEvent, attempt: Attempt): unknown {
+    const { schema, handler, around } = this.work
+    const pass = (event: Event<unknown>): unknown => {
+      if (around.length === 0) return handler(event, attempt)
+      const passing = { service: attempt.service, endpoint: attempt.endpoint, input: event.value, headers: new Map() }
+      return passAround(around, passing, () => handler(event, attempt))
+    }
+    const event = decodeEvent(stored, schema)
+    return event instanceof Promise ? event.then(pass) : pass(event)
+  }
+
+  private tell({ sequence }: StreamEvent, error: unknown): void {
+    const { logger, metrics } = this.work
+    // When its time is over, an error is the handler's way to stop.
+    if (this.over.signal.aborted || error instanceof Unreadable) return
+    metrics?.add('nitrostate_stream_handlers_failed_total')
+    const fields = { sequence, attempt: this.begun, reason: messageOf(error), stack: stackOf(error) }
+    logger.error(fields, 'the handler of an event failed')
+  }
+
+  private async bury(event: StreamEvent, reason: string): Promise<boolean> {
+    const { state, stream, number, name, group, persistence, logger, metrics } = this.work
+    const { guard, signal } = this.tenure
+    const why = { attempts: this.begun, reason }
+    await persistence.run(signal, () => state.streams.bury(stream, group, event, why, { guard, number, signal }))
+    metrics?.add('nitrostate_stream_dead_letters_total')
+    logger.error({ sequence: event.sequence, ...why }, `an event has become a dead letter in ${name}.dead.${group}`)
+    this.moveTo(event.sequence + 1, true)
+    return true
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Writes down how far a consumer is: for all its partitions in one command, and one command at a time. The grant of one partition guards
+ * the command; all grants of a consumer lie on one lease, and end with it.
+ */
+import { isNitroError } from '../../../../base/index.ts'
+import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
+import type { Condition } from '../../../api/index.ts'
+import { nextTurn } from '../../../waiting/index.ts'
+import type { Persistence, Site } from './site.ts'
+
+/** What was handled waits no longer than this until it is sent. */
+const everyMs = 50
+
+/** Where a consumer is in one partition. */
+export interface Place {
+  readonly partition: number
+  readonly guard: Condition
+  next: number
+  attempts: number
+  /** The log says that the grant is not held. */
+  readonly lost: () => void
+}
+
+export interface PlacesPorts {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly persistence: Persistence
+  readonly state: Site['state']
+  readonly stream: string
+  readonly number: number
+  readonly group: string
+  /** Aborts when nothing is to be written any more. */
+  readonly signal: AbortSignal
+  /** Nothing more can be written. Who waits for a write then waits for ever, so it must be stopped by this. */
+  readonly broken: (error: unknown) => void
+}
+
+/** The places that go into one command, and who waits for it. */
+class Round {
+  readonly places = new Set<Place>()
+  readonly whenSent: (() => void)[] = []
+  readonly whenWritten: (() => void)[] = []
+  dueMs = Infinity
+  timer: Timer | undefined
+  isWanted = false
+}
+
+export class Places {
+  private readonly ports: PlacesPorts
+  private round = new Round()
+  private isWriting = false
+
+  constructor(ports: PlacesPorts) {
+    this.ports = ports
+    ports.signal.addEventListener('abort', () => this.round.timer?.cancel())
+  }
+
+  /** Whether something should have been sent by now. Then no event may be begun before {@link sent} resolves. */
+  get isDue(): boolean {
+    return this.ports.clock.monotonicMs() >= this.round.dueMs
+  }
+
+  /** The place goes into the next command. */
+  changed(place: Place): void {
+    const { round } = this
+    round.places.add(place)
+    if (round.timer !== undefined || this.ports.signal.aborted) return
+    round.dueMs = this.ports.clock.monotonicMs() + everyMs
+    round.timer = this.ports.scheduler.after(everyMs, () => this.want())
+  }
+
+  /** Resolves when all that has changed has left this process. */
+  sent(): Promise<void> {
+    return new Promise((resolve) => {
+      this.round.whenSent.push(resolve)
+      this.want()
+    })
+  }
+
+  /** Resolves when the log has the place, or has refused its grant. */
+  write(place: Place): Promise<void> {
+    return new Promise((resolve) => {
+      this.round.places.add(place)
+      this.round.whenWritten.push(resolve)
+      this.want()
+    })
+  }
+
+  private want(): void {
+    this.round.isWanted = true
+    if (this.isWriting) return
+    this.isWriting = true
+    this.work().catch(this.ports.broken)
+  }
+
+  private async work(): Promise<void> {
+    const { scheduler } = this.ports
+    while (this.round.isWanted) {
+      await nextTurn(scheduler)
+      const { places, timer, whenSent, whenWritten } = this.round
+      this.round = new Round()
+      timer?.cancel()
+      const written = this.commit([...places])
+      scheduler.endOfTurn(() => whenSent.forEach((resolve) => resolve()))
+      await written
+      for (const resolve of whenWritten) resolve()
+    }
+    this.isWriting = false
+  }
+
+  private async commit(places: readonly Place[]): Promise<void> {
+    const { state, stream, number, group, persistence, signal } = this.ports
+    const moves = places.map(({ partition, next, attempts }) => ({ partition, next, attempts }))
+    for (const [at, { guard, lost }] of places.entries()) {
+      try {
+        await persistence.run(signal, () =>
+          state.streams.move(stream, group, moves.slice(at), { guard, number, signal }),
+        )
+        return
+      } catch (error) {
+        if (!isNitroError(error, 'NotHeld')) throw error
+        lost()
+      }
+    }
+  }
+}

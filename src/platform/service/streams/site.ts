@@ -1,0 +1,93 @@
+/** Where the streams of an app lie, and what their parts share. */
+import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
+import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
+import type { EventStreams, Store, StreamSettings, Sync } from '../../../api/index.ts'
+import { pause } from '../../../waiting/index.ts'
+
+/** The cluster of an app. */
+export interface Site {
+  readonly namespace: string
+  readonly state: { readonly streams: EventStreams; readonly store: Store; readonly sync: Sync }
+}
+
+export interface StreamPorts {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly logger: Logger
+  readonly metrics: Metrics | undefined
+  /** Throws if the cluster is out of reach, and `Closed` after the end of the app. */
+  readonly site: () => Promise<Site>
+}
+
+/** The name that the cluster knows a stream by. */
+export function fullName({ namespace }: Pick<Site, 'namespace'>, name: string): string {
+  return `${namespace}/${name}`
+}
+
+/** Throws `InvalidArgument` if a stream that is there has another number of partitions than is wanted. */
+export function checkPartitions(name: string, wanted: Partial<StreamSettings>, partitions: number): void {
+  if (partitions === 0 || (wanted.partitions ?? partitions) === partitions) return
+  const message = `the stream ${name} has ${partitions} partitions, not ${wanted.partitions}; their number never changes`
+  throw new NitroError('InvalidArgument', message, { details: { partitions } })
+}
+
+/** Sets what is wanted, and makes the stream if it is not there. */
+export async function setStream(site: Site, name: string, wanted: Partial<StreamSettings>): Promise<void> {
+  const { streams } = site.state
+  try {
+    await streams.set(fullName(site, name), wanted)
+  } catch (error) {
+    if (!isNitroError(error, 'InvalidArgument')) throw error
+    // The log answers with a code alone. Who may not read the stream gets no more than that.
+    const found = await streams.status(fullName(site, name)).catch(() => undefined)
+    checkPartitions(name, wanted, found?.partitions ?? 0)
+    throw error
+  }
+}
+
+/** Whether an error says that the cluster can't answer at the moment. */
+export function isOutage(error: unknown): boolean {
+  return isNitroError(error) && (error.retryable || error.code === 'SessionEvicted' || error.code === 'UnknownProgram')
+}
+
+const retryMs = 250
+const tellEveryMs = 60_000
+
+/** Requests of a consumer, which has nobody to throw to: it tells its log, and tries again. */
+export class Persistence {
+  private readonly ports: Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'>
+  private toldMs = -Infinity
+
+  constructor(ports: Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'>) {
+    this.ports = ports
+  }
+
+  /** Repeats `request` until it succeeds. Throws when the signal aborts, the cluster was closed, or stream, group or grant are gone. */
+  async run<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+    for (;;) {
+      signal.throwIfAborted()
+      try {
+        return await request()
+      } catch (error) {
+        signal.throwIfAborted()
+        if (!isNitroError(error) || ['Closed', 'NotFound', 'NotHeld'].includes(error.code)) throw error
+        await this.failed(error, signal)
+      }
+    }
+  }
+
+  /** Tells of an error, and resolves when it is time for the next attempt. */
+  failed(error: unknown, signal: AbortSignal): Promise<void> {
+    this.tell(error)
+    return pause(this.ports.scheduler, isOutage(error) ? retryMs : 4 * retryMs, signal)
+  }
+
+  /** One line a minute is enough for a trouble that lasts. */
+  tell(error: unknown): void {
+    const nowMs = this.ports.clock.monotonicMs()
+    if (nowMs - this.toldMs < tellEveryMs) return
+    this.toldMs = nowMs
+    const code = isNitroError(error) ? error.code : undefined
+    this.ports.logger.warn({ code, reason: messageOf(error) }, 'a consumer is held up, and tries again')
+  }
+}

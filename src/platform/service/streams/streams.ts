@@ -1,0 +1,246 @@
+/** The streams of one app: what those of one name share, and their end. */
+import { NitroError, OptionRules, SharedTurns, checkObject, messageOf } from '../../../../base/index.ts'
+import type { Op, RequestOptions } from '../../../api/index.ts'
+import { atMost } from '../../../waiting/index.ts'
+import type { Around, Context } from '../api.ts'
+import type { AppendOptions, ConsumeOptions, Consumer, Event, ReadEventsOptions, Stream, StreamOptions } from './api.ts'
+import { Appender } from './appender.ts'
+import { GroupConsumer } from './consumer.ts'
+import { appendOp, checkValues, encodeEvents } from './events.ts'
+import {
+  checkFrom,
+  checkSignal,
+  checkTimeout,
+  groupName,
+  readConsumeOptions,
+  readStreamOptions,
+  streamName,
+} from './input.ts'
+import { partingMs } from './partition.ts'
+import { readEvents, summaryOf } from './reading.ts'
+import type { Described } from './reading.ts'
+import { fullName, setStream } from './site.ts'
+import type { Site, StreamPorts } from './site.ts'
+
+const appendRules = new OptionRules<AppendOptions>(
+  { key: 'any', id: 'any', signal: 'any', timeoutMs: 'any' },
+  { strict: true },
+)
+
+const appendedRules = new OptionRules<Pick<AppendOptions, 'key' | 'id'>>({ key: 'any', id: 'any' }, { strict: true })
+
+const readEventsRules = new OptionRules<ReadEventsOptions>(
+  { from: 'any', follow: 'truthy', signal: 'any' },
+  { strict: true },
+)
+
+/** A suspect that hangs keeps the next one waiting for so long. */
+const aloneMs = 10_000
+
+export interface StreamsOptions extends StreamPorts {
+  /** What is known of the site at this moment. */
+  readonly known: { readonly [Part in keyof Site]: Site[Part] | undefined }
+  readonly around: readonly Around[]
+  readonly timeoutMs: number
+  readonly drainMs: number
+}
+
+/** What all streams of one name share. */
+interface Shared {
+  readonly appender: Appender
+  /** By the settings that were asked for: true once the cluster has them. */
+  readonly prepared: Map<string, Promise<void> | true>
+  /** Consumers whose groups are being made. Appends wait for them, so that a group that begins at the end has them. */
+  readonly beginning: Set<Promise<void>>
+}
+
+export class Streams {
+  private readonly options: StreamsOptions
+  private readonly shared = new Map<string, Shared>()
+  private readonly consumers = new Set<GroupConsumer>()
+  private readonly turns: SharedTurns
+  private readonly ending = new AbortController()
+  private suspects: Promise<unknown> = Promise.resolve()
+  /** When the time to drain is over; undefined before the end. */
+  private drainedMs: number | undefined
+
+  constructor(options: StreamsOptions) {
+    this.options = options
+    this.turns = new SharedTurns(options)
+  }
+
+  /** Throws `InvalidArgument`. */
+  stream(name: string, options: StreamOptions): Stream {
+    const described = { name: streamName(name), ...readStreamOptions(options) }
+    const asked = JSON.stringify(described.settings)
+    return {
+      append: (event, given = {}) => this.append(described, asked, event, given),
+      appended: (event, given = {}) => this.appended(described, asked, event, given),
+      read: (given) => this.read(described, given),
+      consume: (group, handler, given) => this.consume(described, group, handler, given),
+      status: async (given: RequestOptions = {}) => summaryOf(await this.options.site(), described, given),
+    }
+  }
+
+  /** Resolves when the groups of all consumers are there. Rejects if one is refused. */
+  async ready(): Promise<void> {
+    await Promise.all([...this.consumers].map((consumer) => consumer.ready()))
+  }
+
+  /** Ends all consumers; handlers under way have `drainMs`. */
+  async drain(): Promise<void> {
+    this.drainedMs = this.options.clock.monotonicMs() + this.options.drainMs
+    for (const consumer of this.consumers) void consumer.close()
+    await Promise.all([...this.consumers].map(({ ended }) => ended))
+  }
+
+  /** Waits for appends under way for the rest of `drainMs`, but a moment at least, and ends what is left. */
+  async close(): Promise<void> {
+    const { clock, scheduler } = this.options
+    const appenders = [...this.shared.values()].map(({ appender }) => appender)
+    const leftMs = Math.max(partingMs, (this.drainedMs ?? 0) - clock.monotonicMs())
+    if (appenders.length > 0) await atMost(scheduler, leftMs, Promise.all(appenders.map((one) => one.drained())))
+    this.ending.abort()
+    for (const { appender } of this.shared.values()) appender.close()
+  }
+
+  private async append(
+    stream: Described,
+    asked: string,
+    event: unknown,
+    options: AppendOptions,
+  ): Promise<{ readonly sequence: number }> {
+    checkObject(options, 'the second argument of append()', "{ key: 'customer-3' }")
+    appendRules.check(options, 'append()')
+    const { key, signal, timeoutMs = this.options.timeoutMs } = options
+    checkTimeout(timeoutMs)
+    checkSignal(signal)
+    if (this.ending.signal.aborted) throw closed()
+    const values: readonly unknown[] = Array.isArray(event) ? event : [event]
+    if (values.length === 0) return { sequence: 0 }
+    const checked = stream.schema && checkValues(stream.schema, values)
+    checked?.catch(() => undefined)
+    const { events, bytes } = encodeEvents(values, options)
+    const shared = this.sharedOf(stream.name)
+    const prepared = this.prepare(shared, stream, asked)
+    const isFree = checked === undefined && shared.beginning.size === 0
+    const after = isFree ? prepared : Promise.all([checked, prepared, ...shared.beginning])
+    return shared.appender.append({ events, bytes, key, timeoutMs, signal, after })
+  }
+
+  private appended(
+    stream: Described,
+    asked: string,
+    event: unknown,
+    options: Pick<AppendOptions, 'key' | 'id'>,
+  ): Op<{ readonly sequence: number }> {
+    checkObject(options, 'the second argument of appended()', "{ key: 'customer-3' }")
+    appendedRules.check(options, 'appended()')
+    const { name, schema } = stream
+    const checked = schema && checkValues(schema, [event])
+    if (checked !== undefined) {
+      checked.catch(() => undefined)
+      throw new NitroError('InvalidArgument', `appended() needs a schema that checks at once; that of ${name} does not`)
+    }
+    const { namespace } = this.options.known
+    if (namespace === undefined) {
+      throw new NitroError('InvalidArgument', 'appended() needs the namespace of the app: first await app.state()')
+    }
+    const op = appendOp(fullName({ namespace }, name), encodeEvents([event], options))
+    // The settings leave before the transaction can, which would make the stream without them.
+    this.prepare(this.sharedOf(name), stream, asked)?.catch((error: unknown) => {
+      this.options.logger.error({ stream: name, reason: messageOf(error) }, 'a stream has not taken its settings')
+    })
+    return op
+  }
+
+  private read(stream: Described, options: ReadEventsOptions): AsyncIterable<Event<unknown>> {
+    checkObject(options, 'what read() is given', "{ from: 'earliest' }")
+    readEventsRules.check(options, 'read()')
+    checkSignal(options.signal)
+    return readEvents(this.options, stream, { ...options, from: checkFrom(options.from) }, this.ending.signal)
+  }
+
+  private consume(
+    stream: Described,
+    group: string,
+    handler: (event: Event<unknown>, context: Context) => unknown,
+    options: ConsumeOptions,
+  ): Consumer {
+    groupName(group)
+    if (typeof handler !== 'function') {
+      throw new NitroError('InvalidArgument', `the handler of the group ${group} must be a function`)
+    }
+    const terms = readConsumeOptions(options)
+    if (this.drainedMs !== undefined) throw closed()
+    const consumer = new GroupConsumer({
+      ...this.options,
+      ...stream,
+      ...terms,
+      group,
+      handler,
+      turns: this.turns,
+      alone: (attempt) => this.alone(attempt),
+      lagged: () => this.measureLag(),
+    })
+    const { beginning } = this.sharedOf(stream.name)
+    this.consumers.add(consumer)
+    beginning.add(consumer.tried)
+    void consumer.tried.then(() => beginning.delete(consumer.tried))
+    void consumer.ended.then(() => this.consumers.delete(consumer))
+    return consumer
+  }
+
+  private alone<T>(attempt: () => Promise<T>): Promise<T> {
+    const turn = this.suspects
+    const running = turn.then(attempt)
+    this.suspects = turn.then(() => atMost(this.options.scheduler, aloneMs, running, this.ending.signal))
+    return running
+  }
+
+  private measureLag(): void {
+    this.options.metrics?.set(
+      'nitrostate_stream_lag_events',
+      [...this.consumers].reduce((sum, { lag }) => sum + lag, 0),
+    )
+  }
+
+  private sharedOf(name: string): Shared {
+    let shared = this.shared.get(name)
+    if (shared === undefined) {
+      const appender = new Appender({
+        ...this.options,
+        send: (events, options) => this.at((site) => site.state.streams.append(fullName(site, name), events, options)),
+      })
+      shared = { appender, prepared: new Map(), beginning: new Set() }
+      this.shared.set(name, shared)
+    }
+    return shared
+  }
+
+  /** Reaches the cluster, and gives it the settings if there are any. Undefined if that is done; after a failure it is tried anew. */
+  private prepare({ prepared }: Shared, { name, settings }: Described, asked: string): Promise<void> | undefined {
+    let state = prepared.get(asked)
+    if (state === undefined) {
+      state = this.at(async (site) =>
+        Object.keys(settings).length === 0 ? undefined : setStream(site, name, settings),
+      )
+      prepared.set(asked, state)
+      state.then(
+        () => prepared.set(asked, true),
+        () => prepared.delete(asked),
+      )
+    }
+    return state === true ? undefined : state
+  }
+
+  /** Within this call, if the site is known. */
+  private async at<T>(request: (site: Site) => Promise<T>): Promise<T> {
+    const { namespace, state } = this.options.known
+    return request(namespace === undefined || state === undefined ? await this.options.site() : { namespace, state })
+  }
+}
+
+function closed(): NitroError {
+  return new NitroError('Closed', 'the app was closed')
+}

@@ -1,0 +1,146 @@
+/** The end of a link that answers calls: makes an arrival of each. */
+import { ByteReader, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
+import type { Session } from '../../../../net/index.ts'
+import type { ServiceLimits } from '../api.ts'
+import type { CallHead, Shown, TakeCall } from './arrival.ts'
+import { HeadReader } from './heads.ts'
+import { type AnsweringLink, Incoming, tooLarge } from './incoming.ts'
+import { Outlet } from './outlet.ts'
+import { type Terms, termsFor } from './terms.ts'
+
+export interface AnsweringOptions {
+  readonly scheduler: Scheduler
+  readonly limits: ServiceLimits
+  readonly take: TakeCall
+  /** What the link's other end has shown of itself. */
+  readonly shown: Shown
+  /** The link is over; the error says why, unless it ended in order. */
+  readonly closed: (error: NitroError | undefined) => void
+}
+
+export class AnsweringEnd implements AnsweringLink {
+  readonly outlet: Outlet
+  readonly messageBytesMax: number
+  readonly creditBytes: number
+  readonly theirs: Terms
+  private readonly session: Session
+  private readonly options: AnsweringOptions
+  private readonly heads = new HeadReader()
+  private readonly calls = new Map<number, Incoming>()
+  /** Calls are numbered as they come, from 1 on. */
+  private last = 0
+  private drainState: 'no' | 'asked' | 'done' = 'no'
+
+  constructor(session: Session, options: AnsweringOptions) {
+    this.session = session
+    this.options = options
+    this.messageBytesMax = options.limits.messageBytesMax
+    this.creditBytes = options.limits.creditBytes
+    this.theirs = termsFor(session.remote, options.limits)
+    this.outlet = new Outlet(session, options.scheduler, (isFull) => this.slowed(isFull))
+    session.start({
+      message: (kind, payload) => this.message(kind, payload),
+      drain: () => this.outlet.drain(),
+      close: (error) => this.ended(error),
+    })
+  }
+
+  /** Asks the caller for no more calls. The link closes when it has agreed and all its calls have ended. */
+  drain(): void {
+    if (this.drainState !== 'no') return
+    this.drainState = 'asked'
+    this.outlet.signal(serviceFrames.drain)
+  }
+
+  close(error?: NitroError): void {
+    this.session.close(error)
+  }
+
+  forget(id: number): void {
+    this.calls.delete(id)
+    if (this.drainState === 'done') this.leaveIfIdle()
+  }
+
+  private message(kind: number, payload: Uint8Array): void {
+    this.outlet.gather()
+    const reader = new ByteReader(payload)
+    if (kind === serviceFrames.call) return this.begin(reader)
+    if (kind === serviceFrames.drained) return this.drained(reader)
+    const id = reader.uint()
+    if (id === 0 || id > this.last) throw malformed(`call ${id} never was`)
+    const call = this.calls.get(id)
+    switch (kind) {
+      case serviceFrames.data:
+        return call?.data(reader.raw(reader.remaining))
+      case serviceFrames.end:
+        reader.finish()
+        return call?.ended()
+      case serviceFrames.credit:
+        return call?.credit(reader)
+      case serviceFrames.cancel:
+        reader.finish()
+        return call?.gone(new NitroError('Cancelled', 'the caller has left'))
+      default:
+        throw malformed(`kind ${kind} means nothing to the end that answers`)
+    }
+  }
+
+  private begin(reader: ByteReader): void {
+    if (this.drainState === 'done') throw malformed('a call after the last one')
+    const head = this.heads.read(reader)
+    const input = this.heads.hasInput ? reader.raw(reader.remaining) : undefined
+    if (input === undefined) reader.finish()
+    const id = ++this.last
+    const call = new Incoming(this, id, head, this.shownBy(head), input)
+    this.calls.set(id, call)
+    const { callsMax } = this.options.limits
+    if (this.calls.size > callsMax) {
+      call.fail(new NitroError('Overloaded', `${callsMax} calls of one link are under way`))
+    } else if (input !== undefined && input.length > this.messageBytesMax) {
+      call.fail(tooLarge(input.length, this.messageBytesMax, 'no'))
+    } else this.options.take(call)
+  }
+
+  /** What the caller has shown: by its link, and in headers of this one call. */
+  private shownBy({ headers }: CallHead): Shown {
+    const { shown } = this.options
+    if (headers.size === 0) return shown
+    const authorization = headers.get('authorization')
+    const onBehalfOf = headers.get(onBehalfOfHeader)
+    if (authorization === undefined && onBehalfOf === undefined) return shown
+    const token = authorization === undefined ? undefined : /^bearer +(\S+)$/i.exec(authorization)?.[1]
+    return { ...shown, token, onBehalfOf }
+  }
+
+  /** While answers can't leave, no more calls are read. */
+  private slowed(isFull: boolean): void {
+    if (isFull) return this.session.pause()
+    this.session.resume()
+    if (this.drainState === 'done') this.leaveIfIdle()
+  }
+
+  private drained(reader: ByteReader): void {
+    reader.finish()
+    if (this.drainState !== 'asked') throw malformed('an answer to a drain that nobody asked for')
+    this.drainState = 'done'
+    this.leaveIfIdle()
+  }
+
+  private leaveIfIdle(): void {
+    if (this.calls.size === 0 && !this.outlet.isFull) this.session.close()
+  }
+
+  private ended(error: NitroError | undefined): void {
+    this.outlet.drop()
+    const reason = error ?? new NitroError('ConnectionClosed', 'the caller has closed its link')
+    for (const call of this.calls.values()) call.gone(reason)
+    this.options.closed(error)
+  }
+}
+
+/** Names the user for whom a gateway calls. */
+const onBehalfOfHeader = 'nitrostate-user'
+
+function malformed(what: string): NitroError {
+  return new NitroError('MalformedFrame', what)
+}

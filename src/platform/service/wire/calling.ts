@@ -1,0 +1,138 @@
+/** The end of a link that calls. */
+import { ByteReader, isNitroError, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
+import type { Session } from '../../../../net/index.ts'
+import type { CallHead } from './arrival.ts'
+import { HeadWriter } from './heads.ts'
+import { tooLarge } from './incoming.ts'
+import type { AnswerTaker, Line, Outgoing } from './line.ts'
+import { type CallingLine, OutgoingCall } from './outgoing.ts'
+import { Outlet } from './outlet.ts'
+import { type Terms, termsFor } from './terms.ts'
+
+export class CallingEnd implements Line, CallingLine {
+  readonly outlet: Outlet
+  readonly mine: Terms
+  readonly theirs: Terms
+  isDraining = false
+  isClosed = false
+  private readonly session: Session
+  private readonly scheduler: Scheduler
+  private readonly heads = new HeadWriter()
+  private readonly calls = new Map<number, OutgoingCall>()
+  private last = 0
+  private isRetired = false
+  private leaving: (() => void)[] = []
+
+  constructor(session: Session, mine: Terms, scheduler: Scheduler) {
+    this.session = session
+    this.scheduler = scheduler
+    this.mine = mine
+    this.theirs = termsFor(session.remote, mine)
+    this.outlet = new Outlet(session, scheduler)
+    session.start({
+      message: (kind, payload) => this.message(kind, payload),
+      drain: () => this.outlet.drain(),
+      close: (error) => this.ended(error),
+    })
+  }
+
+  call(head: CallHead, input: Uint8Array | undefined, taker: AnswerTaker): Outgoing {
+    const refusal = this.refusal(input)
+    if (refusal !== undefined) return this.refuse(taker, refusal)
+    const { outlet } = this
+    try {
+      this.heads.write(outlet.writer, head, input !== undefined)
+    } catch (thrown) {
+      outlet.writer.clear()
+      if (!isNitroError(thrown, 'RequestTooLarge')) throw thrown
+      return this.refuse(taker, thrown)
+    }
+    outlet.send(serviceFrames.call, input)
+    const call = new OutgoingCall(this, ++this.last, taker, input === undefined)
+    this.calls.set(call.id, call)
+    return call
+  }
+
+  whenLeaving(run: () => void): void {
+    if (this.isDraining || this.isClosed) this.later(run)
+    else this.leaving.push(run)
+  }
+
+  retire(): void {
+    this.isRetired = true
+    this.closeWhenDone()
+  }
+
+  /** The last frame of a call may follow in this turn. */
+  private closeWhenDone(): void {
+    if (this.isRetired && this.calls.size === 0) this.later(() => this.close())
+  }
+
+  close(error?: NitroError): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.session.close(error)
+    this.leave()
+  }
+
+  forget(id: number): void {
+    this.calls.delete(id)
+    this.closeWhenDone()
+  }
+
+  later(run: () => void): void {
+    this.scheduler.endOfTurn(run)
+  }
+
+  /** Why a call can't be sent. */
+  private refusal(input: Uint8Array | undefined): NitroError | undefined {
+    const { messageBytesMax } = this.theirs
+    if (input !== undefined && input.length > messageBytesMax) return tooLarge(input.length, messageBytesMax, 'no')
+    if (this.isClosed) return new NitroError('ConnectionClosed', 'the line is closed', { executed: 'no' })
+    if (this.isDraining)
+      return new NitroError('ConnectionClosed', 'the instance takes no new calls', { executed: 'no' })
+    if (this.outlet.isFull) return new NitroError('Overloaded', 'the instance reads too slowly')
+    return undefined
+  }
+
+  private refuse(taker: AnswerTaker, error: NitroError): Outgoing {
+    let isWanted = true
+    this.later(() => {
+      if (isWanted) taker.failed(error)
+    })
+    return { send: () => undefined, end() {}, cancel: () => (isWanted = false), consumed() {} }
+  }
+
+  private message(kind: number, payload: Uint8Array): void {
+    this.outlet.gather()
+    const reader = new ByteReader(payload)
+    if (kind === serviceFrames.drain) return this.drain(reader)
+    const id = reader.uint()
+    const call = this.calls.get(id)
+    if (call !== undefined) call.answer(kind, reader)
+    else if (id === 0 || id > this.last) throw new NitroError('MalformedFrame', `call ${id} never was`)
+  }
+
+  /** Links keep order: so whoever reads the answer has read every call that was sent before. */
+  private drain(reader: ByteReader): void {
+    reader.finish()
+    if (this.isDraining) throw new NitroError('MalformedFrame', 'a second drain')
+    this.isDraining = true
+    this.outlet.signal(serviceFrames.drained)
+    this.leave()
+  }
+
+  private ended(error: NitroError | undefined): void {
+    this.isClosed = true
+    this.outlet.drop()
+    const why = error === undefined ? 'the other end closed the link' : `${error.code}: ${error.message}`
+    const calls = [...this.calls.values()]
+    for (const call of calls)
+      call.fail(new NitroError('ConnectionClosed', `the call broke off: ${why}`, { cause: error }))
+    this.leave()
+  }
+
+  private leave(): void {
+    for (const run of this.leaving.splice(0)) run()
+  }
+}

@@ -1,0 +1,78 @@
+/** Errors of calls as bytes: everything that a caller can act on. Causes and stacks stay where they are. */
+import {
+  type ByteReader,
+  type ByteWriter,
+  decodeValueFrom,
+  encodeValue,
+  type ErrorDetails,
+  type Executed,
+  isErrorCode,
+  isNitroError,
+  NitroError,
+  type Value,
+} from '../../../../base/index.ts'
+import { notSent, sendableDetails } from '../codecs/error-details.ts'
+import { ServiceError } from '../definition/service-error.ts'
+
+const outcomes: readonly Executed[] = ['no', 'maybe', 'yes']
+const messageCharsMax = 16 * 1024
+/** Longer details are replaced by a note: an error must always come through. */
+const detailsBytesMax = 256 * 1024
+
+export function writeFailure(writer: ByteWriter, error: NitroError): void {
+  // Whoever makes an error of this code by hand has no more to say than its defaults.
+  const { reason, status } = error instanceof ServiceError ? error : { reason: '', status: 400 }
+  writer.string(error.code)
+  writer.string(error.message.slice(0, messageCharsMax))
+  writer.u8((error.retryable ? 1 : 0) | (outcomes.indexOf(error.executed) << 1))
+  writer.string(reason)
+  writer.uint(status)
+  writer.raw(detailsBytes(error.details))
+}
+
+/** Throws `MalformedFrame`. */
+export function readFailure(reader: ByteReader): NitroError {
+  const code = reader.string()
+  const message = reader.string()
+  const bits = reader.u8()
+  const executed = outcomes[bits >> 1]
+  if (executed === undefined) throw malformed('outcome')
+  const reason = reader.string()
+  const status = reader.uint()
+  const details = readDetails(reader)
+  reader.finish()
+  const options = { retryable: (bits & 1) === 1, executed }
+  // An error of a later release is still an error: its code is then a detail.
+  if (!isErrorCode(code)) return new NitroError('Unavailable', message, { ...options, details: { ...details, code } })
+  if (code !== 'ServiceError') return new NitroError(code, message, { ...options, details })
+  if (status < 400 || status > 599) throw malformed('status')
+  return new ServiceError(reason, message, { status, details })
+}
+
+const tooLarge = encodeValue({ value: notSent(`the details have more than ${detailsBytesMax} bytes`) })
+
+function detailsBytes(details: ErrorDetails): Uint8Array {
+  try {
+    const bytes = encodeValue(sendableDetails(details))
+    return bytes.length <= detailsBytesMax ? bytes : tooLarge
+  } catch {
+    // The details exceed even the limits of canonical values.
+    return tooLarge
+  }
+}
+
+function readDetails(reader: ByteReader): ErrorDetails {
+  let details: Value
+  try {
+    details = decodeValueFrom(reader)
+  } catch (thrown) {
+    throw isNitroError(thrown, 'NotCanonical') ? malformed(thrown.message) : thrown
+  }
+  const isMap = typeof details === 'object' && details !== null && !Array.isArray(details)
+  if (!isMap || details instanceof Uint8Array) throw malformed('details')
+  return details as ErrorDetails
+}
+
+function malformed(what: string): NitroError {
+  return new NitroError('MalformedFrame', `malformed error of a call: ${what}`)
+}

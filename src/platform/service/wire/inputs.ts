@@ -1,0 +1,83 @@
+/** The messages of a call, for the one loop that reads them. */
+import { briefCopy, type NitroError } from '../../../../base/index.ts'
+
+/** Longer messages are kept as they came. Shorter ones would each keep the whole piece of memory in which they arrived. */
+const copiedBytesMax = 16 * 1024
+
+interface Reader {
+  readonly resolve: (result: IteratorResult<Uint8Array>) => void
+  readonly reject: (error: NitroError) => void
+}
+
+export class Inputs implements AsyncIterableIterator<Uint8Array> {
+  private readonly taken: ((bytes: number) => void) | undefined
+  private held: Uint8Array[] = []
+  private at = 0
+  private readers: Reader[] = []
+  private isEnded = false
+  private error: NitroError | undefined
+  /** Whether the loop was left: then messages are taken and thrown away, or their sender would wait forever. */
+  private hasLeft = false
+
+  /** `taken` hears of each message that was read, with its length. */
+  constructor(taken?: (bytes: number) => void) {
+    this.taken = taken
+  }
+
+  push(message: Uint8Array): void {
+    if (this.hasLeft) return this.taken?.(message.length)
+    const reader = this.readers.shift()
+    if (reader === undefined) {
+      this.held.push(message.length > copiedBytesMax ? message : briefCopy(message))
+      return
+    }
+    reader.resolve({ done: false, value: message })
+    this.taken?.(message.length)
+  }
+
+  /** No more messages come. With an error, the loop throws it next. */
+  end(error?: NitroError): void {
+    if (this.isEnded) return
+    this.isEnded = true
+    this.error = error
+    if (error !== undefined) this.held = []
+    for (const reader of this.readers.splice(0)) this.settle(reader)
+  }
+
+  next(): Promise<IteratorResult<Uint8Array>> {
+    const message = this.held[this.at]
+    if (message !== undefined) {
+      this.at++
+      if (this.at * 2 > this.held.length) {
+        this.held.splice(0, this.at)
+        this.at = 0
+      }
+      this.taken?.(message.length)
+      return Promise.resolve({ done: false, value: message })
+    }
+    return new Promise((resolve, reject) => {
+      const reader = { resolve, reject }
+      if (this.isEnded) this.settle(reader)
+      else this.readers.push(reader)
+    })
+  }
+
+  return(): Promise<IteratorResult<Uint8Array>> {
+    this.hasLeft = true
+    for (const message of this.held.splice(0).slice(this.at)) this.taken?.(message.length)
+    this.at = 0
+    this.end()
+    return Promise.resolve({ done: true, value: undefined })
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  private settle({ resolve, reject }: Reader): void {
+    const { error } = this
+    this.error = undefined
+    if (error === undefined) resolve({ done: true, value: undefined })
+    else reject(error)
+  }
+}

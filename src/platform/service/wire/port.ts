@@ -1,0 +1,198 @@
+/** Ports and lines of apps: where calls come in, and where they go out. */
+import {
+  asNitroError,
+  type Logger,
+  messageOf,
+  NitroError,
+  type Random,
+  type Scheduler,
+} from '../../../../base/index.ts'
+import {
+  acceptSession,
+  connectSession,
+  type Hello,
+  type Link,
+  linkPair,
+  type Transport,
+} from '../../../../net/index.ts'
+import type { ServiceLimits } from '../api.ts'
+import { AnsweringEnd } from './answering.ts'
+import type { Shown, TakeCall } from './arrival.ts'
+import { CallingEnd } from './calling.ts'
+import type { Line } from './line.ts'
+import { appHello, linkLimitsOf, readTerms } from './terms.ts'
+
+export { linkLimitsOf } from './terms.ts'
+
+const handshakeTimeoutMs = 5_000
+const startIdBytes = 8
+
+export interface WireOptions {
+  readonly scheduler: Scheduler
+  readonly random: Random
+  readonly limits: ServiceLimits
+}
+
+export interface AcceptOptions extends WireOptions {
+  readonly take: TakeCall
+  /** What a link says of its other end. Default: its certificate, if the cluster's authority has issued it. */
+  readonly shown?: ((link: Link) => Shown) | undefined
+  readonly logger?: Logger | undefined
+}
+
+/** Links that bring calls, whichever port accepted them. */
+export class AcceptedCalls {
+  private readonly options: AcceptOptions
+  private readonly ends = new Set<AnsweringEnd>()
+  /** Links whose handshake is not done. */
+  private readonly beginning = new Set<Link>()
+  private isDraining = false
+  private idle: (() => void)[] = []
+
+  constructor(options: AcceptOptions) {
+    this.options = options
+  }
+
+  /** Takes a link. Others than apps are refused. */
+  take(link: Link): void {
+    const { scheduler, random, limits, logger } = this.options
+    const answer = (theirs: Hello): Hello | NitroError => {
+      try {
+        if (theirs.role === 'service') readTerms(theirs)
+        return appHello(random.bytes(startIdBytes), limits)
+      } catch (thrown) {
+        return asNitroError(thrown)
+      }
+    }
+    this.beginning.add(link)
+    acceptSession(link, { scheduler, timeoutMs: handshakeTimeoutMs, answer })
+      .then(
+        (session) => {
+          const closed = (error: NitroError | undefined): void => {
+            this.ends.delete(end)
+            const { message: reason } = error ?? {}
+            if (error?.code === 'MalformedFrame')
+              logger?.warn({ remote: link.remote, reason }, 'a link brought what is no call')
+            this.tellIdle()
+          }
+          const shown = (this.options.shown ?? shownBy)(link)
+          const end = new AnsweringEnd(session, { ...this.options, shown, closed })
+          this.ends.add(end)
+          if (this.isDraining) end.drain()
+        },
+        (error: unknown) => logger?.debug({ remote: link.remote, reason: messageOf(error) }, 'handshake failed'),
+      )
+      .finally(() => {
+        this.beginning.delete(link)
+        this.tellIdle()
+      })
+  }
+
+  /**
+   * Asks all callers for no more calls. Resolves when none can come any more and those under way have ended; after `patienceMs` the links
+   * are closed in any case. Links that come meanwhile are asked, too.
+   */
+  drain(patienceMs: number): Promise<void> {
+    this.isDraining = true
+    for (const end of this.ends) end.drain()
+    return new Promise((resolve) => {
+      const timer = this.options.scheduler.after(patienceMs, () => this.close())
+      this.idle.push(() => {
+        timer.cancel()
+        resolve()
+      })
+      this.tellIdle()
+    })
+  }
+
+  /** Breaks all links off. */
+  close(): void {
+    const reason = new NitroError('ConnectionClosed', 'the app has ended')
+    for (const link of this.beginning) link.close(reason)
+    for (const end of this.ends) end.close(reason)
+  }
+
+  private tellIdle(): void {
+    if (this.ends.size + this.beginning.size === 0) for (const run of this.idle.splice(0)) run()
+  }
+}
+
+/** An open port for calls. */
+export interface CallPort {
+  /** Where it really listens. */
+  readonly address: string
+  /** Takes no more calls, lets those under way end for up to `patienceMs`, and closes. No call is lost by that. */
+  drain(patienceMs: number): Promise<void>
+  close(): Promise<void>
+}
+
+/** Listens for calls. Throws what {@link Transport.listen} throws. */
+export async function openCallPort(transport: Transport, address: string, options: AcceptOptions): Promise<CallPort> {
+  const calls = new AcceptedCalls(options)
+  const listener = await transport.listen(address, (link) => calls.take(link))
+  return {
+    address: listener.address,
+    async drain(patienceMs) {
+      await calls.drain(patienceMs)
+      await listener.close()
+    },
+    close: () => listener.close(),
+  }
+}
+
+export interface DialLineOptions extends WireOptions {
+  /** For the connection, and the same again for the handshake. */
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * Connects to an app. Throws what {@link Transport.dial} and {@link connectSession} throw; `InvalidArgument` if there is a node and no app.
+ */
+export async function dialLine(transport: Transport, address: string, options: DialLineOptions): Promise<Line> {
+  const { timeoutMs, signal } = options
+  const link = await transport.dial(address, { timeoutMs, ...(signal === undefined ? {} : { signal }) })
+  return lineOver(link, options)
+}
+
+/** Makes a line of a link whose other end answers calls. */
+export async function lineOver(link: Link, options: DialLineOptions): Promise<Line> {
+  const { scheduler, random, limits, timeoutMs, signal } = options
+  const abort = (): void =>
+    link.close(new NitroError('Cancelled', `dialing ${link.remote} was cancelled`, { executed: 'no' }))
+  if (signal?.aborted === true) abort()
+  signal?.addEventListener('abort', abort, { once: true })
+  const verify = (theirs: Hello): NitroError | undefined => {
+    try {
+      readTerms(theirs)
+      return undefined
+    } catch (thrown) {
+      return asNitroError(thrown)
+    }
+  }
+  try {
+    const session = await connectSession(link, appHello(random.bytes(startIdBytes), limits), {
+      scheduler,
+      timeoutMs,
+      verify,
+    })
+    return new CallingEnd(session, limits, scheduler)
+  } catch (thrown) {
+    const { code, message, retryable, details } = asNitroError(thrown)
+    throw new NitroError(code, message, { retryable, details, executed: 'no', cause: thrown })
+  } finally {
+    signal?.removeEventListener('abort', abort)
+  }
+}
+
+/** A line of an app to itself. */
+export function ownLine(options: AcceptOptions): Promise<Line> {
+  const [near, far] = linkPair({ scheduler: options.scheduler, limits: linkLimitsOf(options.limits) })
+  new AcceptedCalls({ ...options, shown: () => ({ remote: far.remote, isOwn: true }) }).take(far)
+  return lineOver(near, { ...options, timeoutMs: handshakeTimeoutMs })
+}
+
+function shownBy({ remote, security }: Link): Shown {
+  const certificate = security?.isIssued === true ? security.certificates[0] : undefined
+  return { remote, certificate }
+}

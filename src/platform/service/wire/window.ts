@@ -1,0 +1,156 @@
+/**
+ * Credit: how much one side of a call may send before the other side has taken it.
+ *
+ * A message may be sent while there is any credit left, and then costs its length and a little more. So a message that is larger than the
+ * whole credit passes as well, alone, and empty messages are not free.
+ */
+import { NitroError, serviceFrames } from '../../../../base/index.ts'
+import type { Outlet } from './outlet.ts'
+
+/** What a message costs beside its length: about what it takes in memory. */
+const messageCost = 128
+
+/** Where frames of one call go. */
+export interface CallOutlet {
+  readonly outlet: Outlet
+  readonly id: number
+}
+
+/** The end of a direction that sends. */
+export class Sending {
+  private readonly to: CallOutlet
+  private readonly creditBytes: number
+  private readonly waitingMax: number
+  private room: number
+  /** Messages for which there was no credit, oldest first: only those of senders that do not wait. */
+  private waiting: Uint8Array[] = []
+  private waitingBytes = 0
+  private last: (() => void) | undefined
+  private patience: Promise<void> | undefined
+  private wake: (() => void) | undefined
+
+  constructor(to: CallOutlet, creditBytes: number, waitingMax: number) {
+    this.to = to
+    this.creditBytes = creditBytes
+    this.room = creditBytes
+    this.waitingMax = waitingMax
+  }
+
+  /** Sends a message. A promise resolves when the next one may be sent; `Overloaded` is thrown at whoever does not wait for it. */
+  send(message: Uint8Array): Promise<void> | undefined {
+    if (this.isOpen && this.waiting.length === 0) {
+      this.post(message)
+      if (this.isOpen) return undefined
+    } else {
+      if (this.waitingBytes > this.waitingMax) {
+        throw new NitroError(
+          'Overloaded',
+          `${this.waitingBytes} bytes wait already: send no more before the promise resolves`,
+        )
+      }
+      this.waiting.push(message)
+      this.waitingBytes += message.length + messageCost
+    }
+    const { outlet } = this.to
+    if (outlet.isFull) outlet.whenFree(this)
+    this.patience ??= new Promise((resolve) => (this.wake = resolve))
+    return this.patience
+  }
+
+  /** Calls `last` when every message was sent: at once, unless some wait. */
+  finish(last: () => void): void {
+    if (this.waiting.length === 0) last()
+    else this.last = last
+  }
+
+  private get isOpen(): boolean {
+    return this.room > 0 && !this.to.outlet.isFull
+  }
+
+  /** The other end has taken so many bytes. Throws `MalformedFrame` if it never got them. */
+  granted(bytes: number): void {
+    this.room += bytes
+    if (this.room > this.creditBytes) throw new NitroError('MalformedFrame', `call ${this.to.id} got too much credit`)
+    this.resume()
+  }
+
+  /** Sends what may be sent. */
+  resume(): void {
+    const { outlet } = this.to
+    let sent = 0
+    while (sent < this.waiting.length && this.isOpen) {
+      const message = this.waiting[sent++] as Uint8Array
+      this.waitingBytes -= message.length + messageCost
+      this.post(message)
+    }
+    if (sent > 0) this.waiting.splice(0, sent)
+    if (outlet.isFull) outlet.whenFree(this)
+    if (this.waiting.length > 0) return
+    if (this.isOpen) this.release()
+    const { last } = this
+    this.last = undefined
+    last?.()
+  }
+
+  /** The call is over: whoever waits need not wait any more. */
+  drop(): void {
+    this.waiting = []
+    this.last = undefined
+    this.release()
+  }
+
+  private release(): void {
+    const { wake } = this
+    this.patience = undefined
+    this.wake = undefined
+    wake?.()
+  }
+
+  private post(message: Uint8Array): void {
+    this.room -= message.length + messageCost
+    const { outlet, id } = this.to
+    outlet.writer.uint(id)
+    outlet.send(serviceFrames.data, message)
+  }
+}
+
+/** The end of a direction that receives. */
+export class Receiving {
+  private readonly to: CallOutlet
+  private readonly creditBytes: number
+  private room: number
+  /** Of messages that came and were not taken: their bytes, and what they cost. */
+  private heldBytes = 0
+  private heldCost = 0
+  private owed = 0
+
+  constructor(to: CallOutlet, creditBytes: number) {
+    this.to = to
+    this.creditBytes = creditBytes
+    this.room = creditBytes
+  }
+
+  /** A message came. Throws `MalformedFrame` if there was no credit for it. */
+  came(bytes: number): void {
+    if (this.room <= 0) throw new NitroError('MalformedFrame', `call ${this.to.id} got more than it had credit for`)
+    this.room -= bytes + messageCost
+    this.heldBytes += bytes
+    this.heldCost += bytes + messageCost
+  }
+
+  /** A message was taken. */
+  taken(bytes: number): void {
+    this.heldBytes = Math.max(0, this.heldBytes - bytes)
+    // Whoever takes many messages at once tells their bytes, but not how many they were.
+    const cost = this.heldBytes === 0 ? this.heldCost : Math.min(bytes + messageCost, this.heldCost)
+    this.heldCost -= cost
+    this.owed += cost
+    if (this.owed * 2 < this.creditBytes) return
+    this.room += this.owed
+    const { outlet, id } = this.to
+    outlet.writer.uint(id)
+    outlet.writer.uint(this.owed)
+    this.owed = 0
+    outlet.send(serviceFrames.credit)
+  }
+}

@@ -1,0 +1,17 @@
+/** What is said about an option that cannot be used. */
+import { NitroError } from '../../../base/index.ts'
+
+/** Names the option, and tells what it is and what it must be. */
+export function wrongOption(name: string, value: unknown, must: string): NitroError {
+  return new NitroError('InvalidArgument', `${name} is ${shown(value)}; it must be ${must}`, {
+    details: { option: name },
+  })
+}
+
+/** A value in a message: short, on one line. */
+function shown(value: unknown): string {
+  const kind = typeof value
+  const text =
+    kind === 'string' || kind === 'number' ? JSON.stringify(value) : `${kind === 'object' ? 'an' : 'a'} ${kind}`
+  return text.length > 80 ? `${text.slice(0, 80)}...` : text
+}
