@@ -35,7 +35,14 @@ test('a partition moves only after its running event has ended', async () => {
   expect(aborted()).toEqual([false, false])
   await scene.world.run(41_000)
   expect(started.toSorted()).toEqual(['first quick', 'first slow', 'first slow', 'second quick'])
-  expect(scene.log).toEqual([])
+  expect(scene.log).toHaveLength(1)
+})
+
+test('a handler that delays a handover for longer than drainMs is reported once', async () => {
+  const { scene } = await joinBusyConsumer()
+  expect(scene.log).toEqual([
+    'a partition cannot move to another consumer: the handler of its event has not returned; if it hangs, close this consumer',
+  ])
 })
 
 test('nothing is repeated if the new consumer leaves before the partition has moved', async () => {

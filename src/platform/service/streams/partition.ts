@@ -108,9 +108,9 @@ export class Partition {
 
   /** Resolves when the partition can go to another consumer. */
   async run(): Promise<void> {
-    const { scheduler } = this.work
+    const { clock, scheduler, drainMs } = this.work
     const { owned, over } = this
-    const leave = onAbort(owned.signal, () => this.windDown())
+    const leave = onAbort(owned.signal, () => this.windDown(clock.monotonicMs() + drainMs))
     const working = this.handleAll().catch((error: unknown) => {
       if (!owned.signal.aborted) this.giveUp(error)
     })
@@ -142,7 +142,7 @@ export class Partition {
    * A healthy consumer hands a partition over between events, however long the running one takes: aborting a handler does not stop it, so
    * the next owner would run the event at the same time. `owned.signal` has aborted already, and can't tell of a later loss of the grant.
    */
-  private windDown(): void {
+  private windDown(warnAtMs: number): void {
     const { clock, scheduler, drainMs, leaving } = this.work
     try {
       this.owned.throwIfLost()
@@ -150,11 +150,19 @@ export class Partition {
       return this.giveUp(error)
     }
     if (this.isAttempting && !leaving.aborted) {
-      this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown())
+      const isOverdue = clock.monotonicMs() >= warnAtMs
+      if (isOverdue) this.warnOfSlowHandler()
+      this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown(isOverdue ? Infinity : warnAtMs))
       return
     }
     this.tenure.deadlineMs = clock.monotonicMs() + drainMs
     this.windDownTimer = scheduler.after(drainMs, () => this.over.abort(this.owned.signal.reason))
+  }
+
+  private warnOfSlowHandler(): void {
+    const { partition, next: sequence } = this.place
+    const reason = 'the handler of its event has not returned; if it hangs, close this consumer'
+    this.work.logger.warn({ partition, sequence, reason }, 'a partition cannot move to another consumer')
   }
 
   private get isEnding(): boolean {
