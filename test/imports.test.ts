@@ -108,7 +108,6 @@ const besides = new Set([
   'src/store/deployments.ts',
   'src/store/updates.ts',
   'src/sync/cron.ts',
-  'src/wire/node.ts',
 ])
 
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */
@@ -338,7 +337,7 @@ describe('the client', () => {
     const { outputs } = await (page ??= buildPage(root))
     const held = Object.values(outputs).flatMap(heldIn)
     expect(held).toContain('src/client/web-client.ts')
-    expect(held.filter((path) => serverOnly.test(path) || /\b(?:ws|msgpackr)\b/.test(path))).toEqual([])
+    expect(held.filter((path) => serverOnly.test(path) || /\bws\b/.test(path))).toEqual([])
   })
 
   test('a web page loads documents and the parser of cron expressions when it first uses them', async () => {

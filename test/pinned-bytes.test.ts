@@ -11,7 +11,7 @@ import { encodeMsgpack } from '../src/platform/service/codecs/msgpack-encoder.ts
 import { announcementOf } from '../src/platform/service/discovery/announcement.ts'
 import { decodeDns, encodeDns } from '../src/platform/service/discovery/dns-message.ts'
 import { decodeCall, encodeCall } from '../src/wire/envelopes.ts'
-import { encodeMsgpack as encodePlain } from '../src/wire/msgpack.ts'
+import { encodeAuditEvent } from '../src/node/admin/audit.ts'
 import { folderWith } from './runner/folders.ts'
 
 test('an envelope keeps its bytes', () => {
@@ -26,10 +26,10 @@ test('an envelope keeps its bytes', () => {
 
 test('an audit event keeps its bytes, and stays readable if a name has half of a surrogate pair', () => {
   const event = { act: 'user.add', user: 'a\uD800', count: 300, atMs: 1_700_000_000_000 }
-  expect(hex(encodePlain(event))).toMatchInlineSnapshot(
+  expect(hex(encodeAuditEvent(event))).toMatchInlineSnapshot(
     `"84a3616374a8757365722e616464a475736572a461efbfbda5636f756e74cd012ca461744d73cb4278bcfe56800000"`,
   )
-  expect(decodeMsgpack(encodePlain(event))).toEqual({ ...event, user: 'a\uFFFD' })
+  expect(decodeMsgpack(encodeAuditEvent(event))).toEqual({ ...event, user: 'a\uFFFD' })
 })
 
 test('the values of calls, events and records keep their bytes', () => {

@@ -3,7 +3,6 @@ import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import { loadedDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
-import { useMsgpackr } from '../wire/node.ts'
 import { Agreement } from './agree/agree.ts'
 import { connectOn, started } from './client.ts'
 import type { Client } from './client.ts'
@@ -29,7 +28,6 @@ export const nodePlatform: Platform = {
 export async function connect<const List extends readonly Program[] = readonly []>(
   options: ConnectOptions<List>,
 ): Promise<Client<List>> {
-  useMsgpackr()
   const { identity, followLeader, agree } = Object(options) as ConnectOptions<List>
   if (identity === undefined || followLeader === false || agree === true) return connectOn(nodePlatform, options)
   const settings = checkOptions(options, nodePlatform)

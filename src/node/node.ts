@@ -44,7 +44,6 @@ import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { atMost } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
-import { useMsgpackr } from '../wire/node.ts'
 import { Acts } from './admin/acts.ts'
 import { AdminService } from './admin/admin-service.ts'
 import { Audit } from './admin/audit.ts'
@@ -123,7 +122,6 @@ const defaultTokenTtlMs = 3_600_000
 export async function openNode<const List extends readonly Program[] = readonly []>(
   options: NodeOptions<List> = {},
 ): Promise<Node<List>> {
-  useMsgpackr()
   checkOptions(options)
   // Checked before anything is opened: a later error would leave a running replica that nobody can close.
   const timeoutMs = checkTimeout(options.timeoutMs ?? defaultTimeoutMs)

@@ -45,16 +45,8 @@ export interface StreamChunk {
   readonly error?: NitroError | undefined
 }
 
-/** Writes plain data as msgpack. All that do it write what {@link decodeMsgpack} reads. */
-let encode: (value: unknown) => Uint8Array = encodeMsgpack
-
-/** Replaces what writes the envelopes of this process. */
-export function writeEnvelopesBy(other: (value: unknown) => Uint8Array): void {
-  encode = other
-}
-
 export function encodeCall(call: Call): Uint8Array {
-  return encode({ id: call.id, method: call.method, params: call.params })
+  return encodeMsgpack({ id: call.id, method: call.method, params: call.params })
 }
 
 /** Reads a call. Throws `MalformedFrame`. */
@@ -65,8 +57,8 @@ export function decodeCall(payload: Uint8Array): Call {
 }
 
 export function encodeReply(reply: Reply): Uint8Array {
-  if (reply.ok) return encode({ id: reply.id, ok: true, value: reply.value })
-  return encode({ id: reply.id, ok: false, error: encodeError(reply.error) })
+  if (reply.ok) return encodeMsgpack({ id: reply.id, ok: true, value: reply.value })
+  return encodeMsgpack({ id: reply.id, ok: false, error: encodeError(reply.error) })
 }
 
 /** Reads a reply. Throws `MalformedFrame`. */
@@ -80,7 +72,7 @@ export function decodeReply(payload: Uint8Array): Reply {
 
 export function encodeStreamChunk(chunk: StreamChunk): Uint8Array {
   const { id, seq, data, end, error } = chunk
-  return encode({
+  return encodeMsgpack({
     id,
     seq,
     ...(data === undefined ? undefined : { data }),

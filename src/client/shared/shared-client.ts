@@ -5,7 +5,6 @@
 import { NitroError } from '../../../base/index.ts'
 import type { OpenPresence } from '../../api/index.ts'
 import { LazyDocuments } from '../../store/index.ts'
-import { useMsgpackr } from '../../wire/node.ts'
 import type { Connection } from '../connection.ts'
 import { Connector } from '../connector.ts'
 import { ClientLine } from '../line.ts'
@@ -35,7 +34,6 @@ export class SharedClient {
 
   /** Begins to dial; requests wait for that until their deadline. Throws `InvalidArgument`. */
   constructor({ endpoints, loginsMax = 2_000, ...options }: SharedOptions) {
-    useMsgpackr()
     const settings = {
       ...checkOptions({ ...options, endpoints: endpoints() }, nodePlatform),
       get endpoints() {

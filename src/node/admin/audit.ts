@@ -4,7 +4,7 @@
  * Whoever reaches a port can be refused, and strangers must not write to the log: their refusals are left out. Of those of others some a
  * minute get there and the rest is counted, so that nobody pushes what was done out of the stream.
  */
-import { hex, isNitroError, messageOf } from '../../../base/index.ts'
+import { hex, isNitroError, messageOf, text, utf8 } from '../../../base/index.ts'
 import type { Logger, Random, Scheduler } from '../../../base/index.ts'
 import { auditStream } from '../../../execution/index.ts'
 import type { Act, EventStreams, NewStreamEvent } from '../../api/index.ts'
@@ -91,7 +91,7 @@ export class Audit {
   private put(fields: Readonly<Record<string, string | number>>): void {
     const { member, random } = this.options
     // With an id, an append whose answer was lost can be repeated.
-    this.waiting.push({ value: encodeMsgpack({ ...fields, member }), key: member, id: hex(random.bytes(12)) })
+    this.waiting.push({ value: encodeAuditEvent({ ...fields, member }), key: member, id: hex(random.bytes(12)) })
     this.sending ??= this.send()
   }
 
@@ -130,4 +130,10 @@ export class Audit {
 
 function isLasting(error: unknown): boolean {
   return !isNitroError(error) || ['UnknownProgram', 'LimitExceeded', 'Closed', 'Removed'].includes(error.code)
+}
+
+/** Replaces lone surrogates, for which msgpackr would write invalid UTF-8 that readers of the stream refuse. */
+export function encodeAuditEvent(fields: Readonly<Record<string, string | number>>): Uint8Array {
+  const entries = Object.entries(fields).map(([name, one]) => [name, typeof one === 'string' ? text(utf8(one)) : one])
+  return Uint8Array.from(encodeMsgpack(Object.fromEntries(entries)))
 }

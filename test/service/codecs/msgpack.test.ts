@@ -108,6 +108,20 @@ describe('MessagePack', () => {
     expect(() => encode(endless)).toThrow(/contains itself, can't be sent as MessagePack/)
   })
 
+  test('refuses Sets that are nested directly in each other', () => {
+    const message = Buffer.alloc(6 * 50_000)
+    for (let at = 0; at < message.length; at += 6) {
+      message.set([0xc9, 0, 0, 0, 0, 2], at)
+      message.writeUInt32BE(message.length - at - 6, at + 1)
+    }
+    expect(() => decode(message)).toThrow(/nested more than 64 deep/)
+  })
+
+  test.each([-0, 1n, new Set([1]), new Map([[1, 2]])])('keeps %o, which msgpackr would change', (value) => {
+    expect(decode(encode(value))).toStrictEqual(value)
+    expect(decode(foreign.pack(value))).not.toStrictEqual(value)
+  })
+
   test('reads integers of 64 bits as numbers, if numbers can hold them', () => {
     expect(decode(hexBytes('cf 00 00 01 8b cf e5 68 00'))).toBe(1_700_000_000_000)
     expect(decode(hexBytes('d3 ff ff ff ff ff ff ff fe'))).toBe(-2)

@@ -1,12 +1,15 @@
 /**
- * Writes MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md). Messages are cut from a shared piece of memory, as Node
- * cuts its Buffers.
+ * Encodes the values of service calls, events and records as MessagePack. Messages are slices of a shared buffer, like
+ * Node's pooled Buffers.
+ *
+ * msgpackr cannot write these bytes, which are stored and which callers in other languages read: it drops the sign of
+ * -0, writes integers from 2^32 on as floats, and has one table of extensions for the whole process.
  *
  *   number                     the shortest integer; a double if it is none
  *   bigint                     an integer of 64 bits if no number could hold it, otherwise an extension: so it stays a bigint
  *   Uint8Array, ArrayBuffer    bytes
  *   Date, Map, Set, undefined  extensions
- *   object                     its own fields, without those that are undefined; what `toJSON` says if a class has that
+ *   object                     its own fields, without those that are undefined; the result of `toJSON` if its class has one
  */
 import { RefusedValue } from '../../../../base/index.ts'
 import { isDate } from './dates.ts'

@@ -1,8 +1,8 @@
-/** What JavaScript has and MessagePack lacks travels as extensions. Types 0 and 66 are those of msgpackr; -1 is of the format itself. */
+/** The MessagePack extension numbers for JavaScript's own types. 0 and 66 match msgpackr; -1 is in the specification. */
 export const extension = {
   /** One byte without a meaning. */
   undefined: 0,
-  /** A list of keys and values in turns. */
+  /** A list of alternating keys and values. */
   map: 1,
   /** A list. */
   set: 2,

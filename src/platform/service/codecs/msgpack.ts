@@ -1,4 +1,4 @@
-/** The codec `msgpack`, which apps speak with each other: it keeps what JSON loses, such as bytes, dates and undefined. */
+/** The codec `msgpack`, for calls between apps: it keeps what JSON loses, such as bytes, dates and undefined. */
 import type { Codec } from './codec.ts'
 import { decodeMsgpack } from './msgpack-decoder.ts'
 import { encodeMsgpack } from './msgpack-encoder.ts'
