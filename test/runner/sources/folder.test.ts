@@ -176,7 +176,8 @@ describe('unpacking', () => {
     ['a file twice', /EEXIST/, [file('a'), file('a')]],
     ['too many files', /more than 3 files/, ['a', 'b', 'c', 'd'].map((name) => file(name))],
     ['too many bytes', /more than 10 bytes/, [file('a', 6), file('b', 6)]],
-    ['what is no archive', /damaged/, [Buffer.alloc(512, 'x')]],
+    ['what is no archive', /Invalid tar header/, [Buffer.alloc(512, 'x')]],
+    ['endless padding', /belong to no file/, [file('a'), Buffer.alloc(8 << 20)]],
   ])('refuses %s, and writes nothing beside its directory', async (_, why, parts) => {
     const folder = folderWith({ 'code.tgz': gzipSync(Buffer.concat([...parts, tarEnd])) })
     const unpacked = unpack(join(folder, 'code.tgz'), join(folder, 'into'), {
@@ -186,9 +187,37 @@ describe('unpacking', () => {
     expect(readdirSync(folder)).toEqual(['code.tgz', 'into'])
   })
 
-  test('refuses an archive that is cut off', async () => {
-    const folder = folderWith({ 'code.tgz': gzipSync(file('a', 2_000).subarray(0, 1_000)) })
-    await expect(unpack(join(folder, 'code.tgz'), join(folder, 'into'))).rejects.toThrow(/ends too early/)
+  test('reads a directory that claims a size, a large file, and many small files', async () => {
+    const small = Array.from({ length: 100 }, (_, at) => file(`d/${at}`, at * 500))
+    const parts = [header({ type: 'directory', path: 'd', bytes: 4096 }), file('large', 5 << 20), ...small, tarEnd]
+    const folder = folderWith({ 'code.tgz': gzipSync(Buffer.concat(parts)) })
+    await unpack(join(folder, 'code.tgz'), join(folder, 'into'))
+    expect(statSync(join(folder, 'into/large')).size).toBe(5 << 20)
+    expect(readdirSync(join(folder, 'into/d'))).toHaveLength(100)
+  })
+
+  test('reads the format of Unix V7', async () => {
+    const folder = folderWith({ a: 'text' })
+    execFileSync('tar', ['--format=v7', '-czf', 'code.tgz', 'a'], { cwd: folder })
+    await unpack(join(folder, 'code.tgz'), join(folder, 'into'))
+    expect(readFileSync(join(folder, 'into/a'), 'utf8')).toBe('text')
+  })
+
+  test('refuses an archive that is missing or not compressed', async () => {
+    const folder = folderWith({ plain: 'some text' })
+    await expect(unpack(join(folder, 'none'), join(folder, 'into'))).rejects.toThrow(/ENOENT/)
+    await expect(unpack(join(folder, 'plain'), join(folder, 'into'))).rejects.toThrow(/incorrect header/)
+  })
+
+  test.each([
+    ['within a file', gzipSync(file('a', 2_000).subarray(0, 1_000))],
+    ['within a header', gzipSync(file('a').subarray(0, 100))],
+    ['between two entries', gzipSync(file('a'))],
+    ['before its first entry', gzipSync('')],
+    ['after compression', gzipSync(Buffer.concat([file('a', 200_000), tarEnd])).subarray(0, 200)],
+  ])('refuses an archive that is cut off %s', async (_, bytes) => {
+    const folder = folderWith({ 'code.tgz': bytes })
+    await expect(unpack(join(folder, 'code.tgz'), join(folder, 'into'))).rejects.toThrow(/unexpected end/i)
   })
 
   test.each(['gnu', 'pax', 'ustar'])('reads long names as tar writes them in the format %s', async (format) => {

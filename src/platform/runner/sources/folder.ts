@@ -9,8 +9,8 @@ import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import { sizeText } from '../deploy/sizes.ts'
 import type { Packed } from '../deploy/upload.ts'
 import { runLimits } from '../state/values.ts'
-import { ignoreRules, isIgnored } from './ignore.ts'
-import type { IgnoreRule } from './ignore.ts'
+import { isIgnored, rulesWithin } from './ignore.ts'
+import type { IgnoreFile } from './ignore.ts'
 import { textOf } from './manifest.ts'
 import { headerOf, paddingAfter, tarEnd } from './tar.ts'
 import type { TarEntry } from './tar.ts'
@@ -31,13 +31,13 @@ const leftOut = /^(?:node_modules|\.git|\.env(?:\..*)?|\.DS_Store)$/
 export async function listFolder(folder: string, limits: Limits = runLimits): Promise<Listing> {
   const entries: TarEntry[] = []
   let bytes = 0
-  const walk = async (root: string, base: string, above: readonly IgnoreRule[]): Promise<void> => {
+  const walk = async (root: string, base: string, above: readonly IgnoreFile[]): Promise<void> => {
     const found = await readdir(join(root, base), { withFileTypes: true })
     const names = found.map(({ name }) => name).sort()
     if (base !== '' && isDataDirectory(names)) return
     const hasRules = found.some((one) => one.name === '.gitignore' && !one.isDirectory())
     const text = hasRules ? textOf(await readFile(join(root, base, '.gitignore'))) : ''
-    const rules = [...above, ...ignoreRules(text, base)]
+    const rules = rulesWithin(above, base, text)
     for (const name of names.filter((one) => !leftOut.test(one))) {
       const entry = await entryOf(root, base + name, rules)
       if (entry === undefined) continue
@@ -65,7 +65,7 @@ function isDataDirectory(names: readonly string[]): boolean {
 }
 
 /** Undefined for what is ignored, and for sockets and the like. */
-async function entryOf(root: string, path: string, rules: readonly IgnoreRule[]): Promise<TarEntry | undefined> {
+async function entryOf(root: string, path: string, rules: readonly IgnoreFile[]): Promise<TarEntry | undefined> {
   const at = join(root, path)
   const facts = await lstat(at).catch((error: unknown) => {
     // An editor may have taken away a file of its own meanwhile.

@@ -1,50 +1,38 @@
-/** What a `.gitignore` names, by the rules of gitignore(5). */
+/** Applies the `.gitignore` files of a folder and of its subfolders, while the folder is walked from the top down. */
+import ignore from 'ignore'
+import type { Ignore } from 'ignore'
 
-/** One line of such a file. */
-export interface IgnoreRule {
-  /** The directory of the file, with a slash at its end; empty for the top. */
+/** The rules of one `.gitignore`. */
+export interface IgnoreFile {
+  /** The file's directory with a trailing slash; empty for the top. */
   readonly base: string
-  readonly pattern: RegExp
-  readonly isNegated: boolean
-  readonly isForDirectories: boolean
+  readonly matcher: Ignore
 }
 
-export function ignoreRules(text: string, base: string): readonly IgnoreRule[] {
-  const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/)
-  return lines.flatMap((line) => {
-    const [, not, glob = '', slash] = /^(!?)(.*?)(\/?)(?<!\\) *$/.exec(line) ?? []
-    if (glob === '' || line.startsWith('#')) return []
-    const anywhere = glob.includes('/') ? '' : '(?:.*/)?'
-    try {
-      const pattern = new RegExp(`^${anywhere}${sourceOf(glob.replace(/^\//, ''))}$`, 's')
-      return [{ base, pattern, isNegated: not === '!', isForDirectories: slash === '/' }]
-    } catch {
-      // Such as [z-a], which names nothing.
-      return []
-    }
-  })
+const newMatcher = (): Ignore => ignore({ ignorecase: false })
+
+/** Returns the rules within a directory that is not ignored: those from above, and `text`, its own `.gitignore`. */
+export function rulesWithin(above: readonly IgnoreFile[], directory: string, text: string): readonly IgnoreFile[] {
+  const inherited = above.map((file) => including(file, directory))
+  return text === '' ? inherited : [...inherited, { base: directory, matcher: newMatcher().add(text) }]
 }
 
-/** The last rule that names a path decides. Paths have slashes, and begin at the top. */
-export function isIgnored(rules: readonly IgnoreRule[], path: string, isDirectory: boolean): boolean {
-  const last = rules.findLast(
-    ({ base, pattern, isForDirectories }) =>
-      (isDirectory || !isForDirectories) && pattern.test(path.slice(base.length)),
-  )
-  return last !== undefined && !last.isNegated
+/**
+ * A matcher ignores everything below a directory that it ignores. If a deeper `.gitignore` has included that directory
+ * again, the matcher needs an exception for it. The result is used only within it, so wildcards can stand for its path.
+ */
+function including(file: IgnoreFile, directory: string): IgnoreFile {
+  const path = directory.slice(file.base.length)
+  if (!file.matcher.ignores(path)) return file
+  const exception = `!/${path.replaceAll(/[^/]+/g, '*')}`
+  return { base: file.base, matcher: newMatcher().add(file.matcher).add(exception) }
 }
 
-const parts = /(?<=^|\/)\*{2,}(?:\/|$)|\*+|\?|\[[!^]?\]?[^\]]*\]|\\.|./gs
-
-function sourceOf(glob: string): string {
-  return glob.replaceAll(parts, (part, at: number) => {
-    const isWhole = part.startsWith('**') && (at === 0 || glob[at - 1] === '/')
-    if (isWhole && part.endsWith('/')) return '(?:.*/)?'
-    if (isWhole && at + part.length === glob.length) return '.+'
-    if (part.startsWith('*')) return '[^/]*'
-    if (part === '?') return '[^/]'
-    if (part.startsWith('[') && part.length > 2)
-      return `(?!/)${part.replace(/^\[[!^]/, '[^').replace(/^(\[\^?)\]/, '$1\\]')}`
-    return part.slice(-1).replace(/[$()*+.?[\\\]^{|}]/, String.raw`\$&`)
-  })
+/** The deepest file with a matching rule decides. `path` is relative to the top, with forward slashes. */
+export function isIgnored(files: readonly IgnoreFile[], path: string, isDirectory: boolean): boolean {
+  for (const { base, matcher } of files.toReversed()) {
+    const { ignored, unignored } = matcher.test(path.slice(base.length) + (isDirectory ? '/' : ''))
+    if (ignored || unignored) return ignored
+  }
+  return false
 }
