@@ -40,7 +40,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment',
   'src/platform/service':
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
-    'protobufjs node:',
+    'dns-packet protobufjs node:',
   'src/platform/runner':
     'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore tar-stream node:',
   'src/platform/gateway/http': 'base src/waiting net src/api src/client src/platform/service src/platform/runner node:',

@@ -1,16 +1,21 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { heardIn } from '../../../src/platform/service/discovery/announcement.ts'
+import { announcementOf, heardIn } from '../../../src/platform/service/discovery/announcement.ts'
 import { decodeDns, encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
 import type { DnsMessage } from '../../../src/platform/service/discovery/dns-message.ts'
-import { ipBytes, ipText } from '../../../src/platform/service/discovery/ip.ts'
 
 const u16 = fc.integer({ min: 0, max: 0xffff })
-const name = fc.array(fc.string({ minLength: 1, maxLength: 12, unit: 'grapheme' }), { maxLength: 5 })
+const name = fc.array(
+  fc.string({ minLength: 1, maxLength: 12, unit: 'grapheme' }).filter((label) => !label.includes('.')),
+  { maxLength: 5 },
+)
 const data = fc.oneof(
   fc.record({ type: fc.constant('A' as const), address: fc.ipV4() }),
-  fc.record({ type: fc.constant('AAAA' as const), address: fc.ipV6().map((address) => ipText(ipBytes(address))) }),
+  fc.record({
+    type: fc.constant('AAAA' as const),
+    address: fc.ipV6().map((address) => new URL(`http://[${address}]`).hostname.slice(1, -1)),
+  }),
   fc.record({ type: fc.constant('PTR' as const), target: name }),
   fc.record({ type: fc.constant('SRV' as const), priority: u16, weight: u16, port: u16, target: name }),
   fc.record({ type: fc.constant('TXT' as const), texts: fc.array(fc.string({ maxLength: 80 }), { minLength: 1 }) }),
@@ -21,7 +26,7 @@ const record = fc
 const message: fc.Arbitrary<DnsMessage> = fc.record({
   id: u16,
   isResponse: fc.boolean(),
-  questions: fc.array(fc.record({ name, type: u16 }), { maxLength: 3 }),
+  questions: fc.array(fc.record({ name, type: fc.constantFrom('PTR', 'NSEC', 'ANY') }), { maxLength: 3 }),
   records: fc.array(record, { maxLength: 8 }),
 })
 
@@ -75,7 +80,7 @@ describe('messages of the DNS', () => {
     expect(decodeDns(Uint8Array.from([...header, ...question, ...answer]))).toEqual({
       id: 7,
       isResponse: true,
-      questions: [{ name: ['a', 'bc'], type: 12 }],
+      questions: [{ name: ['a', 'bc'], type: 'PTR' }],
       records: [{ name: ['x', 'bc'], ttlSeconds: 9, type: 'PTR', target: ['a', 'bc'] }],
     })
   })
@@ -95,10 +100,27 @@ describe('messages of the DNS', () => {
   })
 })
 
-test('IP addresses are the same as bytes and as text', () => {
-  const texts = ['10.0.0.1', '::', '::1', 'fe80::1', '2001:db8::1:0:0:1', '1:2:3:4:5:6:7:8']
-  expect(texts.map((text) => ipText(ipBytes(text)))).toEqual(texts)
-  expect(ipText(ipBytes('fe80::1%eth0'))).toBe('fe80::1')
-  expect(ipText(ipBytes('::ffff:1.2.3.4'))).toBe('::ffff:102:304')
-  expect(() => ipBytes('greeter.example')).toThrow('is no IP address')
+const instance = { id: 'i', service: 's', version: '1', user: undefined, metadata: {}, address: '10.0.0.1:80' }
+const response = (records) => encodeDns({ id: 0, isResponse: true, questions: [], records })
+
+test.each([
+  ...['::', '::1', 'fe80::1', '2001:db8::1:0:0:1', '1:0:0:2::3', '1:2:3:4:5:6:7:8'].map((text) => [text, text]),
+  ['fe80::1%eth0', 'fe80::1'],
+  ['::ffff:1.2.3.4', '::ffff:102:304'],
+])('the address %s arrives as %s', (address, expected) => {
+  const { records } = decodeDns(response([{ name: ['a'], ttlSeconds: 1, type: 'AAAA', address }]))
+  expect(records).toMatchObject([{ address: expected }])
+})
+
+test('a packet that is cut off anywhere is refused', () => {
+  const packet = response(announcementOf(instance, 'n', 'i'))
+  for (let length = 0; length < packet.length; length++) {
+    expect(() => decodeDns(packet.subarray(0, length))).toThrow('malformed DNS message')
+  }
+})
+
+test('an instance is found although its label has a dot', () => {
+  const text = Buffer.from(response(announcementOf(instance, 'n', 'v1_2'))).toString('latin1')
+  const packet = Buffer.from(text.replaceAll('v1_2', 'v1.2'), 'latin1')
+  expect(heardIn(decodeDns(packet), 'n', () => true)).toMatchObject([{ label: 'v1.2', instance }])
 })

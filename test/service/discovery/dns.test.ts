@@ -4,7 +4,7 @@ import { promises } from 'node:dns'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import { Lookup } from '../../../src/platform/service/discovery/dns-lookup.ts'
-import { decodeDns, encodeDns, isSameName, recordTypes } from '../../../src/platform/service/discovery/dns-message.ts'
+import { decodeDns, encodeDns, isSameName } from '../../../src/platform/service/discovery/dns-message.ts'
 import type { DnsData, DnsRecord } from '../../../src/platform/service/discovery/dns-message.ts'
 import { dns } from '../../../src/platform/service/discovery/dns.ts'
 import type { Source } from '../../../src/platform/service/discovery/discovery.ts'
@@ -27,7 +27,7 @@ class Server {
       this.asked++
       const [question] = questions
       const records = this.records.filter(
-        ({ name, type }) => isSameName(name, question!.name) && recordTypes[type] === question!.type,
+        ({ name, type }) => isSameName(name, question!.name) && type === question!.type,
       )
       const answer = encodeDns({ id, isResponse: true, questions, records: this.refusal === 0 ? records : [] })
       answer[3] = this.refusal

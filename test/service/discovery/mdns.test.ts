@@ -117,7 +117,7 @@ describe('services in one subnet', () => {
     await subnet.source('a').register!([greeter])
     await subnet.time.pass(5_000)
     subnet.packets.length = 0
-    const question = { name: ['_nitrostate', '_tcp', 'local'], type: 255 }
+    const question = { name: ['_nitrostate', '_tcp', 'local'], type: 'ANY' as const }
     const packet = encodeDns({ id: 0, isResponse: false, questions: [question], records: [] })
     for (let i = 0; i < 1_000; i++) {
       subnet.send(packet, 'evil')

@@ -66,7 +66,8 @@ export function heardIn({ records }: DnsMessage, namespace: string, isOwn: () =>
   const heard: Heard[] = []
   for (const record of byName.get(keyOf(serviceType)) ?? []) {
     if (record.type !== 'PTR') continue
-    const [label = '', ...type] = record.target
+    const label = record.target.slice(0, -serviceType.length).join('.')
+    const type = record.target.slice(-serviceType.length)
     if (label === '' || !isSameName(type, serviceType)) continue
     const ttlMs = record.ttlSeconds * 1_000
     const instance = ttlMs === 0 ? undefined : instanceIn(byName, record.target, namespace, isOwn)

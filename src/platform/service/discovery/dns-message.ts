@@ -1,29 +1,26 @@
 /**
- * Messages of the DNS (RFC 1035), as far as finding services needs them (RFC 2782, RFC 6763).
- *
- * Packets come from anybody. So the reader checks every bound, a pointer in a name leads back only, and nothing has more parts than the
- * limits below; what breaks them is `MalformedFrame`. The writer does not compress names.
+ * DNS messages (RFC 1035) with the record types that service discovery needs (RFC 2782, RFC 6763). dns-packet encodes
+ * and parses them. This file adds the limits that the library does not check.
  */
-import { ByteWriter, NitroError, text, utf8 } from '../../../../base/index.ts'
-import { ipBytes, ipText } from './ip.ts'
+import dns from 'dns-packet'
+import type { Answer, RecordType } from 'dns-packet'
+import { NitroError, messageOf } from '../../../../base/index.ts'
 
+/** The most questions and records in a received packet. */
 const partsMax = 256
-const nameBytesMax = 255
+/** The header's counts of questions, answers, authority records and additional records. */
+const countOffsets = [4, 6, 8, 10]
+/** 255 on the wire, with the first length byte and the empty root label. */
+const nameBytesMax = 253
 const labelBytesMax = 63
-/** The bit of a class that says, in multicast: these are all records of the name. */
-const flushBit = 0x8000
-const internet = 1
-const responseFlags = 0x8400
+const textBytesMax = 255
 
-export const recordTypes = { A: 1, PTR: 12, TXT: 16, AAAA: 28, SRV: 33 } as const
-
-/** Labels from left to right. They may contain any character, dots included. */
+/** Labels from left to right. A label that contains dots is written and read as several labels. */
 export type DnsName = readonly string[]
 
 interface DnsQuestion {
   readonly name: DnsName
-  /** The number of a type, which may be another one than those that records are read of; 255 for all. */
-  readonly type: number
+  readonly type: RecordType | 'ANY'
 }
 
 export type DnsData =
@@ -47,189 +44,96 @@ export interface DnsMessage {
   readonly id: number
   readonly isResponse: boolean
   readonly questions: readonly DnsQuestion[]
-  /** All answers and additional records of types that are known here. */
+  /** The records of all sections, without those of other types than in `DnsData`. */
   readonly records: readonly DnsRecord[]
 }
 
-/** Writes a message; in a response all records are answers. Throws `InvalidArgument` for names and texts that are too long. */
+/** Encodes a message, with all records as answers. Throws `InvalidArgument` for names and texts that are too long. */
 export function encodeDns({ id, isResponse, questions, records }: DnsMessage): Uint8Array {
-  const writer = new ByteWriter()
-  for (const word of [id, isResponse ? responseFlags : 0, questions.length, records.length, 0, 0]) {
-    writer.raw(bigEndian(word))
-  }
-  for (const { name, type } of questions) {
-    writeName(writer, name)
-    writer.raw(bigEndian(type))
-    writer.raw(bigEndian(internet))
-  }
-  for (const record of records) {
-    writeName(writer, record.name)
-    writer.raw(bigEndian(recordTypes[record.type]))
-    writer.raw(bigEndian(internet))
-    writer.raw(bigEndian(record.ttlSeconds >>> 16))
-    writer.raw(bigEndian(record.ttlSeconds))
-    const data = new ByteWriter()
-    writeData(data, record)
-    writer.raw(bigEndian(data.length))
-    writer.raw(data.view())
-  }
-  return writer.take()
+  return dns.encode({
+    id,
+    type: isResponse ? 'response' : 'query',
+    flags: isResponse ? dns.AUTHORITATIVE_ANSWER : 0,
+    questions: questions.map(({ name, type }) => ({ name: joinName(name), type: type as RecordType })),
+    answers: records.map(answerOf),
+  })
 }
 
-function bigEndian(word: number): Uint8Array {
-  return Uint8Array.of(word >>> 8, word)
-}
-
-function writeName(writer: ByteWriter, name: DnsName): void {
-  const start = writer.length
-  for (const label of name) {
-    const bytes = utf8(label)
-    if (bytes.length === 0 || bytes.length > labelBytesMax) throw tooLong(`"${label}"`, labelBytesMax)
-    writer.u8(bytes.length)
-    writer.raw(bytes)
-  }
-  writer.u8(0)
-  if (writer.length - start > nameBytesMax) throw tooLong(name.join('.'), nameBytesMax)
-}
-
-function writeData(writer: ByteWriter, data: DnsData): void {
-  switch (data.type) {
+function answerOf(record: DnsRecord): Answer {
+  const common = { name: joinName(record.name), ttl: record.ttlSeconds }
+  switch (record.type) {
     case 'A':
     case 'AAAA':
-      return writer.raw(ipBytes(data.address))
+      // A zone, as in fe80::1%eth0, has no meaning on other machines.
+      return { ...common, type: record.type, data: record.address.replace(/%.*/, '') }
     case 'PTR':
-      return writeName(writer, data.target)
-    case 'SRV':
-      for (const word of [data.priority, data.weight, data.port]) writer.raw(bigEndian(word))
-      return writeName(writer, data.target)
-    case 'TXT':
-      // A record has at least one text, which may be empty.
-      for (const one of data.texts.length === 0 ? [''] : data.texts) {
-        const bytes = utf8(one)
-        if (bytes.length > nameBytesMax) throw tooLong(`"${one}"`, nameBytesMax)
-        writer.u8(bytes.length)
-        writer.raw(bytes)
-      }
-  }
-}
-
-function tooLong(what: string, max: number): NitroError {
-  return new NitroError('InvalidArgument', `${what} does not fit into DNS: it must have 1 to ${max} bytes`)
-}
-
-/** Throws `MalformedFrame`. */
-export function decodeDns(packet: Uint8Array): DnsMessage {
-  const reader = new PacketReader(packet)
-  const [id, flags, questionCount, ...counts] = [1, 2, 3, 4, 5, 6].map(() => reader.u16()) as [number, number, number]
-  const recordCount = counts.reduce((sum, count) => sum + count, 0)
-  if (questionCount + recordCount > partsMax) throw malformed('too many parts')
-  const questions: DnsQuestion[] = []
-  for (let i = 0; i < questionCount; i++) {
-    questions.push({ name: reader.name(), type: reader.u16() })
-    reader.u16()
-  }
-  const records: DnsRecord[] = []
-  for (let i = 0; i < recordCount; i++) {
-    const record = readRecord(reader)
-    if (record !== undefined) records.push(record)
-  }
-  return { id, isResponse: (flags & 0x8000) !== 0, questions, records }
-}
-
-/** A record; undefined if its type or class is another one. */
-function readRecord(reader: PacketReader): DnsRecord | undefined {
-  const name = reader.name()
-  const type = reader.u16()
-  const isInternet = (reader.u16() & ~flushBit) === internet
-  const ttlSeconds = reader.u16() * 0x1_0000 + reader.u16()
-  const end = reader.u16() + reader.at
-  if (end > reader.end) throw malformed('a record is longer than its packet')
-  const data = isInternet ? readData(reader, type, end) : undefined
-  if (data !== undefined && reader.at !== end) throw malformed('a record has another length than it says')
-  reader.at = end
-  return data === undefined ? undefined : { ...data, name, ttlSeconds }
-}
-
-function readData(reader: PacketReader, type: number, end: number): DnsData | undefined {
-  switch (type) {
-    case recordTypes.A:
-      return { type: 'A', address: ipText(reader.bytes(4)) }
-    case recordTypes.AAAA:
-      return { type: 'AAAA', address: ipText(reader.bytes(16)) }
-    case recordTypes.PTR:
-      return { type: 'PTR', target: reader.name() }
-    case recordTypes.SRV:
-      return { type: 'SRV', priority: reader.u16(), weight: reader.u16(), port: reader.u16(), target: reader.name() }
-    case recordTypes.TXT: {
-      const texts: string[] = []
-      while (reader.at < end) texts.push(text(reader.bytes(reader.u8())))
-      return { type: 'TXT', texts }
+      return { ...common, type: 'PTR', data: joinName(record.target) }
+    case 'SRV': {
+      const { priority, weight, port, target } = record
+      return { ...common, type: 'SRV', data: { priority, weight, port, target: joinName(target) } }
     }
+    case 'TXT':
+      return { ...common, type: 'TXT', data: record.texts.map((text) => checkLength(text, 0, textBytesMax)) }
+  }
+}
+
+function joinName(name: DnsName): string {
+  return checkLength(name.map((label) => checkLength(label, 1, labelBytesMax)).join('.'), 0, nameBytesMax) || '.'
+}
+
+function checkLength(text: string, min: number, max: number): string {
+  const length = Buffer.byteLength(text)
+  if (length >= min && length <= max) return text
+  throw new NitroError('InvalidArgument', `"${text}" does not fit into DNS: it must have ${min} to ${max} bytes`)
+}
+
+/** Parses an untrusted packet. Throws `MalformedFrame`. */
+export function decodeDns(packet: Uint8Array): DnsMessage {
+  const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.length)
+  try {
+    if (countOffsets.reduce((sum, at) => sum + bytes.readUInt16BE(at), 0) > partsMax) throw new Error('too many parts')
+    const { id = 0, type, questions = [], answers = [], authorities = [], additionals = [] } = dns.decode(bytes)
+    // The library fills the last record of a truncated packet with wrong values.
+    if ((dns.decode.bytes ?? 0) > bytes.length) throw new Error('it ends too early')
+    return {
+      id,
+      isResponse: type === 'response',
+      questions: questions.map((question) => ({ name: splitName(question.name), type: question.type })),
+      records: [...answers, ...authorities, ...additionals].flatMap((answer) => recordOf(answer) ?? []),
+    }
+  } catch (error) {
+    throw new NitroError('MalformedFrame', `malformed DNS message: ${messageOf(error)}`)
+  }
+}
+
+/** Returns undefined for the types and classes that discovery does not use. */
+function recordOf(answer: Answer): DnsRecord | undefined {
+  if (answer.type === 'OPT' || answer.class !== 'IN') return undefined
+  const common = { name: splitName(answer.name), ttlSeconds: answer.ttl ?? 0 }
+  switch (answer.type) {
+    case 'A':
+      return { ...common, type: 'A', address: answer.data }
+    case 'AAAA':
+      // The library may shorten another run of zeros than RFC 5952 does, which URLs follow.
+      return { ...common, type: 'AAAA', address: new URL(`http://[${answer.data}]`).hostname.slice(1, -1) }
+    case 'PTR':
+      return { ...common, type: 'PTR', target: splitName(answer.data) }
+    case 'SRV': {
+      const { priority = 0, weight = 0, port, target } = answer.data
+      return { ...common, type: 'SRV', priority, weight, port, target: splitName(target) }
+    }
+    case 'TXT':
+      return { ...common, type: 'TXT', texts: [answer.data].flat().map(String) }
     default:
       return undefined
   }
 }
 
-class PacketReader {
-  at = 0
-  readonly end: number
-  private readonly packet: Uint8Array
-
-  constructor(packet: Uint8Array) {
-    this.packet = packet
-    this.end = packet.length
-  }
-
-  u8(): number {
-    const byte = this.packet[this.at++]
-    if (byte === undefined) throw malformed('it ends too early')
-    return byte
-  }
-
-  u16(): number {
-    return this.u8() * 0x100 + this.u8()
-  }
-
-  bytes(length: number): Uint8Array {
-    const start = this.at
-    if (start + length > this.end) throw malformed('it ends too early')
-    this.at += length
-    return this.packet.subarray(start, this.at)
-  }
-
-  /** A name, whose end may be that of an earlier one: a pointer of two bytes says where. */
-  name(): DnsName {
-    const labels: string[] = []
-    let back: number | undefined
-    // Each pointer leads to before the place where the present piece began, so there are no circles.
-    let pieceStart = this.at
-    let length = 1
-    for (;;) {
-      const size = this.u8()
-      if (size === 0) break
-      if (size >= 0xc0) {
-        const target = (size & 0x3f) * 0x100 + this.u8()
-        if (target >= pieceStart) throw malformed('a pointer leads forward')
-        back ??= this.at
-        this.at = target
-        pieceStart = target
-        continue
-      }
-      if (size > labelBytesMax) throw malformed('a label of an unknown kind')
-      length += size + 1
-      if (length > nameBytesMax) throw malformed('a name is too long')
-      labels.push(text(this.bytes(size)))
-    }
-    if (back !== undefined) this.at = back
-    return labels
-  }
+function splitName(name: string): DnsName {
+  return name === '.' ? [] : name.split('.')
 }
 
-function malformed(why: string): NitroError {
-  return new NitroError('MalformedFrame', `malformed DNS message: ${why}`)
-}
-
-/** Whether two names are the same: case does not count. */
+/** Whether two names are equal, ignoring case. */
 export function isSameName(one: DnsName, other: DnsName): boolean {
   return one.length === other.length && one.every((label, i) => label.toLowerCase() === other[i]?.toLowerCase())
 }

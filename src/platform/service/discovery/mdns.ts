@@ -19,7 +19,7 @@ import type {
   Source,
   SourcePorts,
 } from './discovery.ts'
-import { decodeDns, encodeDns, isSameName, recordTypes } from './dns-message.ts'
+import { decodeDns, encodeDns, isSameName } from './dns-message.ts'
 import type { DnsMessage } from './dns-message.ts'
 import { checkMdnsOptions } from './mdns-options.ts'
 import type { MdnsOptions } from './mdns-options.ts'
@@ -38,7 +38,6 @@ const answerMsMin = 20
 const answerMsMax = 120
 /** Nobody makes an app answer more often than this. */
 const answerPauseMs = 1_000
-const everyType = 255
 
 /**
  * Finds services in the same subnet, and makes them known there. Whoever can send packets in the subnet can pose as a service. Throws
@@ -125,7 +124,7 @@ class MdnsSource implements Source {
   }
 
   private async ask(): Promise<void> {
-    const questions = [{ name: serviceType, type: recordTypes.PTR }]
+    const questions = [{ name: serviceType, type: 'PTR' as const }]
     const socket = await this.socket()
     socket.send(encodeDns({ id: 0, isResponse: false, questions, records: [] }))
   }
@@ -210,7 +209,10 @@ class MdnsSource implements Source {
   async register(instances: readonly Instance[]): Promise<Registration> {
     // Nobody else can connect to a socket in the file system.
     const reachable = instances.filter(({ address }) => !address.startsWith('unix:'))
-    const offers = reachable.map((instance) => ({ instance, label: `${instance.id}-${this.labels++}` }))
+    const offers = reachable.map((instance) => ({
+      instance,
+      label: `${instance.id.replaceAll('.', '_')}-${this.labels++}`,
+    }))
     await this.announce(offers)
     for (const offer of offers) this.offers.add(offer)
     this.after(answerPauseMs, () => void this.announce(offers.filter((offer) => this.offers.has(offer))))
@@ -236,7 +238,7 @@ class MdnsSource implements Source {
 }
 
 function isForUs({ name, type }: DnsMessage['questions'][number]): boolean {
-  return (type === recordTypes.PTR || type === everyType) && isSameName(name, serviceType)
+  return (type === 'PTR' || type === 'ANY') && isSameName(name, serviceType)
 }
 
 function isEqual(one: Instance | undefined, other: Instance | undefined): one is Instance {
