@@ -28,7 +28,6 @@ import {
 } from './curve.ts'
 import type { G2, Verifier } from './curve.ts'
 import { drawSuite } from './encoding.ts'
-import { multiplierBy } from './multiplier.ts'
 import { keyAt, productOf, weightsAt } from './polynomial.ts'
 import type { Commitments } from './polynomial.ts'
 import { Recent } from './recent.ts'
@@ -50,8 +49,8 @@ export class Signing {
 
   parts({ share, count, names }: PartsTask): Uint8Array {
     const secret = present(readScalar(share), 'the share to sign with')
-    const multiplied = multiplierBy(Fr.div(secret, Fr.mul(factorial(count), cofactorCleared)))
-    return concatBytes(names.map((name) => writeCoordinates(multiplied(this.hashed.of(name)))))
+    const scalar = Fr.div(secret, Fr.mul(factorial(count), cofactorCleared))
+    return concatBytes(names.map((name) => writeCoordinates(this.hashed.of(name).multiply(scalar))))
   }
 
   combine({ commitments, count, names, parts }: CombineTask): Combined {
