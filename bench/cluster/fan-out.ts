@@ -2,10 +2,11 @@
  * Watch fan-out: many watches over some prefixes, while writers put keys under them. Each event goes to every watch of its
  * prefix; its value says when it was sent, so its delay is the whole way: write, commit, delivery.
  */
+import { createHistogram } from 'node:perf_hooks'
 import { systemClock } from '../../base/index.ts'
 import type { Watch } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
-import { Histogram, startLoad } from '../../src/cli/index.ts'
+import { recordLatency, startLoad } from '../../src/cli/index.ts'
 import { openClients } from './nitrostate.ts'
 import type { NitrostateTarget } from './nitrostate.ts'
 import { cpuTime } from './proc.ts'
@@ -98,7 +99,7 @@ export async function runFanOut(
 class Watching {
   events = 0
   /** From before the write to its event, in microseconds. */
-  readonly delay: Histogram = new Histogram()
+  readonly delay = createHistogram()
   private readonly watches: Watch[] = []
 
   async open(clients: readonly Client[], { watches, prefixes }: FanOutShape): Promise<void> {
@@ -130,7 +131,7 @@ class Watching {
       const now = systemClock.monotonicMs()
       for (const { entry } of events) {
         this.events++
-        if (entry !== undefined) this.delay.record((now - sentMs(entry.value)) * 1000)
+        if (entry !== undefined) recordLatency(this.delay, now - sentMs(entry.value))
       }
     }
   }

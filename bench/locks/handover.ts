@@ -2,8 +2,9 @@
  * One lock that many wait for. Whoever has it gives it back at once, and joins the end of the queue again, so the queue keeps
  * its length. A handover is the time from the call that gives the lock back to the next one's having it.
  */
+import { createHistogram } from 'node:perf_hooks'
 import { systemClock } from '../../base/index.ts'
-import { Histogram } from '../../src/cli/index.ts'
+import { recordLatency } from '../../src/cli/index.ts'
 import type { LockTarget } from './target.ts'
 import { serversCpu } from './uncontended.ts'
 
@@ -32,7 +33,7 @@ const warmupShare = 0.2
 export async function runHandover(target: LockTarget, name: string, shape: HandoverShape): Promise<Handovers> {
   const { waiters, connections, ttlMs, handovers } = shape
   const open = await target.open(connections, ttlMs)
-  const latency = new Histogram()
+  const latency = createHistogram()
   const warmup = Math.ceil(handovers * warmupShare)
   let passed = 0
   let releasedMs = 0
@@ -50,7 +51,7 @@ export async function runHandover(target: LockTarget, name: string, shape: Hando
         cpuBefore = serversCpu(target)
         loadBefore = process.cpuUsage()
       } else if (passed > warmup && passed <= warmup + handovers) {
-        latency.record((nowMs - releasedMs) * 1000)
+        recordLatency(latency, nowMs - releasedMs)
       }
       if (passed === warmup + handovers) {
         endedMs = nowMs

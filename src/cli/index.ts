@@ -1,6 +1,6 @@
 /** The exports of the CLI for tests and for programs that embed it; the executable is `main.ts`. */
 export { duration, endpointList } from './arguments.ts'
-export { Histogram, histogramMax } from './bench/histogram.ts'
+export { recordLatency } from './bench/latency.ts'
 export { keySource, numberedKey } from './bench/keys.ts'
 export { startLoad } from './bench/load.ts'
 export { bytesMember, displayBytes, escapeText } from './bytes-text.ts'

@@ -1,46 +1,34 @@
+import { createHistogram } from 'node:perf_hooks'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
 import { runBoxed } from './box.ts'
-import { Histogram, histogramMax, keySource, numberedKey, startLoad } from '../../src/cli/index.ts'
+import { benchReport } from '../../src/cli/bench/report.ts'
+import { keySource, numberedKey, recordLatency, startLoad } from '../../src/cli/index.ts'
 
-const sample = fc.oneof(fc.nat(300), fc.nat(100_000), fc.nat(histogramMax))
+function latenciesOf(samplesMs: number[]) {
+  const latency = createHistogram()
+  for (const ms of samplesMs) recordLatency(latency, ms)
+  return benchReport('put', 1, 1, { latency, elapsedMs: 1, errors: new Map() }).latencyMs
+}
 
-test('percentiles equal those of the sorted samples within one part in 128', () => {
+test('the reported latencies are those of the samples, within a microsecond and one part in 500', () => {
+  const sample = fc.oneof(fc.nat(300), fc.nat(100_000), fc.nat()).map((tenthsOfUs) => tenthsOfUs / 10_000)
   fc.assert(
-    fc.property(
-      fc.array(sample, { minLength: 1, maxLength: 400 }),
-      fc.constantFrom(1, 10, 50, 90, 99, 99.9, 100),
-      (samples, percent) => {
-        const histogram = new Histogram()
-        for (const value of samples) histogram.record(value)
-        const sorted = samples.toSorted((a, b) => a - b)
-        const exact = sorted[Math.ceil((percent / 100) * sorted.length) - 1] ?? 0
-        const found = histogram.percentile(percent)
-        expect(found).toBeGreaterThanOrEqual(exact)
-        expect(found).toBeLessThanOrEqual(exact + exact / 128)
-      },
-    ),
-  )
-})
-
-test('count, mean and maximum are exact', () => {
-  fc.assert(
-    fc.property(fc.array(sample, { minLength: 1 }), (samples) => {
-      const histogram = new Histogram()
-      for (const value of samples) histogram.record(value)
-      expect(histogram.count).toBe(samples.length)
-      expect(histogram.max).toBe(Math.max(...samples))
-      expect(histogram.mean).toBeCloseTo(samples.reduce((sum, value) => sum + value, 0) / samples.length, 3)
-      expect(histogram.percentile(100)).toBe(histogram.max)
+    fc.property(fc.array(sample, { minLength: 100, maxLength: 100 }), (samples) => {
+      const sorted = samples.toSorted((a, b) => a - b)
+      const mean = samples.reduce((sum, one) => sum + one) / 100
+      const reported = latenciesOf(samples)
+      for (const [name, exact] of Object.entries({ mean, p50: sorted[49]!, p99: sorted[98]!, max: sorted[99]! })) {
+        expect(Math.abs(reported[name]! - exact)).toBeLessThanOrEqual(0.0011 + exact / 500)
+      }
     }),
   )
 })
 
-test('an empty histogram answers zero', () => {
-  const histogram = new Histogram()
-  expect([histogram.count, histogram.mean, histogram.max, histogram.percentile(99)]).toEqual([0, 0, 0, 0])
+test('a run without answers reports latencies of zero', () => {
+  expect(new Set(Object.values(latenciesOf([])))).toEqual(new Set([0]))
 })
 
 test('keys have the asked size and are all different', () => {

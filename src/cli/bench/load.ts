@@ -3,8 +3,10 @@
  * so latency and throughput belong to one level of concurrency. The load itself must be cheap, because it shares the machine
  * with the servers. It needs one promise per request, and one typed array for all latencies.
  */
+import { createHistogram } from 'node:perf_hooks'
+import type { Histogram } from 'node:perf_hooks'
 import { type Clock, type ErrorCode, isNitroError } from '../../../base/index.ts'
-import { Histogram } from './histogram.ts'
+import { recordLatency } from './latency.ts'
 
 /** Options of {@link startLoad}. */
 export interface LoadOptions {
@@ -41,7 +43,7 @@ export interface Load {
 export function startLoad(options: LoadOptions): Load {
   const { clock, clients, send, signal } = options
   const total = options.total ?? Number.POSITIVE_INFINITY
-  const latency = new Histogram()
+  const latency = createHistogram()
   const errors = new Map<ErrorCode, number>()
   const started = clock.monotonicMs()
   const deadline = started + (options.durationMs ?? Number.POSITIVE_INFINITY)
@@ -56,7 +58,7 @@ export function startLoad(options: LoadOptions): Load {
       try {
         await send(claimed++, client)
         now = clock.monotonicMs()
-        latency.record((now - sent) * 1000)
+        recordLatency(latency, now - sent)
       } catch (error) {
         now = clock.monotonicMs()
         if (!isNitroError(error) || !error.retryable) {

@@ -18,7 +18,7 @@ export interface BenchReport {
 /** Summarizes a run. */
 export function benchReport(subject: string, clients: number, connections: number, result: LoadResult): BenchReport {
   const { latency, elapsedMs, errors } = result
-  const ms = (microseconds: number): number => Math.round(microseconds) / 1000
+  const ms = (microseconds: number): number => (latency.count === 0 ? 0 : Math.round(microseconds) / 1000)
   return {
     subject,
     clients,
