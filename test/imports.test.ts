@@ -43,7 +43,8 @@ const allowed: Readonly<Record<string, string>> = {
     'dns-packet protobufjs node:',
   'src/platform/runner':
     'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore tar-stream node:',
-  'src/platform/gateway/http': 'base src/waiting net src/api src/client src/platform/service src/platform/runner node:',
+  'src/platform/gateway/http':
+    'base src/waiting net src/api src/client src/platform/service src/platform/runner prom-client node:',
   'src/platform/gateway/yjs':
     'base src/waiting types:execution net src/api types:src/client src/platform/gateway/http ws yjs node:',
   'src/platform/dashboard':
@@ -102,6 +103,8 @@ const besides = new Set([
   'src/platform/runner/deploy/index.ts',
   'src/platform/runner/sources/index.ts',
   'src/server/daemon.ts',
+  'src/server/logger.ts',
+  'src/server/metrics.ts',
   'src/platform/service/gateway.ts',
   'src/platform/service/tools.ts',
   'src/storage/device.ts',

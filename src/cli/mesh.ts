@@ -11,7 +11,7 @@ import { note, type CliContext } from './context.ts'
 import { brief, jsonValue } from './doc/values.ts'
 import { withHint } from './failure.ts'
 import { displayField, printDone, printRows, writeText, type OutputFormat } from './output.ts'
-import { servedMetrics } from './runner/telling.ts'
+import { serveMetrics } from './metrics-server.ts'
 
 interface Flags extends Pick<
   MeshOptions,
@@ -122,7 +122,7 @@ const memberLine = (member: MeshMember): string => lineOf(Object.values(newsOf(m
 
 async function run(context: CliContext, command: Command): Promise<void> {
   const { metricsListen } = command.opts<Flags>()
-  const metrics = metricsListen === undefined ? undefined : await servedMetrics(metricsListen, 'mesh')
+  const metrics = metricsListen === undefined ? undefined : await serveMetrics(metricsListen, 'mesh')
   const warn: Logger['warn'] = (fields, text) => void note(context, escapeText(`${text}: ${JSON.stringify(fields)}`))
   try {
     await using mesh = await open(context, command, { metrics, logger: { ...silentLogger, warn, error: warn } })

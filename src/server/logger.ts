@@ -1,6 +1,7 @@
-/** The Logger port over pino. It writes JSON lines for programs, or one line of text for people. */
-import { type DestinationStream, type Logger as PinoLogger, pino } from 'pino'
-import type { LogFields, Logger } from '../../base/index.ts'
+/** The logger of servers, runners and gateways. pino writes JSON lines, which become plain text for a terminal. */
+import { type DestinationStream, pino } from 'pino'
+import type { Logger } from '../../base/index.ts'
+import type { ServerHost } from './host.ts'
 import { prettyLine } from './pretty-log.ts'
 
 export interface LoggerOptions {
@@ -22,15 +23,22 @@ export function createLogger(options: LoggerOptions): Logger {
     formatters: { level: (label: string) => ({ level: label }) },
     serializers: { err: pino.stdSerializers.err, error: pino.stdSerializers.err },
   }
-  return wrap(pino(settings, destination))
+  return pino(settings, destination)
 }
 
-function wrap(target: PinoLogger): Logger {
-  return {
-    debug: (fields: LogFields, message: string) => target.debug(fields, message),
-    info: (fields: LogFields, message: string) => target.info(fields, message),
-    warn: (fields: LogFields, message: string) => target.warn(fields, message),
-    error: (fields: LogFields, message: string) => target.error(fields, message),
-    child: (fields: LogFields) => wrap(target.child(fields)),
-  }
+/** The values of `--log-level` and `--log-format`. */
+export interface LogFlags {
+  readonly logLevel: string
+  readonly logFormat: 'json' | 'pretty' | 'auto'
+}
+
+/** Creates a logger that writes to the standard error of the process. */
+export function processLogger(host: ServerHost, { logLevel, logFormat }: LogFlags): Logger {
+  const automatic = host.errorIsTerminal ? 'pretty' : 'json'
+  return createLogger({
+    level: logLevel,
+    format: logFormat === 'auto' ? automatic : logFormat,
+    colors: host.colors,
+    write: (line) => host.writeError(line),
+  })
 }

@@ -18,12 +18,13 @@ const secondsBuckets = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.0
  * Metrics of one server, in a registry of its own, so that two servers in one process do not share metrics.
  * Counters and gauges are plain numbers on the hot path; prom-client gets them only when the metrics are read.
  */
-export function prometheusMetrics(): PrometheusMetrics {
+export function prometheusMetrics(namePrefix = ''): PrometheusMetrics {
   const registry = new Registry()
   const values: Record<string, number> = {}
   const histograms: Record<string, Histogram> = {}
   const labelled: Record<string, Counter> = {}
   for (const [name, [kind, help]] of Object.entries(metricTable)) {
+    if (!name.startsWith(namePrefix)) continue
     if (kind === 'histogram') {
       histograms[name] = new Histogram({ name, help, registers: [registry], buckets: secondsBuckets })
       continue

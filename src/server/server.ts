@@ -9,7 +9,7 @@ import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
 import { failpointOf } from './failpoint.ts'
 import type { ServerHost } from './host.ts'
 import { type HttpSources, firstProblem, http2Routes, httpRoutes } from './http.ts'
-import { createLogger } from './logger.ts'
+import { processLogger } from './logger.ts'
 import { prometheusMetrics } from './metrics.ts'
 import type { ServerOptions } from './options.ts'
 import { loadPrograms } from './programs.ts'
@@ -36,7 +36,7 @@ export type ServedNode = Pick<Node, 'address' | 'status' | 'ready' | 'stopped' |
  */
 export async function runServer(options: ServerOptions, host: ServerHost, parts: ServerParts = {}): Promise<number> {
   const scheduler = parts.scheduler ?? systemScheduler
-  const logger = serverLogger(options, host)
+  const logger = processLogger(host, options)
   host.onDropped((lines) => logger.warn({ lines }, 'log lines were dropped: their reader was late'))
   const metrics = prometheusMetrics()
   const allowOrigins = new Set(options.allowOrigin)
@@ -96,16 +96,6 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     metrics.close()
     await supervisor.told
   }
-}
-
-function serverLogger(options: ServerOptions, host: ServerHost): Logger {
-  const automatic = host.errorIsTerminal ? 'pretty' : 'json'
-  return createLogger({
-    level: options.logLevel,
-    format: options.logFormat === 'auto' ? automatic : options.logFormat,
-    colors: host.colors,
-    write: (line) => host.writeError(line),
-  })
 }
 
 function nodeOptionsOf(

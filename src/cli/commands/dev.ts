@@ -14,7 +14,6 @@ import { introduce } from '../dev/introduction.ts'
 import { openLifeline, type Lifeline } from '../dev/lifeline.ts'
 import { openDevDirectory, type DevDirectory } from '../dev/directory.ts'
 import { arePortsFree, assertPortsFree, untilPortsFree } from '../dev/ports.ts'
-import { startServices } from '../dev/services.ts'
 import type { DevServices } from '../dev/services.ts'
 import { nextSteps } from '../dev/steps.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
@@ -162,6 +161,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
       const identity = isEncrypted ? await rootIdentity(context, directory.path, endpoints) : undefined
       await introduce(context, nodes, { directory, tookMs, identity })
       if (options.services) {
+        const { startServices } = await import('../dev/services.ts')
         services = startServices(context, {
           directory: directory.path,
           endpoints,

@@ -3,6 +3,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogFields, Logger } from '../../../base/index.ts'
 import { prettyLine } from '../../server/index.ts'
+import { createLogger } from '../../server/logger.ts'
 import { startBeside, within } from '../beside/services.ts'
 import type { CliContext } from '../context.ts'
 
@@ -49,7 +50,7 @@ export function startServices(context: CliContext, options: DevServicesOptions):
       '1s',
       ...(allowOrigin === undefined ? [] : ['--allow-origin', allowOrigin]),
     ],
-    loggerOf: (name) => loggerOf(context, options, name, {}),
+    loggerOf: (name) => loggerOf(context, options, name),
   })
   let hasRun = false
   void runner.ready().then(() => (hasRun = true))
@@ -69,27 +70,15 @@ export function startServices(context: CliContext, options: DevServicesOptions):
 }
 
 /** Writes into a file beside those of the nodes. */
-function loggerOf(context: CliContext, options: DevServicesOptions, name: string, known: LogFields): Logger {
-  const at = (level: string) => (fields: LogFields, msg: string) => {
-    const line = JSON.stringify({
-      level,
-      time: new Date(context.clock.wallMs()).toISOString(),
-      ...known,
-      ...fields,
-      msg,
-    })
+function loggerOf(context: CliContext, options: DevServicesOptions, name: string): Logger {
+  const write = (line: string): void => {
     try {
-      appendFileSync(join(options.directory, `${name}.log`), `${line}\n`)
+      appendFileSync(join(options.directory, `${name}.log`), line)
     } catch {
       // A full disk is no reason to stop.
     }
+    const { level } = JSON.parse(line) as LogFields
     if (level === 'warn' || level === 'error') options.onProblem(name, prettyLine(line, context.colors).trimEnd())
   }
-  return {
-    debug: at('debug'),
-    info: at('info'),
-    warn: at('warn'),
-    error: at('error'),
-    child: (fields) => loggerOf(context, options, name, { ...known, ...fields }),
-  }
+  return createLogger({ level: 'debug', format: 'json', colors: false, write })
 }

@@ -5,8 +5,8 @@ import { Supervisor, nextStop, processHost, stopWithin, version } from '../../se
 import type { CliContext } from '../context.ts'
 import { reach } from '../runner/reaching.ts'
 import type { ReachFlags, Reached } from '../runner/reaching.ts'
-import { lineLogger } from '../runner/telling.ts'
-import type { LogFlags } from '../runner/telling.ts'
+import { processLogger } from '../../server/logger.ts'
+import type { LogFlags } from '../../server/logger.ts'
 import { takeSystemd } from '../systemd.ts'
 import { keepCertificate } from './certificate.ts'
 
@@ -31,7 +31,7 @@ const closingMs = 3_000
 export async function runProcess(context: CliContext, flags: ProcessFlags, start: Start): Promise<void> {
   const { clock, scheduler, random, colors } = context
   const process = processHost(colors)
-  const logger = lineLogger(process, flags)
+  const logger = processLogger(process, flags)
   const source = process.stops(flags.exitWithParent === true)
   const stop = nextStop(source)
   const stopping = new AbortController()

@@ -7,8 +7,9 @@ import type { CliContext } from '../context.ts'
 import { takeSystemd } from '../systemd.ts'
 import { addressTowards, reach } from './reaching.ts'
 import type { ReachFlags } from './reaching.ts'
-import { lineLogger, servedMetrics } from './telling.ts'
-import type { LogFlags } from './telling.ts'
+import { serveMetrics } from '../metrics-server.ts'
+import { processLogger } from '../../server/logger.ts'
+import type { LogFlags } from '../../server/logger.ts'
 
 export interface RunnerFlags extends ReachFlags, LogFlags {
   readonly dataDir: string
@@ -35,7 +36,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
     )
   }
   const host = processHost(context.colors)
-  const logger = lineLogger(host, flags)
+  const logger = processLogger(host, flags)
   const stop = new AbortController()
   const { signal } = stop
   const stopped = new Promise<string>((resolve) => host.stops(flags.exitWithParent === true).listen(resolve))
@@ -47,7 +48,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
   const undo: (() => unknown)[] = [() => machine.close()]
   try {
-    const metrics = flags.metricsListen === undefined ? undefined : await servedMetrics(flags.metricsListen, 'runner')
+    const metrics = flags.metricsListen === undefined ? undefined : await serveMetrics(flags.metricsListen, 'runner')
     undo.push(() => metrics?.close())
     const { client, endpoints } = await reach(context, flags, {
       who: 'runner',

@@ -207,7 +207,7 @@ test('metrics are at their own port alone, and wrong paths share one label', asy
   )
   const sumOf = (pattern: RegExp): number => [...text.matchAll(pattern)].reduce((sum, [, one]) => sum + Number(one), 0)
   const requests = sumOf(/^nitrostate_gateway_requests_total\S* (\d+)$/gm)
-  expect([sumOf(/_seconds_bucket\S*le="\+Inf"\} (\d+)$/gm), sumOf(/_seconds_count\S* (\d+)$/gm)]).toEqual([
+  expect([sumOf(/_seconds_bucket\S*le="\+Inf"\S* (\d+)$/gm), sumOf(/_seconds_count\S* (\d+)$/gm)]).toEqual([
     requests,
     requests,
   ])

@@ -27,11 +27,12 @@ export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
     return description
   }
   const traffic = async (typed: string | undefined, token: string | undefined): Promise<DashboardTraffic> => {
-    const boundsMs = buckets.filter(Number.isFinite).map((seconds) => seconds * 1000)
+    const boundsMs = buckets.map((seconds) => seconds * 1000)
     try {
       const { name: namespace, services, callers } = await namespaces.of(typed)
+      const byService = await metrics?.bucketCounts(namespace)
       const called = [...services.keys()].flatMap((name) => {
-        const counts = metrics?.countsOf({ namespace, name })
+        const counts = byService?.get(name)
         return counts === undefined ? [] : { name, counts }
       })
       const seen = async (one: (typeof called)[number]): Promise<typeof one | undefined> =>

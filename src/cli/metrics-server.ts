@@ -1,0 +1,34 @@
+/** The Prometheus endpoint that `--metrics-listen` opens for a runner or for a member of a mesh. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { NitroError, messageOf } from '../../base/index.ts'
+import type { Metrics } from '../../base/index.ts'
+import { parseAddress } from '../../net/index.ts'
+
+/** Serves the metrics of one area, and those of the process, at `/metrics`. Throws `AddressInUse`. */
+export async function serveMetrics(address: string, area: 'runner' | 'mesh'): Promise<Metrics & { close(): void }> {
+  const { prometheusMetrics } = await import('../server/metrics.ts')
+  const metrics = prometheusMetrics(`nitrostate_${area}_`)
+  const server = createServer((request, response) => {
+    if (request.url?.split('?', 1)[0] !== '/metrics') {
+      response.writeHead(404).end()
+      return
+    }
+    metrics.render().then(
+      (text) => response.writeHead(200, { 'content-type': metrics.contentType }).end(text),
+      () => response.writeHead(500).end(),
+    )
+  })
+  try {
+    await once(server.listen(parseAddress(address)), 'listening')
+  } catch (error) {
+    throw new NitroError('AddressInUse', `cannot serve metrics on ${address}: ${messageOf(error)}`, { cause: error })
+  }
+  return {
+    ...metrics,
+    close() {
+      server.close().closeAllConnections()
+      metrics.close()
+    },
+  }
+}
