@@ -115,7 +115,9 @@ test.each([
 test('a packet that is cut off anywhere is refused', () => {
   const packet = response(announcementOf(instance, 'n', 'i'))
   for (let length = 0; length < packet.length; length++) {
-    expect(() => decodeDns(packet.subarray(0, length))).toThrow('malformed DNS message')
+    expect(() => decodeDns(packet.subarray(0, length)), `${length} of ${packet.length} bytes`).toThrow(
+      'malformed DNS message',
+    )
   }
 })
 

@@ -14,6 +14,11 @@ const countOffsets = [4, 6, 8, 10]
 const nameBytesMax = 253
 const labelBytesMax = 63
 const textBytesMax = 255
+/**
+ * dns-packet reads past the end of a truncated record without an error, and then loses its position. With room for the
+ * longest record behind the packet, the number of bytes that it has read reveals the truncation.
+ */
+const overrun = Buffer.alloc(0x1_0000, 0xff)
 
 /** Labels from left to right. A label that contains dots is written and read as several labels. */
 export type DnsName = readonly string[]
@@ -89,12 +94,11 @@ function checkLength(text: string, min: number, max: number): string {
 
 /** Parses an untrusted packet. Throws `MalformedFrame`. */
 export function decodeDns(packet: Uint8Array): DnsMessage {
-  const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.length)
+  const bytes = Buffer.concat([packet, overrun])
   try {
     if (countOffsets.reduce((sum, at) => sum + bytes.readUInt16BE(at), 0) > partsMax) throw new Error('too many parts')
     const { id = 0, type, questions = [], answers = [], authorities = [], additionals = [] } = dns.decode(bytes)
-    // The library fills the last record of a truncated packet with wrong values.
-    if ((dns.decode.bytes ?? 0) > bytes.length) throw new Error('it ends too early')
+    if ((dns.decode.bytes ?? 0) > packet.length) throw new Error('it ends too early')
     return {
       id,
       isResponse: type === 'response',
