@@ -2,4 +2,5 @@
 export { onAbort, unlessAborted, whenAborted } from './aborts.ts'
 export { Bell } from './bell.ts'
 export { atMost, inTime, withinLimits } from './deadlines.ts'
+export { FairQueue } from './fair-queue.ts'
 export { nextTurn, pause } from './pause.ts'

@@ -8,6 +8,8 @@ import type { CallParams, CallValue, OwnerProof } from '../../wire/index.ts'
 import type { Connection } from '../connection.ts'
 import { DeviceLogin } from './device.ts'
 import type { DeviceCredentials } from './device.ts'
+import { loginAttemptsMax, retryWithNewLogin } from './retry.ts'
+import type { RequestKind } from './retry.ts'
 import type { ClientSettings } from '../options.ts'
 
 export type Credentials =
@@ -20,8 +22,6 @@ export type Credentials =
   /** The client's certificate says who it is. */
   | { readonly identity: true }
 
-/** Errors against which a new login may help. A request that is answered with one of them was not executed. */
-export const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
 /** Errors that another node would answer too, and that a later attempt would get again. */
 const finalErrors: ReadonlySet<string> = new Set([
   'AuthFailed',
@@ -31,7 +31,6 @@ const finalErrors: ReadonlySet<string> = new Set([
   'UserNotFound',
   'InviteInvalid',
 ])
-const attempts = 10
 /** When the login of a device is renewed again if it could not be. */
 const replaceAgainMs = 60_000
 
@@ -124,7 +123,7 @@ export class ClientLogin {
    * A request that changes something is run again only if it was certainly not executed. Throws what the request throws.
    */
   request<T>(
-    kind: 'read' | 'change',
+    kind: RequestKind,
     options: RequestOptions | undefined,
     current: () => Connection | undefined,
     run: (options: RequestOptions | undefined) => Promise<T>,
@@ -132,23 +131,18 @@ export class ClientLogin {
     const { clock } = this.settings.ports
     const untilMs = clock.monotonicMs() + (options?.timeoutMs ?? this.settings.timeoutMs)
     // Nearly every request succeeds at once: an async function around it would cost as much as its encryption.
-    return run(options).catch(async (refusal: unknown) => {
-      let error = refusal
-      for (let attempt = 1; ; attempt++) {
-        if (!isNitroError(error) || !loginErrors.has(error.code)) throw error
-        if ((kind === 'change' && error.executed !== 'no') || attempt === attempts) throw error
-        if (clock.monotonicMs() >= untilMs) throw error
-        if (error.code === 'AuthOldRevision')
-          this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 0)
-        // Permissions are in force. A node that lags behind must find that out before it says who the client is.
-        if (error.code === 'UserEmpty') this.reached = Math.max(this.reached, 1)
-        await this.renew(current())
-        try {
-          return await run({ ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) })
-        } catch (thrown) {
-          error = thrown
-        }
+    return run(options).catch((failure: unknown) => {
+      const logIn = (refusal: NitroError, attempt: number): Promise<void> => {
+        if (attempt === loginAttemptsMax || clock.monotonicMs() >= untilMs) throw refusal
+        if (refusal.code === 'AuthOldRevision')
+          this.reached = Math.max(this.reached, Number(refusal.details['authRevision']) || 0)
+        // Authentication is enabled. A lagging node must learn that before it identifies the client.
+        if (refusal.code === 'UserEmpty') this.reached = Math.max(this.reached, 1)
+        return this.renew(current())
       }
+      return retryWithNewLogin(kind, failure, logIn, () =>
+        run({ ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) }),
+      )
     })
   }
 

@@ -1,5 +1,5 @@
 /** Takes the requests of many logins to the connection in use. Those of a login that it does not know yet are held back. */
-import { ByteWriter, NitroError } from '../../../base/index.ts'
+import { ByteWriter, NitroError, isNitroError } from '../../../base/index.ts'
 import { CommandHeader, callerOf, decodeCommandHeader } from '../../../execution/codec.ts'
 import type { Principal } from '../../../execution/codec.ts'
 import type { ReadOptions, RequestOptions } from '../../api/index.ts'
@@ -9,7 +9,7 @@ import { Calls } from '../calls.ts'
 import type { CallChannel } from '../calls.ts'
 import { Connection } from '../connection.ts'
 import type { Connector } from '../connector.ts'
-import { LineUp } from './line-up.ts'
+import { FairQueue } from '../../waiting/index.ts'
 
 /** A login, which is also the caller of its requests. */
 export interface Sharer extends Principal {
@@ -24,6 +24,7 @@ type SharedPorts = RequestsOptions & { readonly defaultTimeoutMs: number; readon
 const readsAtOnce = { least: 2, most: 12 }
 const largeBytes = 128 << 10
 const newcomersAtOnce = 32
+const waitingMax = 10_000
 
 const nobody = { completed: (): void => undefined, failed: (): void => undefined }
 
@@ -34,10 +35,10 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   readonly connector: Connector
   readonly ports: SharedPorts
   /** First logins, which any stranger can cause. */
-  readonly newcomers = new LineUp(newcomersAtOnce)
+  readonly newcomers: FairQueue
   /** The logins that a node has taken. */
   readonly taken = new Set<Sharer>()
-  private readonly reads = new LineUp(readsAtOnce.least)
+  private readonly reads: FairQueue
   private readonly commands: CommandSession
   /** The logins that have sent a command, by user. One of them opens the session. */
   private readonly writers = new Map<string, Sharer[]>()
@@ -49,6 +50,14 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   constructor(connector: Connector, ports: SharedPorts) {
     this.connector = connector
     this.ports = ports
+    // After a timeout, the waiting requests would only find out one after the other that the cluster does not answer.
+    const limits = {
+      scheduler: ports.scheduler,
+      waitingMax,
+      failsAll: (error: unknown): boolean => isNitroError(error, 'Timeout'),
+    }
+    this.newcomers = new FairQueue({ ...limits, concurrency: newcomersAtOnce })
+    this.reads = new FairQueue({ ...limits, concurrency: readsAtOnce.least })
     this.calls = new Calls(this, ports)
     const caller = (): Sharer | undefined => this.lastWriter ?? this.writers.values().next().value?.[0]
     this.commands = new CommandSession({ ...ports, channel: this, caller })
@@ -70,7 +79,8 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     return reads.run(by.user, async () => {
       signal?.throwIfAborted()
       const answer = await this.queries.query(program, method, args, others, by)
-      reads.width = answer.length > largeBytes ? readsAtOnce.least : Math.min(reads.width + 1, readsAtOnce.most)
+      reads.concurrency =
+        answer.length > largeBytes ? readsAtOnce.least : Math.min(reads.concurrency + 1, readsAtOnce.most)
       signal?.throwIfAborted()
       return answer
     })

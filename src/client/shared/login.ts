@@ -3,13 +3,12 @@ import { Fields, NitroError, asNitroError, isNitroError } from '../../../base/in
 import type { Engine, ReadOptions, RequestOptions, UpdateLog } from '../../api/index.ts'
 import { EngineUpdates } from '../../store/updates.ts'
 import type { Connection } from '../connection.ts'
-import { loginErrors } from '../login/login.ts'
+import { loginAttemptsMax, retryWithNewLogin } from '../login/retry.ts'
+import type { RequestKind } from '../login/retry.ts'
 import type { SharedChannel, Sharer } from './channel.ts'
 
 /** A token, or for the gateway the name of a user. Without either the login is nobody's. */
 export type Proof = { readonly token?: string | undefined } | { readonly as: string }
-
-const attempts = 10
 
 export class SharedLogin implements Sharer, Engine {
   user = ''
@@ -84,23 +83,21 @@ export class SharedLogin implements Sharer, Engine {
   }
 
   /** After each change of users or roles, the login has to be shown again. */
-  private async request(kind: 'read' | 'change', run: () => Promise<Uint8Array>): Promise<Uint8Array> {
+  private async request(kind: RequestKind, run: () => Promise<Uint8Array>): Promise<Uint8Array> {
     const { clock, defaultTimeoutMs } = this.channel.ports
     let untilMs: number | undefined
-    for (let attempt = 1; ; attempt++) {
-      if (attempt > 1 || this.shownOn === undefined) await this.show()
+    const logIn = async (refusal: NitroError, attempt: number): Promise<void> => {
+      const isHopeless = attempt >= loginAttemptsMax || (attempt > 1 && this.user === '')
+      if (refusal.code !== 'AuthOldRevision' && isHopeless) throw refusal
+      untilMs ??= clock.monotonicMs() + defaultTimeoutMs
+      if (clock.monotonicMs() > untilMs) throw new NitroError('Unavailable', 'users or roles change without a pause')
+      this.reached = Math.max(this.reached, Number(refusal.details['authRevision']) || 1)
+      await this.show()
       if (this.endedWith !== undefined) throw this.endedWith
-      try {
-        return await run()
-      } catch (error) {
-        if (!isNitroError(error) || !loginErrors.has(error.code)) throw error
-        if (kind === 'change' && error.executed !== 'no') throw error
-        if (error.code !== 'AuthOldRevision' && (attempt >= attempts || (attempt > 1 && this.user === ''))) throw error
-        untilMs ??= clock.monotonicMs() + defaultTimeoutMs
-        if (clock.monotonicMs() > untilMs) throw new NitroError('Unavailable', 'users or roles change without a pause')
-        this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 1)
-      }
     }
+    if (this.shownOn === undefined) await this.show()
+    if (this.endedWith !== undefined) throw this.endedWith
+    return run().catch((failure: unknown) => retryWithNewLogin(kind, failure, logIn, run))
   }
 
   close(reason: unknown = new NitroError('Closed', 'the login was closed')): void {

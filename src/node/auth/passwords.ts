@@ -12,14 +12,14 @@ import type { LoginOptions, RequestOptions } from '../../api/index.ts'
 import { Guesses, guesserName } from './guesses.ts'
 import { KnownPasswords } from './known-passwords.ts'
 import { sameSecret } from './same-secret.ts'
-import { Turns } from './turns.ts'
+import { FairQueue } from '../../waiting/index.ts'
 
 const format = 1
 const saltBytes = 16
 const hashBytes = 32
 const cost: ScryptCost = { logN: 14, r: 8, p: 5 }
 /** How many passwords may wait for their turn: for one user, and in total. */
-const waiting = { waitingOfOne: 256, waiting: 4_096 }
+const waiting = { waitingPerUserMax: 256, waitingMax: 4_096 }
 /** How long a right password is remembered, and for how many credentials. */
 const known = { keepMs: 300_000, count: 10_000 }
 /** Longest password, in characters. A longer password would only cost time. */
@@ -36,7 +36,7 @@ export interface PasswordsOptions {
 export class Passwords {
   private readonly secrets: Secrets
   private readonly random: Random
-  private readonly turns: Turns
+  private readonly hashes: FairQueue
   private readonly known: KnownPasswords
   private readonly guesses: Guesses
   private readonly clock: Clock
@@ -46,17 +46,17 @@ export class Passwords {
   constructor({ secrets, random, clock, scheduler }: PasswordsOptions) {
     this.secrets = secrets
     this.random = random
-    this.turns = new Turns({ scheduler, atOnce: secrets.atOnce ?? 1, ...waiting })
+    this.hashes = new FairQueue({ scheduler, concurrency: secrets.atOnce ?? 1, ...waiting })
     this.clock = clock
     this.guesses = new Guesses(clock, scheduler)
     this.known = new KnownPasswords({ secrets, random, clock, ...known })
   }
 
-  /** A new credential of a password. Throws `InvalidArgument`, and what {@link Turns.run} throws. */
+  /** A new credential of a password. Throws `InvalidArgument`, and what {@link FairQueue.run} throws. */
   async credential(password: string, options?: RequestOptions): Promise<Uint8Array> {
     checkLength(password)
     const salt = this.random.bytes(saltBytes)
-    const hash = await this.turns.run('', () => this.secrets.derive(password, salt, cost), options)
+    const hash = await this.hashes.run('', () => this.secrets.derive(password, salt, cost), options)
     const writer = new ByteWriter(64)
     writer.u8(format)
     writer.u8(cost.logN)
@@ -69,7 +69,7 @@ export class Passwords {
 
   /**
    * Whether a password matches a credential; false without a credential. Turns are shared out by the given user name. Whoever was wrong too
-   * often waits first. Throws `InvalidArgument`, `UnsupportedFormat`, and what {@link Turns.run} and {@link Guesses.turn} throw.
+   * often waits first. Throws `InvalidArgument`, `UnsupportedFormat`, and what {@link FairQueue.run} and {@link Guesses.turn} throw.
    */
   async matches(
     user: string,
@@ -105,7 +105,7 @@ export class Passwords {
     if (isKnown()) return Promise.resolve(true)
     // An earlier login may have checked the same password meanwhile.
     const check = async (): Promise<boolean> => isKnown() || this.derivesTo(credential, password)
-    return this.turns.run(user, async () => (isHeld() ? undefined : check()), options)
+    return this.hashes.run(user, async () => (isHeld() ? undefined : check()), options)
   }
 
   private async derivesTo(credential: Uint8Array | undefined, password: string): Promise<boolean> {

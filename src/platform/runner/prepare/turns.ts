@@ -1,4 +1,4 @@
-/** Lets a bounded number of tasks run for each name; the others wait in order. */
+/** A semaphore for each key, with which the runner limits concurrent builds and serializes work on one file. */
 export class Turns {
   private readonly atOnce: number
   private readonly lines = new Map<string, { running: number; readonly waiting: Set<() => void> }>()

@@ -1,13 +1,13 @@
-/** Results that are mostly there at once. A promise would cost each call a turn, so there is one only where it is needed. */
+/** Chains steps of a request that usually finish synchronously, without the cost of a promise when they do. */
 
 export type Soon<T> = T | Promise<T>
 
-/** Goes on with a result: in this turn if it is there, or when it comes. */
+/** Like `then`, but calls `run` synchronously if the value is not a promise. */
 export function whenThere<T, U>(value: Soon<T>, run: (value: T) => Soon<U>): Soon<U> {
   return value instanceof Promise ? value.then(run) : run(value)
 }
 
-/** Runs something that may throw or reject, and goes on in either case. */
+/** Calls `run` with the result of `begin`, or `fail` if that throws or rejects. */
 export function settle<T>(begin: () => Soon<T>, run: (value: T) => void, fail: (error: unknown) => void): void {
   let value: Soon<T>
   try {

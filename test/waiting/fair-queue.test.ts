@@ -1,16 +1,17 @@
 import { expect, test } from 'vitest'
-import { Turns } from '../../../src/node/auth/turns.ts'
-import { HandTime, settled } from '../../replica/support.ts'
-import { codeOf } from './users.ts'
+import { NitroError, isNitroError } from '../../base/index.ts'
+import { FairQueue } from '../../src/waiting/index.ts'
+import { HandTime, settled } from '../replica/support.ts'
+import { codeOf } from '../node/auth/users.ts'
 
-/** Turns at work that ends when it is told. */
-function setUp({ atOnce = 1, waitingOfOne = 3, waiting = 5 } = {}) {
+/** A queue whose tasks end when the test says so. */
+function setUp({ concurrency = 1, waitingPerUserMax = 3, waiting = 5 } = {}) {
   const time = new HandTime()
-  const turns = new Turns({ scheduler: time, atOnce, waitingOfOne, waiting })
+  const queue = new FairQueue({ scheduler: time, concurrency, waitingPerUserMax, waitingMax: waiting })
   const begun: string[] = []
   const ends: (() => void)[] = []
-  const ask = (name: string, work: string, options?: Parameters<Turns['run']>[2]): Promise<string> =>
-    turns.run(
+  const ask = (name: string, work: string, options?: Parameters<FairQueue['run']>[2]): Promise<string> =>
+    queue.run(
       name,
       () => {
         begun.push(work)
@@ -35,7 +36,7 @@ test('names take turns, so that one who asks much waits for itself alone', async
 })
 
 test('as many run at once as may', async () => {
-  const { begun, ask, end } = setUp({ atOnce: 2 })
+  const { begun, ask, end } = setUp({ concurrency: 2 })
   void Promise.all([ask('a', '1'), ask('a', '2'), ask('a', '3'), ask('a', '4')])
   expect(begun).toEqual(['1', '2'])
   await end()
@@ -73,7 +74,31 @@ test('too many of one name are refused, and others are not; too many in all are 
 })
 
 test('work that fails gives its place on', async () => {
-  const turns = new Turns({ scheduler: new HandTime(), atOnce: 1, waitingOfOne: 1, waiting: 1 })
-  expect(await codeOf(turns.run('a', () => Promise.reject(new Error('broken'))))).toBe('Error: broken')
-  expect(await turns.run('a', () => Promise.resolve('next'))).toBe('next')
+  const queue = new FairQueue({ scheduler: new HandTime(), concurrency: 1, waitingPerUserMax: 1, waitingMax: 1 })
+  expect(await codeOf(queue.run('a', () => Promise.reject(new Error('broken'))))).toBe('Error: broken')
+  expect(await queue.run('a', () => Promise.resolve('next'))).toBe('next')
+})
+
+const sharedConnection = () =>
+  new FairQueue({
+    scheduler: new HandTime(),
+    concurrency: 1,
+    waitingMax: 10_000,
+    failsAll: (error) => isNitroError(error, 'Timeout'),
+  })
+
+test('a user with many requests does not keep another waiting', async () => {
+  const queue = sharedConnection()
+  let order = ''
+  await Promise.all(Array.from('aaaaabc', (user) => queue.run(user, async () => (order += user))))
+  expect(order).toBe('aabcaaa')
+})
+
+test('at most 10,000 wait, and a timeout ends them all', async () => {
+  const queue = sharedConnection()
+  const first = queue.run('a', () => Promise.reject(new NitroError('Timeout', 'no answer')))
+  const all = [first, ...Array.from({ length: 10_001 }, () => queue.run('a', async () => 'ran'))]
+  const codes = await Promise.all(all.map((one) => one.catch(({ code }) => code)))
+  expect([new Set(codes.slice(0, -1)), codes.at(-1)]).toEqual([new Set(['Timeout']), 'Overloaded'])
+  expect(await queue.run('a', async () => 'ran')).toBe('ran')
 })

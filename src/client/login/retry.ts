@@ -1,0 +1,32 @@
+/** Repeats a request that a node has refused because its login is out of date, for ordinary and for shared clients. */
+import { isNitroError } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
+
+export type RequestKind = 'read' | 'change'
+
+/** Errors against which a new login may help. */
+const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
+export const loginAttemptsMax = 10
+
+/**
+ * Continues a request after its first failure: logs in and runs it again, for as long as the login is the cause.
+ * A change is repeated only if it was certainly not executed. `logIn` gives up by throwing; `attempt` counts from 1.
+ */
+export async function retryWithNewLogin<T>(
+  kind: RequestKind,
+  failure: unknown,
+  logIn: (refusal: NitroError, attempt: number) => Promise<void>,
+  run: () => Promise<T>,
+): Promise<T> {
+  let error = failure
+  for (let attempt = 1; ; attempt++) {
+    if (!isNitroError(error) || !loginErrors.has(error.code)) throw error
+    if (kind === 'change' && error.executed !== 'no') throw error
+    await logIn(error, attempt)
+    try {
+      return await run()
+    } catch (thrown) {
+      error = thrown
+    }
+  }
+}
