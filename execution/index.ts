@@ -1,4 +1,7 @@
-/** The deterministic machine: it takes entries, and gives results, state and hash. This module also exports everything of `codec.ts`. */
+/**
+ * The entry point of the deterministic state machine, which applies log entries and produces results, stored state and
+ * a state hash. It also re-exports `codec.ts`.
+ */
 export * from './codec.ts'
 export { ByteWriter, decodeValue, encodeValue, hashText } from '../base/index.ts'
 export type { EventKind, EventView, PreviousRecord } from './format/event.ts'

@@ -1,8 +1,9 @@
 /**
- * Users, roles and permissions, and whether they are in force. All of it is replicated state; the rules are etcd's.
+ * The replicated users, roles and permissions, and whether authentication is enabled. The rules are etcd's.
  *
- * Every change takes an auth revision, except putting permissions in force. A caller is identified at one auth revision, and the
- * identification does not count at a later one. So a node that lags behind can't let in a user whom the log has shut out.
+ * Every change increments the auth revision, except enabling authentication. A caller is authenticated at one auth
+ * revision and must authenticate again at a later one. A lagging node therefore cannot admit a user whose access the
+ * log has already revoked.
  */
 import { NitroError, emptyBytes, fromLatin1, latin1, text } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
@@ -16,7 +17,7 @@ import type { AuthRecord, StoredRole, StoredUser } from './record.ts'
 /** The name of the user, and of the role, that may do everything. */
 export const root = 'root'
 
-/** A name as text, for people. */
+/** Converts a latin1 name to readable text. */
 export function shownName(name: string): string {
   return text(fromLatin1(name))
 }
@@ -25,7 +26,10 @@ export function shownName(name: string): string {
 export interface AuthStanding {
   readonly enabled: boolean
   readonly revision: number
-  /** The key that signs tokens. Each time permissions are put in force there is another key; it is empty while they are not in force. */
+  /**
+   * The key that signs tokens. It is new each time authentication is enabled, and empty while authentication is
+   * disabled.
+   */
   readonly signingKey: Uint8Array
   readonly recordCount: number
   readonly recordSum: Hash128
@@ -42,14 +46,14 @@ export class Auth {
   private readonly records = new HashedRecords('users and roles')
   private readonly access = new Map<string, UserAccess>()
 
-  /** Undefined as long as nothing has ever changed: such a state is written and hashed as if there were no users at all. */
+  /** Undefined until the first change, so that a cluster that never used auth stores and hashes no auth metadata. */
   get standing(): AuthStanding | undefined {
     const { enabled, revision, signingKey, records } = this
     if (revision === 1) return undefined
     return { enabled, revision, signingKey, recordCount: records.count, recordSum: records.sum }
   }
 
-  /** Puts permissions in force; if they are in force already, nothing changes. Throws `RootUserNotFound`, `RootRoleNotGranted`. */
+  /** Enables authentication, unless it is already enabled. Throws `RootUserNotFound`, `RootRoleNotGranted`. */
   enable(signingKey: Uint8Array): void {
     if (this.enabled) return
     const user = this.users.get(root)
@@ -59,7 +63,7 @@ export class Auth {
     this.signingKey = signingKey.slice()
   }
 
-  /** Takes permissions out of force; the permissions and all users stay. */
+  /** Disables authentication. Users and permissions are kept. */
   disable(): void {
     if (!this.enabled) return
     this.enabled = false
@@ -87,8 +91,8 @@ export class Auth {
   }
 
   /**
-   * Changes a password. A user without one stays without one unless `mayBeFirst`, and only its tokens become void, as in etcd.
-   * Throws `UserNotFound`.
+   * Changes a password. Unless `mayBeFirst` is set, a user without a password gets none and only has its tokens
+   * invalidated, as in etcd. Throws `UserNotFound`.
    */
   changePassword(name: string, credential: Uint8Array, mayBeFirst: boolean): void {
     const user = this.user(name)
@@ -97,7 +101,7 @@ export class Auth {
     this.changed()
   }
 
-  /** Makes the tokens of a user void, if there is such a user. */
+  /** Invalidates the tokens of a user, if the user exists. */
   endLogins(name: string): void {
     const user = this.users.get(name)
     if (user === undefined) return
@@ -105,7 +109,10 @@ export class Auth {
     this.changed()
   }
 
-  /** The role root need not exist. A role that the user has changes nothing. Throws `UserNotFound`, `RoleNotFound`, `LimitExceeded`. */
+  /**
+   * The role root need not exist. Granting a role twice has no effect. Throws `UserNotFound`, `RoleNotFound`,
+   * `LimitExceeded`.
+   */
   grantRole(name: string, role: string): void {
     const user = this.user(name)
     if (role !== root) this.role(role)
@@ -182,7 +189,9 @@ export class Auth {
     return role
   }
 
-  /** What a user may do, from all its roles; undefined when there is no such user. The answer is kept until something changes. */
+  /**
+   * Returns the combined permissions of a user's roles, or undefined for an unknown user. Cached until the next change.
+   */
   accessOf(name: string): UserAccess | undefined {
     const known = this.access.get(name)
     if (known !== undefined) return known
@@ -194,19 +203,19 @@ export class Auth {
     return access
   }
 
-  /** What to store so that the disk has every change since the last call. */
+  /** Returns the database writes for all changes since the last call. */
   seal(): KvChange[] {
     return this.records.seal()
   }
 
-  /** Takes a stored record in. Throws `StateDamaged`, `UnsupportedFormat`. */
+  /** Loads a stored record. Throws `StateDamaged`, `UnsupportedFormat`. */
   load(key: Uint8Array, value: Uint8Array): void {
     const record = decodeAuthRecord(latin1(key), this.records.load(key, value))
     if (record.kind === 'user') this.users.set(record.user.name, record.user)
     else this.roles.set(record.role.name, record.role)
   }
 
-  /** Ends loading when all records are there, and takes over what the metadata says. Throws `StateDamaged`. */
+  /** Verifies the loaded records against the metadata and restores its fields. Throws `StateDamaged`. */
   finishLoad(standing: AuthStanding | undefined): void {
     this.records.check(standing?.recordCount ?? 0, standing?.recordSum)
     if (standing === undefined) return

@@ -1,10 +1,13 @@
-/** Says in a user's terms which keys a permission is missing for. Streams, programs, documents and locks are checked as reserved keys. */
+/**
+ * Describes a key range for the message of `PermissionDenied`. Permissions on streams, programs, documents and locks
+ * are checked on reserved keys, which are translated back to the names that the user knows.
+ */
 import { fromLatin1, prefixEnd, quoted } from '../../base/index.ts'
 import { documentNames } from '../format/document-key.ts'
 import { programPermissionKey, reservedPermissionKey, streamOfPermissionKey } from '../format/permission-key.ts'
 import { firstUserKey, isProductKey } from '../format/reserved.ts'
 
-/** Describes the keys from `start` to before `end`, which are latin1. */
+/** Describes the latin1 key range [`start`, `end`). */
 export function describeKeys(start: string, end: string | undefined): string {
   const documents = documentNames(start, end)
   if (documents !== undefined) return describeRange('document', ...documents)

@@ -1,8 +1,9 @@
 /**
- * Decides whether a user may do something. While permissions are not in force, everything is allowed, and the owner of a process may
- * always do everything. Otherwise a caller must be a user, identified at the current auth revision, whose roles cover all keys in question.
+ * The permission checks for commands, queries and watches. Everything is allowed while authentication is disabled, and
+ * the process that embeds the node (the owner) is never restricted. Any other caller must be a user, authenticated at
+ * the current auth revision, whose roles cover all affected keys.
  *
- * The errors and their order are those of etcd: no user, an old revision, an unknown user or a missing permission.
+ * The errors and their order are etcd's: no user, an old revision, an unknown user or a missing permission.
  */
 import { NitroError, fromLatin1, prefixEnd } from '../../base/index.ts'
 import type { Leases } from '../leases/leases.ts'
@@ -23,7 +24,7 @@ import type { Caller, KnownCaller } from '../format/principal.ts'
 /** The kind of access that is asked for. */
 export type Wish = 'read' | 'write'
 
-/** The decisions for one machine. */
+/** Checks permissions against the state of one machine. */
 export class Gate {
   readonly auth: Auth
   private readonly state: State
@@ -35,17 +36,17 @@ export class Gate {
     this.leases = leases
   }
 
-  /** A number that changes whenever permissions change, or are put in force or out of force. */
+  /** Changes whenever permissions change or authentication is enabled or disabled. */
   get version(): number {
     return 2 * this.auth.revision + (this.auth.enabled ? 1 : 0)
   }
 
-  /** What transactions can be about. */
+  /** The optional parts of a transaction that are enabled. */
   get txnParts(): TxnParts {
     return this.state.txnParts()
   }
 
-  /** Throws unless all keys from `start` to before `end` may be read, or written: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
+  /** Checks access to all keys in [`start`, `end`). Throws `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
   range(caller: KnownCaller, wish: Wish, start: string, end: string | undefined): void {
     if (!this.allows(caller, wish, start, end)) throw denied(caller, wish, start, describeKeys(start, end))
   }
@@ -60,9 +61,10 @@ export class Gate {
     if (id === 0 || this.leases.find(id) === undefined) return
     if (this.isRoot(caller)) return
     for (const key of this.state.leaseKeys.sorted(id)) {
-      // Marks (`format/sync-key.ts`), which the sync program keeps with a lease for itself, belong to no user.
+      // Marks (`format/sync-key.ts`) are internal keys that the sync program attaches to a lease. They need no
+      // permission.
       if (isMark(key) || this.allows(caller, wish, key, `${key}\0`)) continue
-      // The key may be somebody else's, and messages end up in logs and on screens.
+      // The message omits the key: it may belong to another user, and messages end up in logs and on screens.
       throw denied(caller, wish, key, `all keys of lease ${id}`)
     }
   }
@@ -73,18 +75,23 @@ export class Gate {
     for (const id of this.state.leaseKeys.leases()) this.lease(caller, 'read', id)
   }
 
-  /** Throws unless the caller may change the deployed program of this name, and with it whatever is in its folder. */
+  /**
+   * Throws unless the caller may change this deployed program, and may read and write all keys in its folder (`name/`).
+   */
   program(caller: KnownCaller, name: string): void {
     this.key(caller, 'write', programPermissionKey(name))
     for (const wish of ['read', 'write'] as const) this.range(caller, wish, `${name}/`, prefixEnd(`${name}/`))
   }
 
-  /** Throws unless the caller is a user at all: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
+  /** Checks that the caller is an authenticated user. Throws `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
   user(caller: KnownCaller): void {
     this.accessOf(caller)
   }
 
-  /** Throws unless the caller has the role root. As in etcd, an old identification is enough. `UserEmpty`, `PermissionDenied`. */
+  /**
+   * Checks that the caller has the role root. As in etcd, an old auth revision is accepted. Throws `UserEmpty`,
+   * `PermissionDenied`.
+   */
   root(caller: KnownCaller): void {
     const { enabled, users } = this.auth
     if (!enabled || this.isRoot(caller)) return
@@ -94,8 +101,8 @@ export class Gate {
   }
 
   /**
-   * The reason why a watch may not be open, or undefined. A watch lives longer than an auth revision: it goes on as long as its user has
-   * the same password and may read the keys.
+   * Returns the error that rejects or closes a watch, or undefined if it is allowed. A watch outlives auth revisions:
+   * it continues as long as its user has the same password and may read the keys.
    */
   watch(caller: Caller, start: string, end: string | undefined): NitroError | undefined {
     const { auth } = this
@@ -119,7 +126,7 @@ export class Gate {
     return access === undefined || this.covers(access, wish, start, end)
   }
 
-  /** What a caller may do; undefined if the caller may do everything. */
+  /** Returns the caller's permissions, or undefined if no check applies. */
   private accessOf({ isOwner, name, authRevision }: KnownCaller): UserAccess | undefined {
     const { auth } = this
     if (isOwner || !auth.enabled) return undefined

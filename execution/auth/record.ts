@@ -16,9 +16,9 @@ import type { StoredPermission } from '../format/permission.ts'
 
 export interface StoredUser {
   readonly name: string
-  /** The password is checked against this value, which is made outside of the machine; empty for a user without a password. */
+  /** The password verifier, computed outside the machine. Empty for a user without a password. */
   readonly credential: Uint8Array
-  /** The auth revision at which the user was added or last got a password. Identifications from before it are void. */
+  /** The auth revision at which the user was added or its password last changed. Earlier logins are invalid. */
   readonly credentialRevision: number
   /** Names of roles, in byte order. */
   readonly roles: readonly string[]

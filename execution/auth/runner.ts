@@ -1,24 +1,28 @@
 /**
- * Whom a runner may invite. It gets the identity of every service that somebody deploys, under any name that they choose. So its invites
- * must give nothing but what a service has by itself, or what root has given to this very service.
+ * Restricts the invites that the runner may create. The runner obtains an identity for every deployed service, under a
+ * name that the deploying user chooses. To prevent privilege escalation, its invites may grant only a service's default
+ * permissions and the permissions that root has granted to that same service.
  */
 import { keyTags, prefixEnd } from '../../base/index.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
 import type { Auth } from './auth.ts'
 
-/** The service that starts others. */
+/** The service name of the runner, which starts other services. */
 export const runner = 'nitro/runner'
 
-/** The beginning of the keys by which callers find a service, `NAMESPACE/NAME`. */
+/** Returns the key prefix of the registry entries of a service, given as `NAMESPACE/NAME`. */
 export function entriesOf(service: string): string {
   return `\0${keyTags.product}${service.replace('/', '/services/')}/`
 }
 
-/** Services only, without a further role; none of the product, and none that is root. */
+/**
+ * The runner may invite only services, with no extra role. Built-in services (`nitro/`) and users with the role root
+ * are excluded.
+ */
 export function mayRunnerInvite(auth: Auth, { kind, name, role }: InviteArgs): boolean {
   if (kind !== 'service' || role !== '' || name.startsWith('nitro/')) return false
   if (auth.accessOf(name)?.root === true) return false
-  // An invited service gets the role of its own name, which root may have made for somebody else.
+  // An invited service gets the role with its own name, which root may have created for a different user.
   if (auth.users.get(name)?.roles.includes(name) === true) return true
   const own = entriesOf(name)
   return (auth.roles.get(name)?.permissions ?? []).every(

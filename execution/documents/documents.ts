@@ -1,15 +1,18 @@
 /**
- * The documents of a machine: a key space of its own, so that typing takes no room from the history of strong keys. It is made with the
- * first document. Nothing here looks into a document.
+ * Stores collaborative documents in the replicated state as opaque bytes. A document is a base (its last compacted
+ * snapshot) plus the updates merged since. Documents have a separate key space, created with the first document, so
+ * that typing does not push ordinary (strong) keys out of the watch history.
  *
- * The base and everything else of a document stand under keys of `format/document-key.ts`. These keys have no versions: each record is
- * the state of its key until it is retired, and afterwards at most an event. A fold retires the updates that are in the new base, and the
- * end of a document retires everything that it had, without records of their own: a base says by itself which updates still count
- * (`loader.ts`).
+ * `format/document-key.ts` defines the keys. They are not versioned: a record is live until it is retired, and
+ * afterwards is kept only as a watch event. A fold (compaction) retires the updates that the new base contains, and
+ * deleting a document retires all its records. Neither writes tombstones for the updates, because the base alone
+ * determines which updates are live (`loader.ts`).
  *
- *   base     create: its identity; version: the revision up to which updates are in it
- *   update   version: the kind of its document
- *   hold     create: that of its document
+ * The record fields `create` and `version` are used as follows:
+ *
+ *   base     create: identifies the document; version: the revision of the last update that the base contains
+ *   update   version: the kind of the document
+ *   hold     create: the create revision of the document
  */
 import { emptyBytes, latin1 } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
@@ -30,19 +33,22 @@ import type { RecordFacts, State } from '../keys/state.ts'
 import { Ledgers } from './ledgers.ts'
 import type { DocumentsPlace, DocumentsStanding } from './standing.ts'
 
-/** The ids of blocks with documents begin here, those of strong keys at 1. */
+/** The first block id of documents. The blocks of ordinary keys start at 1. */
 export const firstDocumentBlock: number = 2 ** 31
 
-/** What was merged into a document since its last fold, and whether it is held. A document at rest has no tail. */
+/**
+ * The updates of a document since its last fold, and its hold, which blocks writes. A document with neither has no
+ * tail.
+ */
 export interface Tail {
   /** In the order of their revisions. */
   readonly updates: KeyEntry[]
-  /** The bytes of the updates. */
+  /** The total size of the updates. */
   bytes: number
   hold: KeyEntry | undefined
 }
 
-/** A document, as it stands. */
+/** The current state of a document. */
 export interface DocumentHead {
   readonly name: string
   readonly base: KeyEntry
@@ -60,13 +66,13 @@ export interface DocumentHead {
 export class Documents {
   /** How many revisions have changed documents. */
   revisions = 0
-  /** The greatest time of any change that was merged, in ms since 1970: new changes may always have it. */
+  /** The latest timestamp of any merged change, in ms since 1970. New changes may always use it. */
   latestMs = 0
-  /** Which of them can be watched. */
+  /** Tracks which document revisions can still be watched. */
   readonly kept: KeptRevisions = new KeptRevisions(documentLimits.historyRevisions)
   /** By the key of the base. */
   readonly tails = new Map<string, Tail>()
-  /** The create revisions of documents of kind 2. Their bases say so, too, but are on disk. */
+  /** The create revisions of Yjs documents (kind 2). Kept in memory to avoid reading the kind from the base on disk. */
   readonly opaque = new Set<number>()
   readonly ledgers: Ledgers = new Ledgers()
   private made: State | undefined
@@ -74,17 +80,17 @@ export class Documents {
   private readonly leaseKeys: LeaseKeys
   private revision = 0
   private position = 0
-  /** Events before this revision are to be forgotten with the end of the entry. */
+  /** Events before this revision are compacted at the end of the current entry. */
   private untold = 0
   private flush: StateFlush | undefined
 
-  /** `make` gives an empty key space. The keys of leases are those of the whole machine. */
+  /** `createKeySpace` returns an empty key space. `leaseKeys` is shared with the rest of the machine. */
   constructor(make: () => State, leaseKeys: LeaseKeys) {
     this.make = make
     this.leaseKeys = leaseKeys
   }
 
-  /** The key space; undefined as long as there never was a document. */
+  /** The key space, or undefined until the first document is created. */
   get state(): State | undefined {
     return this.made
   }
@@ -93,7 +99,10 @@ export class Documents {
     return this.made?.index.size ?? 0
   }
 
-  /** Undefined as long as there never was a document: such a state is written and hashed as in releases without them. */
+  /**
+   * Undefined until the first document is created, so that the state is stored and hashed as in releases without
+   * documents.
+   */
   standing(strongMarks: readonly CountMark[]): DocumentsStanding | undefined {
     if (this.made === undefined) return undefined
     const { revisions, latestMs, count, kept } = this
@@ -102,7 +111,7 @@ export class Documents {
     return { revisions, latestMs, compactRevision, marks: kept.marks, strongMarks, count, recordSum: sum, chain }
   }
 
-  /** What the flush under way leaves on this node. */
+  /** This node's block range and history size as of the flush in progress. */
   get place(): DocumentsPlace | undefined {
     if (this.made === undefined || this.flush === undefined) return undefined
     const { oldestBlock, nextBlock } = this.flush
@@ -115,7 +124,7 @@ export class Documents {
     return this.made?.overlay.bytes ?? 0
   }
 
-  /** The key space, made if there is none. */
+  /** Returns the key space, creating it on first use. */
   open(): State {
     if (this.made !== undefined) return this.made
     const state = this.make()
@@ -149,7 +158,7 @@ export class Documents {
     return { name, base, kind, created, upTo, changed, lease, tail }
   }
 
-  /** Begins a document; its first update must follow in the same revision. The lease is 0 for none. */
+  /** Creates a document. Its first update must follow in the same revision. `lease` is 0 for none. */
   begin(name: string, kind: number, lease: number, revision: number): void {
     const state = this.open()
     const base = new KeyEntry(baseKey(name))
@@ -160,7 +169,7 @@ export class Documents {
     if (lease !== 0) this.leaseKeys.move(base.key, 0, lease)
   }
 
-  /** Keeps an update of the document whose base has this key, and which is there. */
+  /** Stores an update. `key` is the base key of an existing document. */
   merge(key: string, kind: number, update: Uint8Array, revision: number): void {
     const entry = new KeyEntry(updateKey(key, revision))
     entry.record = this.add(entry, update, { create: revision, version: kind, lease: 0 }, revision)
@@ -169,7 +178,7 @@ export class Documents {
     tail.bytes += update.length
   }
 
-  /** Nobody may change the document until it is folded. */
+  /** Blocks changes to the document until it is folded. */
   hold({ name, base, created, tail }: DocumentHead, revision: number): void {
     if (tail?.hold !== undefined) return
     const entry = new KeyEntry(holdKey(name))
@@ -177,7 +186,7 @@ export class Documents {
     this.tailOf(base.key).hold = entry
   }
 
-  /** Puts a new base in the place of the old one and of the updates up to a revision. */
+  /** Replaces the base and the updates up to revision `upTo` with a new base. */
   fold(head: DocumentHead, document: Uint8Array, upTo: number, revision: number): void {
     const state = this.open()
     const { records } = state
@@ -212,7 +221,7 @@ export class Documents {
     this.rest(base.key, tail)
   }
 
-  /** Ends the document whose base has this key, if there is one, with all that it has. */
+  /** Deletes the document with this base key, including its updates and hold. Returns whether it existed. */
   remove(key: string, revision: number): boolean {
     const base = this.made?.index.get(key)
     if (this.made === undefined || base === undefined) return false
@@ -228,7 +237,7 @@ export class Documents {
     return true
   }
 
-  /** Takes over loaded documents, whose tails are there already. */
+  /** Completes the loading of documents. Their tails must already be restored. */
   resumed(bases: readonly KeyEntry[]): void {
     const { records, history } = this.open()
     const settle = ({ record }: KeyEntry): void => {
@@ -244,7 +253,7 @@ export class Documents {
     }
   }
 
-  /** Packs what has changed since the last flush. Throws `StateDamaged`. */
+  /** Returns the database writes for all changes since the last flush. Throws `StateDamaged`. */
   seal(garbageBytes: number): readonly KvChange[] {
     this.flush = this.made === undefined ? undefined : new StateFlush(this.made, garbageBytes)
     return this.flush?.changes ?? []
@@ -255,20 +264,20 @@ export class Documents {
     this.flush = undefined
   }
 
-  /** Forgets what is too old to be watched. To be called at the end of each entry. */
+  /** Drops events that are too old to be watched. Call it at the end of each entry. */
   compact(revision: number): void {
     this.made?.history.compact(Math.max(this.untold, this.kept.compactable(this.revisions, revision)))
     this.untold = 0
   }
 
-  /** Nobody is to hear any more what was merged before this revision, into whichever document. */
+  /** Drops the watch events of all documents before this revision, at the end of the current entry. */
   forgetBefore(revision: number): void {
     this.untold = revision
   }
 
   /**
-   * Visits the events of documents from a revision on: what was merged, and ends of documents and holds. Throws `Compacted`,
-   * `StateDamaged`.
+   * Visits document events from a revision on: merged updates, deleted documents and released holds. Throws
+   * `Compacted`, `StateDamaged`.
    */
   visitEvents(fromRevision: number, visit: EventVisitor): void {
     if (this.made === undefined) return
@@ -278,7 +287,7 @@ export class Documents {
     })
   }
 
-  /** Retires the record of a key and says in the history that the key is gone. */
+  /** Retires the record of a key and adds a tombstone to the history. */
   private end(entry: KeyEntry, revision: number): void {
     this.add(new KeyEntry(entry.key), emptyBytes, { create: 0, version: 0, lease: 0 }, revision, recordKinds.tombstone)
     this.retire(entry, revision)
@@ -326,12 +335,12 @@ export class Documents {
   }
 }
 
-/** The bytes of a key's value. */
+/** Returns the size of a key's value. */
 export function valueBytes(records: Records, { key, record }: KeyEntry): number {
   return records.length(record) - recordHeaderBytes - key.length
 }
 
-/** Whether watchers are told of a record: not of folds, nor of holds. */
+/** Whether a record is reported to watchers. Folds and new holds are not. */
 export function isTold(records: Records, record: RecordId): boolean {
   return records.kind(record) !== recordKinds.put || records.create(record) === records.mod(record)
 }

@@ -1,6 +1,6 @@
 /**
- * The ledgers of documents that were changed lately. A ledger follows from the document, so that it makes no difference to any answer
- * whether it is here.
+ * A cache of the ledgers of recently changed documents. A ledger counts the events of each writer and is used to
+ * validate new updates. It can be rebuilt from the stored document, so the contents of the cache affect no result.
  */
 import { Ledger } from '../../crdt/index.ts'
 import { decodeDocumentBase } from '../format/document-codec.ts'
@@ -26,14 +26,14 @@ export function ledgerOf(document: Uint8Array): Ledger {
 
 interface Known {
   readonly ledger: Ledger
-  /** What it counts towards the bound. */
+  /** The size charged against `bytesMax`. */
   bytes: number
-  /** Whether it was used since its turn to be given up came last. */
+  /** Whether the ledger was used since eviction last considered it. */
   isUsed: boolean
 }
 
 export class Ledgers {
-  /** By the key of the base. Whoever is first is the next to be given up, unless it was used meanwhile: then it goes to the end. */
+  /** By base key, in second-chance order: the first entry is evicted next, or moved to the end if `isUsed` is set. */
   private readonly known = new Map<string, Known>()
   private bytes = 0
   private readonly bytesMax: number
@@ -52,7 +52,7 @@ export class Ledgers {
     return ledger
   }
 
-  /** Keeps a ledger that has grown, and gives up others if there are too many. */
+  /** Caches a new or grown ledger, and evicts ledgers if the cache is too large. */
   keep(key: string, ledger: Ledger): void {
     const bytes = ledger.sizeBytes + 2 * key.length
     const known = this.known.get(key)
@@ -79,7 +79,7 @@ export class Ledgers {
     }
   }
 
-  /** The document has another base, or none. */
+  /** Drops the ledger of a document that was folded or deleted. */
   forget(key: string): void {
     const known = this.known.get(key)
     if (known === undefined) return

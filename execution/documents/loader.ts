@@ -1,9 +1,10 @@
 /**
- * Restores the documents of a machine from their blocks.
+ * Restores the documents of the state machine from their stored blocks.
  *
- * A base says which updates count: those since it began and beyond the revision up to which it was folded. Older records of a key count
- * no more, nor does one that was replaced when it moved. What says so is in the same block or a later one for as long as the other record
- * is on disk, as in `keys/flush.ts`. Of all that no longer counts, the events from the freed revision on are kept.
+ * An update is live if it was merged after its document was created and after the revision that the base covers. A
+ * record is dead if its key has a newer record, or if it was marked as replaced when it moved to a newer block. As long
+ * as a dead record is on disk, the record that invalidates it is in the same block or a later one (see
+ * `keys/flush.ts`). Dead records are kept only if they are watch events at or after the freed revision.
  */
 import { documentKinds } from '../format/document-codec.ts'
 import { documentMarkAt } from '../format/document-key.ts'
@@ -24,7 +25,7 @@ export class DocumentLoader {
   private keys = new LoadedKeys()
   /** Records that are not the newest of their keys. */
   private readonly others: RecordId[] = []
-  /** The create revisions of bases of kind 2, also of those that count no more. */
+  /** The create revisions of all Yjs bases (kind 2), including dead ones. */
   private readonly opaque = new Set<number>()
   private lastBlock = 0
 
@@ -32,7 +33,7 @@ export class DocumentLoader {
     this.documents = documents
   }
 
-  /** Takes a block in; blocks come in the order of their ids. Throws `StateDamaged` or `UnsupportedFormat`. */
+  /** Loads a block. Blocks must arrive in id order. Throws `StateDamaged` or `UnsupportedFormat`. */
   load(id: number, block: Uint8Array): void {
     const { blocks, records } = this.documents.open()
     if (this.lastBlock === 0) blocks.oldest = id
@@ -52,7 +53,9 @@ export class DocumentLoader {
     })
   }
 
-  /** Verifies all documents. The revision is that of the state. Throws `StateDamaged`. */
+  /**
+   * Verifies the loaded documents against the metadata. `revision` is the machine's revision. Throws `StateDamaged`.
+   */
   finish(standing: DocumentsStanding | undefined, place: DocumentsPlace | undefined, revision: number): void {
     if (standing === undefined || place === undefined) {
       if (this.lastBlock !== 0) throw damaged('documents without metadata')
@@ -139,7 +142,7 @@ export class DocumentLoader {
   }
 }
 
-/** Whether the newest record of a key is its state. `base` is the last one that counts before it in the order of keys. */
+/** Whether the newest record of a key is live. `base` is the last live base before it in key order. */
 function counts(records: Records, entry: KeyEntry, base: KeyEntry | undefined): boolean {
   const { record, key } = entry
   if (records.kind(record) !== recordKinds.put || records.until(record) !== 0) return false

@@ -1,23 +1,26 @@
-/** The part of the metadata that is about documents. It is written once there was a document. */
+/**
+ * The documents section of the state machine's metadata record, and its codec. It is absent until the first document is
+ * created.
+ */
 import type { ByteReader, ByteWriter, Hash128 } from '../../base/index.ts'
 import type { CountMark } from '../keys/kept-revisions.ts'
 
-/** The facts about documents that are the same on every node. */
+/** The replicated metadata of documents, identical on every node. */
 export interface DocumentsStanding {
   /** How many revisions have changed documents. */
   readonly revisions: number
-  /** The greatest time of any change that was merged, in ms since 1970. */
+  /** The latest timestamp of any merged change, in ms since 1970. */
   readonly latestMs: number
   readonly compactRevision: number
   readonly marks: readonly CountMark[]
-  /** The marks that say how far back strong keys can be watched. */
+  /** The marks that determine how far back ordinary (strong) keys can be watched. */
   readonly strongMarks: readonly CountMark[]
   readonly count: number
   readonly recordSum: Hash128
   readonly chain: Hash128
 }
 
-/** Which blocks with documents a node has, and how much history is in them. */
+/** The node-local metadata of documents: the range of stored blocks, and how much history they contain. */
 export interface DocumentsPlace {
   readonly oldestBlock: number
   readonly nextBlock: number

@@ -1,4 +1,7 @@
-/** What folding needs: which documents a fold would change, and their bytes in pieces. */
+/**
+ * Read access for folding (document compaction): lists the documents that a fold would change, and reads their bases
+ * and pages of their updates.
+ */
 import { decodeDocumentBase, documentKinds } from '../format/document-codec.ts'
 import type { DocumentBase, DocumentUpdate } from '../format/document-codec.ts'
 import { readDocumentKey } from '../format/document-key.ts'
@@ -10,7 +13,7 @@ import type { DocumentHead, Documents } from './documents.ts'
 export interface UnfoldedDocument {
   /** As latin1. */
   readonly name: string
-  /** Its create revision, by which it is told from others of its name. */
+  /** The create revision, which distinguishes the document from earlier ones with the same name. */
   readonly created: number
   /** The base has everything up to this revision. */
   readonly upTo: number
@@ -19,11 +22,11 @@ export interface UnfoldedDocument {
   readonly baseBytes: number
   readonly updates: number
   readonly updateBytes: number
-  /** Whether nobody may change it until it was folded. */
+  /** Whether changes are blocked until the next fold. */
   readonly isHeld: boolean
 }
 
-/** All of them; documents at rest cost nothing. */
+/** Yields all unfolded documents. Documents without a tail are not scanned. */
 export function* unfoldedDocuments(documents: Documents): Generator<UnfoldedDocument, undefined> {
   for (const key of documents.tails.keys()) {
     const found = unfoldedDocument(documents, readDocumentKey(key)?.name ?? '')
@@ -31,7 +34,10 @@ export function* unfoldedDocuments(documents: Documents): Generator<UnfoldedDocu
   }
 }
 
-/** One of them, by its name; undefined for a document that is at rest, not there, or of kind 2, which guests fold. */
+/**
+ * Looks up an unfolded document. Returns undefined if it is missing, has no tail, or is a Yjs document (kind 2), which
+ * its writers fold.
+ */
 export function unfoldedDocument(documents: Documents, name: string): UnfoldedDocument | undefined {
   const head = documents.find(name)
   return head?.tail === undefined || head.kind !== documentKinds.nitro ? undefined : unfolded(documents, head)
@@ -43,7 +49,7 @@ function unfolded(documents: Documents, { name, base, created, upTo, changed, ta
   return { name, created, upTo, changed, baseBytes, updates: updates.length, updateBytes, isHeld: hold !== undefined }
 }
 
-/** A document's base, and where it stands. The bytes are the caller's. */
+/** A document's base with its revisions. The caller owns the bytes. */
 export interface ReadBase extends DocumentBase {
   readonly created: number
 }
@@ -56,10 +62,10 @@ export function baseOf(documents: Documents, name: string): ReadBase | undefined
   return { created: head.created, kind, upTo, document: document.slice() }
 }
 
-/** Some of a document's updates, in order. The bytes are the caller's. */
+/** A page of a document's updates, in order. The caller owns the bytes. */
 export interface ReadUpdates extends Pick<DocumentHead, 'created' | 'upTo'> {
   readonly updates: readonly DocumentUpdate[]
-  /** Whether there are others behind them. */
+  /** Whether more updates follow. */
   readonly more: boolean
 }
 

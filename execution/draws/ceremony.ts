@@ -1,16 +1,19 @@
-/** Who holds the key of draws, and how far the round has come that deals it. Plain values, stored as they are. */
+/**
+ * The replicated state of the distributed key generation for draws (the random beacon): which members hold a share of
+ * the key, and the progress of the current round. These are plain values and are stored with their field names.
+ */
 import { emptyBytes, equalBytes, sharedKeyBytes } from '../../base/index.ts'
 import type { Entry, Held, Revealed, SealedDealing, Verdict } from '../format/draw-codec.ts'
 
-/** The key as it is shared at present. */
+/** The current sharing of the key among members. */
 export type Shared = {
   /** The round that dealt it. */
   readonly round: number
-  /** The number of the key, which stays from dealing to dealing. */
+  /** The number of the key. Resharing does not change it. */
   readonly key: number
-  /** Who was meant to get a share, in the order of their places. */
+  /** The members that were meant to get a share, in the order of their share indexes. */
   readonly members: readonly number[]
-  /** Who has one. */
+  /** The members that hold a share. */
   readonly holders: readonly number[]
   readonly commitments: Uint8Array
 }
@@ -19,14 +22,14 @@ export type Phase = 'enter' | 'deal' | 'judge' | 'reveal' | 'rejudge' | 'hold'
 
 export type Accusation = { readonly dealer: number; readonly accusers: readonly number[] }
 
-/** A dealing under way, with all that members have said in it. */
+/** A round in progress, with all messages that members have sent in it. */
 export type Round = {
   readonly phase: Phase
-  /** Whether it makes a key, or deals the present one again. */
+  /** True if the round generates a new key, false if it reshares the current one. */
   readonly isNew: boolean
   readonly members: readonly number[]
   readonly entries: readonly Entry[]
-  /** Those that still count. In the last phase: those of which the sharing is made. */
+  /** The dealings that are not disqualified. In the last phase, the dealings that make up the new sharing. */
   readonly dealings: readonly SealedDealing[]
   readonly verdicts: readonly Verdict[]
   readonly accusations: readonly Accusation[]
@@ -34,11 +37,11 @@ export type Round = {
   readonly held: readonly Held[]
 }
 
-/** All that the state knows of the key of draws. */
+/** The complete replicated state of key generation. */
 export type Ceremony = {
-  /** The cluster whose members the ids mean. */
+  /** The cluster that the member ids refer to. */
   readonly cluster: Uint8Array
-  /** How many rounds were begun; the one under way has this number. */
+  /** The number of rounds started, which is also the number of the current round. */
   readonly rounds: number
   /** How many keys were made. */
   readonly keys: number
@@ -46,7 +49,7 @@ export type Ceremony = {
   readonly isWanted: boolean
   readonly shared: Shared | null
   readonly round: Round | null
-  /** Members that could not compute in the last round that has ended. */
+  /** The members that reported in the last finished round that they cannot do the computation. */
   readonly unable: readonly Pick<Entry, 'by' | 'unable'>[]
 }
 
@@ -60,13 +63,19 @@ export const noCeremony: Ceremony = {
   unable: [],
 }
 
-/** The ceremony as it counts for a cluster. One that was restored from a backup has other members, and none of them has a share. */
+/**
+ * Returns the ceremony for this cluster id. A cluster restored from a backup has new members without shares, so it
+ * inherits only the counters.
+ */
 export function ceremonyOf(ceremony: Ceremony, cluster: Uint8Array): Ceremony {
   if (equalBytes(ceremony.cluster, cluster)) return ceremony
   return { ...noCeremony, cluster, rounds: ceremony.rounds, keys: ceremony.keys }
 }
 
-/** How many of these members sign together: one more than may fail, and never one alone of several. */
+/**
+ * The number of shares needed to sign: one more than the members that may fail, and at least two if there are several
+ * members.
+ */
 export function thresholdOf({ members }: { readonly members: readonly number[] }): number {
   return Math.max(Math.min(2, members.length), Math.floor((members.length - 1) / 2) + 1)
 }
@@ -81,13 +90,16 @@ export function receiversOf({ entries, members }: Round): readonly number[] {
   return entries.filter(({ by, keys }) => keys.length > 0 && members.includes(by)).map(({ by }) => by)
 }
 
-/** Who may deal in a round. A member that is no holder may have its share all the same: its file was put back. */
+/**
+ * The members that may deal in a round. A member not listed as a holder may still have its share, if its file was
+ * restored.
+ */
 export function dealersOf({ shared }: Ceremony, { entries, isNew, members }: Round): readonly number[] {
   const allowed = isNew ? members : (shared?.members ?? [])
   return entries.filter(({ by, deals }) => deals && allowed.includes(by)).map(({ by }) => by)
 }
 
-/** Who has yet to speak in the present phase. */
+/** The members whose message for the current phase is still missing. */
 export function awaitedIn(ceremony: Ceremony): readonly number[] {
   const { round, shared } = ceremony
   if (round === null) return []

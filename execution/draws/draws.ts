@@ -1,9 +1,9 @@
 /**
- * What the state keeps of draws, all as keys behind `\0t`:
+ * The replicated state of draws (the random beacon), stored as reserved keys with the prefix `\0t`:
  *
- *   `n` + name     nothing while the name waits for its signature; then the number of a key (uint) and the signature
+ *   `n` + name     empty while the draw is pending; then the number of a key (uint) and the signature
  *   `k` + number   a public key
- *   `s`            the ceremony, as a canonical value
+ *   `s`            the state of key generation (`Ceremony`), as a canonical value
  */
 import {
   ByteReader,
@@ -33,7 +33,7 @@ const ceremonyKey = `${tag}s`
 const namesTag = `${tag}n`
 const afterNames = `${tag}o`
 
-/** Whether a stored record, as a snapshot has it, holds a public key of draws. Throws `StateDamaged`. */
+/** Whether a stored record from a snapshot contains a public key of draws. Throws `StateDamaged`. */
 export function holdsDrawKey(key: Uint8Array, value: Uint8Array): boolean {
   const id = blockIdOf(key)
   // The blocks of documents and streams hold no keys.
@@ -47,9 +47,9 @@ export function holdsDrawKey(key: Uint8Array, value: Uint8Array): boolean {
   return isThere
 }
 
-/** Whatever reads a value throws `StateDamaged`. */
+/** Every method that reads a value can throw `StateDamaged`. */
 export class Draws {
-  /** Hears of each name that gets its signature, in the middle of a command. */
+  /** Called for each name that gets its signature, while the command is still executing. */
   settled: ((name: string) => void) | undefined
   /** Rises with each change of the ceremony in this process. */
   version = 0
@@ -62,7 +62,7 @@ export class Draws {
     this.namesMax = namesMax
   }
 
-  /** Whether anybody has ever wanted a key. */
+  /** Whether a key was ever requested. */
   get isBegun(): boolean {
     return this.state.index.get(ceremonyKey) !== undefined
   }
@@ -95,7 +95,7 @@ export class Draws {
   /** Whether a name is in the log and has no signature yet. */
   waits(name: string): boolean {
     const entry = this.state.index.get(namesTag + name)
-    // The signature is the second version of the key. To look at that reads no block.
+    // The signature is the second version of the key. Checking the version avoids reading a block.
     return entry !== undefined && this.state.records.version(entry.record) === 1
   }
 
@@ -109,7 +109,7 @@ export class Draws {
     return concatBytes([reader.raw(sharedSignatureBytes), key])
   }
 
-  /** Notes a name, unless it is known. Throws `LimitExceeded`. */
+  /** Registers a pending draw, unless the name exists. Throws `LimitExceeded`. */
   add(name: string): void {
     if (this.has(name)) return
     const limit = this.namesMax
@@ -117,7 +117,7 @@ export class Draws {
     this.write(namesTag + name, emptyBytes)
   }
 
-  /** The first signature of a name stays for ever. Throws `Conflict` if another key has come meanwhile. */
+  /** Stores signatures. The first signature of a name is final. Throws `Conflict` if the key has been replaced. */
   settle({ key, drawn }: Settle): void {
     if (this.ceremony.shared?.key !== key) throw new NitroError('Conflict', '')
     for (const one of drawn) {

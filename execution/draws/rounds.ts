@@ -1,6 +1,11 @@
 /**
- * How a round goes from phase to phase. The machine computes nothing on curves: it counts what members say. Fewer than a threshold of them
- * cheat, so what a threshold says is true. Each function gives the next ceremony, or the same object if nothing changes.
+ * The phase transitions of a round of distributed key generation for draws (the random beacon):
+ *
+ *   enter -> deal -> judge -> [reveal -> rejudge] -> hold
+ *
+ * The phases in brackets run only if a dealer is accused. The machine does no curve arithmetic; it only counts the
+ * members' messages. Fewer than a threshold of members are faulty, so a claim made by a threshold is true. Each
+ * exported function returns the next ceremony, or the same object if nothing changes.
  */
 import { equalBytes, sharedKeyBytes } from '../../base/index.ts'
 import type { Begin, Want } from '../format/draw-codec.ts'
@@ -29,7 +34,7 @@ export function begun(before: Ceremony, { cluster, round, members, isNew }: Begi
   }
 }
 
-/** Notes what a member says, if it is awaited, and ends the phase if it was the last. */
+/** Records a member's message if one is expected from it, and closes the phase after the last message. */
 export function heard(ceremony: Ceremony, by: number, add: (round: Round) => Partial<Round>): Ceremony {
   const { round } = ceremony
   if (round === null || !awaitedIn(ceremony).includes(by)) return ceremony
@@ -37,7 +42,10 @@ export function heard(ceremony: Ceremony, by: number, add: (round: Round) => Par
   return awaitedIn(next).length === 0 ? closed(next) : next
 }
 
-/** Ends the present phase, whoever is still awaited. A round that can't go on ends, and leaves the key as it is. */
+/**
+ * Closes the current phase, even if messages are missing. A round that cannot continue is aborted and leaves the key
+ * unchanged.
+ */
 export function closed(ceremony: Ceremony): Ceremony {
   const { round } = ceremony
   if (round === null) return ceremony
@@ -49,7 +57,7 @@ export function closed(ceremony: Ceremony): Ceremony {
 
 function after(ceremony: Ceremony, round: Round): Round | undefined {
   const { shared } = ceremony
-  // One of so many dealers is honest, and so many shares of the old key are needed to deal it again.
+  // This many dealers include an honest one, and resharing needs this many shares of the old key.
   const needed = thresholdOf(round.isNew || shared === null ? round : shared)
   switch (round.phase) {
     case 'enter': {
@@ -72,7 +80,10 @@ function after(ceremony: Ceremony, round: Round): Round | undefined {
   }
 }
 
-/** A dealer whom a threshold accuses is out at once: so many shares would show what it has dealt. */
+/**
+ * A dealer with a threshold of accusers is disqualified at once, because revealing that many shares would expose its
+ * secret.
+ */
 function withAccusations(round: Round): Round {
   const all = round.dealings.map(({ by: dealer }) => ({
     dealer,
@@ -93,7 +104,7 @@ function qualified(round: Round, needed: number): Round | undefined {
   return { ...round, phase: 'hold', dealings: round.isNew ? dealings : dealings.slice(0, needed) }
 }
 
-/** The sharing that a threshold of members has on its disks; undefined if there is none. */
+/** Returns the sharing that a threshold of members has stored durably, or undefined if there is none. */
 function outcomeOf({ keys, rounds, shared }: Ceremony, round: Round): Pick<Ceremony, 'keys' | 'shared'> | undefined {
   const { held, isNew, members } = round
   const threshold = thresholdOf(round)

@@ -1,6 +1,7 @@
 /**
- * The answer of a command, as the machine keeps it and hands it out. Most answers are an ok result whose payload is only a revision.
- * The machine keeps such an answer as a plain number: a view of its ten bytes would take two hundred, for each put on each node.
+ * The compact in-memory form of a command's result, called an answer. Most results are successful and carry only a
+ * revision. The machine keeps these as a plain number, because a `Uint8Array` of ten bytes would cost two hundred, for
+ * each put on each node.
  */
 import { ByteWriter } from '../../base/index.ts'
 import { okStatus } from './result.ts'

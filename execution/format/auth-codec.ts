@@ -19,7 +19,7 @@ import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1, tex
 import { accessCodes, readPermissions, writePermission } from './permission.ts'
 import type { Access } from './permission.ts'
 
-/** A permission, in the form in which callers give and get it. */
+/** A permission, as the API accepts and returns it. */
 export interface Permission {
   readonly access: Access
   readonly key: Uint8Array
@@ -29,7 +29,7 @@ export interface Permission {
 
 /** The answer of auth.status. */
 export interface AuthStatus {
-  /** Whether permissions are in force. */
+  /** Whether authentication is enabled. */
   readonly enabled: boolean
   readonly authRevision: number
 }

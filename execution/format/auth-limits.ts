@@ -1,6 +1,6 @@
 /**
- * The greatest numbers and sizes of users and roles. They are not limits of the machine that a cluster can set: members compare those
- * when they meet, so a new limit would keep two releases apart.
+ * Fixed limits on the number and size of users and roles. They are not part of the configurable `MachineLimits`:
+ * members compare those in their handshake, so a new field would stop two releases from connecting.
  */
 export const authLimits = {
   users: 10_000,

@@ -1,4 +1,4 @@
-/** Where ranges of keys begin and end. */
+/** Converts the key range of a request to half-open bounds, and keeps reserved keys out of ranges of user keys. */
 import { latin1 } from '../../base/index.ts'
 import type { KeyRange } from './kv-codec.ts'
 import { firstUserKey, isProductRange, reservedKey } from './reserved.ts'
@@ -17,8 +17,8 @@ export function boundsOf({ start, end, fromKey }: KeyRange): Bounds {
 }
 
 /**
- * The bounds of a range whose keys are to change. Throws `InvalidArgument` for reserved keys; those of the product can be changed if
- * `withProduct`.
+ * Returns the bounds of a range that is to be modified. Throws `InvalidArgument` for reserved keys, except for product
+ * keys (`reserved.ts`) if `withProduct` is set.
  */
 export function changedBounds(range: KeyRange, withProduct: boolean): Bounds {
   const bounds = boundsOf(range)

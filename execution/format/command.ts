@@ -1,9 +1,10 @@
 /**
- * The bytes of one command. The client encodes them once; the same bytes are sent, stored in the log and applied.
+ * The binary format of a state machine command. The client encodes a command once; the same bytes are sent, stored in
+ * the log and applied.
  *
  *   u8 flags         bit 0: a session header follows; bit 1: then a caller; other bits are unknown
  *   [16 bytes id, uint seq >= 1, uint answeredUpTo < seq]
- *   [blob user, uint auth revision]   the caller; an empty name: the owner of a member's process. Without a caller: nobody in particular
+ *   [blob user, uint auth revision]   the caller; an empty name: the owner of a member's process. Without a caller: anonymous
  *   u8 program       0: latin1 program name, latin1 method name; else a built-in, followed by u8 method
  *   args             all the rest
  */
@@ -76,7 +77,7 @@ export const documentMethods = { merge: 1, delete: 2, hold: 3, fold: 4, append: 
 /** Methods of the streams program by code. */
 export const streamMethods = { append: 1, move: 2, bury: 3, set: 4, remove: 5 } as const
 
-/** Methods of the draws program by code. `speak` is whatever a member says in the present phase of a round. */
+/** Methods of the draws program by code. `speak` carries a member's message for the current phase of a round. */
 export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, settle: 6 } as const
 
 /** Methods of the modules program by code. */
@@ -111,7 +112,7 @@ const methodCodes: MethodCodes = {
   modules: moduleMethods,
 }
 
-/** Makes a list in which a program's code finds what `make` made for it; 0 for codes that no program has. */
+/** Builds an array indexed by program code, with the result of `make` for each program and 0 for unused codes. */
 export function byCode<T>(make: (name: Builtin) => T): readonly (T | 0)[] {
   const list: (T | 0)[] = Array.from({ length: 1 + Math.max(...Object.values(builtins)) }, () => 0)
   for (const name of Object.keys(builtins) as Builtin[]) list[builtins[name]] = make(name)
@@ -119,8 +120,8 @@ export function byCode<T>(make: (name: Builtin) => T): readonly (T | 0)[] {
 }
 
 /**
- * What commands and queries call a built-in. The first release left every name but those of its own six to users, so the later
- * built-ins have one with a space, which no user's program can have: `nitro streams`.
+ * Returns the name by which commands and queries address a built-in program. Only the first six built-ins have reserved
+ * names. The others have a name with a space, such as `nitro streams`, which cannot collide with a user's program.
  */
 export function calledName(name: string): string {
   return builtins[name as Builtin] > auth ? `nitro ${name}` : name
@@ -140,7 +141,9 @@ export function callsBuiltin(program: string): boolean {
 
 const methodCounts = /* @__PURE__ */ byCode((name) => Object.keys(methodCodes[name]).length)
 
-/** The flag that must be in force before a command of a program may be in the log, by the program's code; 0 for none. */
+/**
+ * By program code, the feature flag that must be active before the program's commands may enter the log; 0 for none.
+ */
 export const flagOfProgram: readonly number[] = /* @__PURE__ */ byCode((name) => programFlags[name])
 
 /** Makes a command execute at most once, however often it is sent. */
@@ -155,9 +158,9 @@ export interface SessionHeader {
 
 /** A command as data. */
 export interface Command extends Partial<SessionHeader> {
-  /** The caller that the command is for. Default: nobody in particular. */
+  /** The caller on whose behalf the command runs. Default: anonymous. */
   readonly caller?: Caller | undefined
-  /** A built-in's {@link calledName}, or the name of a user's program. */
+  /** A built-in's {@link builtinWireName}, or the name of a user's program. */
   readonly program: string
   readonly method: string
   /** The program's own encoding; for user programs a canonical value. */
@@ -202,7 +205,7 @@ export function writeSessionHeader(writer: ByteWriter, header: SessionHeader | u
   writer.uint(header.answeredUpTo)
 }
 
-/** Where the parts of a command lie; one object is reused for every command. */
+/** The offsets and header fields of an encoded command. One object is reused for every command. */
 export class CommandHeader {
   /** Start of the session id, or -1 without a session. */
   sessionAt = -1
@@ -296,8 +299,8 @@ function readUint(bytes: Uint8Array, end: number): number {
 }
 
 /**
- * The checks of a node before it lets a command into the log: no foreign bytes may be replicated, and only the leader itself may say
- * which programs and flags are active. Returns the command's header, which is valid until the next call.
+ * Validates a command before a node proposes it. Unreadable commands must not be replicated, and only the leader may
+ * activate programs and flags or fold documents. Returns the command's header, which is valid until the next call.
  * Throws `RequestTooLarge`, `MalformedFrame`, `UnsupportedFormat` or `InvalidArgument`.
  */
 export function checkCommand(bytes: Uint8Array): CommandHeader {

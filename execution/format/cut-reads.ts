@@ -1,7 +1,8 @@
 /**
- * Repeats the reads that the answer of a transaction had no room for. All reads of a transaction share one size limit, since its answer
- * is kept in the tables of sessions. A cut read can be repeated at a past revision: at the revision of the transaction if nothing in the
- * range was changed after the read, or at the revision before if nothing in the range was changed before the read.
+ * Completes the range reads that were truncated in the result of a transaction. All reads of a transaction share one
+ * size limit, because the result is stored in the session table. A truncated read can be repeated as a query at a past
+ * revision: the transaction's revision if it did not change the range after the read, or the previous revision if it
+ * did not change the range before the read.
  */
 import { latin1 } from '../../base/index.ts'
 import { boundsOf } from './bounds.ts'
@@ -25,8 +26,8 @@ interface Step {
 }
 
 /**
- * The reads of a transaction that left records out and that `isCut` selects. A read whose range was changed both before and after it is
- * not among them: no revision shows what the read saw. Reads of one key can always be repeated.
+ * Returns the truncated reads of a transaction that `isTruncated` selects. A read whose range was changed both before
+ * and after it is omitted, because no revision shows the state that it saw. Reads of one key can always be repeated.
  */
 export function cutReads(
   txn: Txn,
@@ -47,7 +48,7 @@ export function cutReads(
   })
 }
 
-/** The answer, with each cut read replaced by its repetition. */
+/** Returns the answer with each truncated read replaced by the result of repeating it. */
 export function withReads<T extends TxnAnswer>(answer: T, reads: ReadonlyMap<OperationAnswer, RangeResult>): T {
   const answers = answer.answers.map((one): OperationAnswer => {
     if (one.kind === 'txn') return withReads(one, reads)

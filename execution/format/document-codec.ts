@@ -18,20 +18,26 @@ import { readDocumentKey } from './document-key.ts'
 
 export { documentBounds, documentNames, documentsBounds, readDocumentKey } from './document-key.ts'
 
-/** What the bytes of a document are. */
+/** The encodings that a document can have. */
 export const documentKinds = { nitro: 1, yjs: 2 } as const
 
 const baseFormat = 1
 
-/** Limits of documents. They are no limits of the machine's manifest, which members compare, because flag 4 alone switches them on. */
+/** Fixed limits of documents. They are not in the manifest that members compare, because flag 4 alone enables them. */
 export const documentLimits = {
-  /** A folded document that still takes every change, in bytes. Beyond: `LimitExceeded`, but for small changes, such as deletions. */
+  /**
+   * The size up to which a folded document accepts every change, in bytes. Beyond: `LimitExceeded`, except for small
+   * changes such as deletions.
+   */
   baseBytes: 1024 * 1024,
   /** A small change, in bytes. */
   smallBytes: 256,
   /** A folded document with all updates since, in bytes. Beyond: `Overloaded` until it is folded, or `LimitExceeded`. */
   wholeBytes: 1280 * 1024,
-  /** What the log takes as a folded document, in bytes: one that was `wholeBytes` long may have become a little longer. */
+  /**
+   * The largest result of a fold, in bytes. It exceeds `wholeBytes` because folding can make a document slightly
+   * larger.
+   */
   foldedBytes: 1472 * 1024,
   /** One update, in bytes. */
   updateBytes: 256 * 1024,
@@ -39,7 +45,7 @@ export const documentLimits = {
   updateSpans: 4096,
   /** Updates since the last fold. Beyond: `Overloaded`. */
   tailUpdates: 4096,
-  /** Updates in one answer, in bytes; a longer one is cut after at least one update, and says `more`. */
+  /** Updates in one answer, in bytes. A longer answer is truncated after at least one update and sets `more`. */
   readBytes: 1024 * 1024,
   /** How far ahead of the log's clock the times in an update may be, in ms. Beyond: `InvalidArgument`. */
   aheadMs: 5 * 60_000,
@@ -50,16 +56,19 @@ export const documentLimits = {
 /** Arguments of documents.merge. */
 export interface MergeArgs {
   readonly key: Uint8Array
-  /** The create revision of the document that the update is for; 0 for whichever is there, or a new one. Another one: `DocumentGone`. */
+  /**
+   * The expected create revision of the document; a mismatch gives `DocumentGone`. 0 accepts any existing document or
+   * creates one.
+   */
   readonly created: number
   /**
-   * How many events at the end of the update leave their author for the first time. If the log has one of them, another process uses the
-   * same replica id, and the answer is `Conflict` with the reason `replica`.
+   * How many events at the end of the update are sent for the first time. If the log already has one of them, another
+   * process uses the same replica id, and the answer is `Conflict` with the reason `replica`.
    */
   readonly fresh: number
   /** If not 0: the document must not have changed after this revision, or be missing if `created` is 0; else the answer is `Conflict`. */
   readonly only: number
-  /** The lease with which a new document ends; 0 for none. */
+  /** The lease to attach a new document to; 0 for none. */
   readonly lease: number
   readonly update: Uint8Array
 }
@@ -104,9 +113,12 @@ export interface DocumentState {
   /** The revision of the last merge. */
   readonly changed: number
   readonly lease: number
-  /** What it begins with; undefined if only what came after the given revision was asked for, and is there. */
+  /**
+   * The compacted base. Undefined if the request asked only for updates after a revision and all of these are still
+   * stored.
+   */
   readonly base: DocumentBase | undefined
-  /** What was merged since, in order. */
+  /** The updates merged since, in order. */
   readonly updates: readonly DocumentUpdate[]
   /** Whether updates were left out: read on after the last one. */
   readonly more: boolean
@@ -131,8 +143,8 @@ export interface DocumentList {
 }
 
 /**
- * What a watch over `documentBounds` or `documentsBounds` tells of a document. It hears of what was merged, and of the ends of documents
- * and holds; folds change nothing that a watcher would have to know.
+ * An event of a watch over `documentBounds` or `documentsBounds`. Folds are not reported, because they do not change
+ * the content.
  */
 export type DocumentEvent =
   | { readonly type: 'created' | 'deleted' | 'released'; readonly key: Uint8Array }
@@ -231,7 +243,7 @@ export function decodeDocumentBase(value: Uint8Array): DocumentBase {
   return base
 }
 
-/** Arguments of the query documents.read: what came `after` a revision, or everything for 0. */
+/** Arguments of the query documents.read, which returns the updates `after` a revision, or the whole document for 0. */
 export function encodeDocumentRead(key: Uint8Array, after: number): Uint8Array {
   const writer = new ByteWriter(key.length + 16)
   writer.blob(key)
@@ -282,7 +294,10 @@ export function decodeDocumentState(payload: Uint8Array): DocumentState {
   return { revision, created, changed, lease, base, updates, more: (bits & 2) !== 0 }
 }
 
-/** Arguments of documents.list: at most `limit` documents behind the key `after`, which is empty at first. */
+/**
+ * Arguments of documents.list: at most `limit` documents with keys greater than `after`, which is empty for the first
+ * page.
+ */
 export function encodeDocumentList(prefix: Uint8Array, after: Uint8Array, limit: number): Uint8Array {
   const writer = new ByteWriter(prefix.length + after.length + 16)
   writer.blob(prefix)
@@ -331,7 +346,10 @@ export function decodeDocuments(payload: Uint8Array): DocumentList {
   return { revision, documents, more }
 }
 
-/** What an event of a watch over documents means; undefined if it concerns only the log, and for an update of kind 2, its version. */
+/**
+ * Converts a raw watch event to a document event. Returns undefined for internal records and for Yjs updates, whose
+ * `version` is their kind, 2.
+ */
 export function documentEventOf({ kind, key, entry }: DecodedEvent): DocumentEvent | undefined {
   const record = readDocumentKey(latin1(key))
   if (record === undefined) return undefined

@@ -1,11 +1,13 @@
 /**
- * Where a document lies among the reserved keys. All its records stand together, so that one range covers a document, or a prefix of them:
+ * The reserved keys under which documents are stored. The records of a document are adjacent, so one key range covers a
+ * document, or all documents with a name prefix:
  *
- *   00 'd' name 00 00                  the base: what the document begins with; its create revision is the identity of the document
+ *   00 'd' name 00 00                  the base: the last compacted snapshot; its create revision is the identity of the document
  *   00 'd' name 00 01 u64 revision     an update that was merged at this revision
  *   00 'd' name 00 02                  the hold: nobody may change the document until it has been folded
  *
- * A zero byte within the name is written as `00 ff`. So no name is the beginning of another one's records, and the order of names stays.
+ * A zero byte in the name is escaped as `00 ff`. This keeps the records of different names apart and preserves the
+ * order of names.
  */
 import { keyTags, prefixEnd } from '../../base/index.ts'
 
@@ -15,10 +17,9 @@ const updateMark = '\0\x01'
 const holdMark = '\0\x02'
 const pastMarks = '\0\x03'
 
-/** What a record of a document is. */
 export type DocumentRecordKind = 'base' | 'update' | 'hold'
 
-/** The beginning of all records of the documents whose names begin with `prefix`; a name as latin1. */
+/** The key prefix of all documents whose names begin with `prefix`, which is latin1. */
 export function documentPrefix(prefix: string): string {
   return tag + prefix.replaceAll('\0', '\0\xff')
 }
@@ -63,7 +64,7 @@ export function isDocumentKey(key: string): boolean {
   return key.startsWith(tag)
 }
 
-/** Where the name in the key of a record ends and the mark begins that says what the record is; below 0 if there is none. */
+/** Returns the offset of the two-byte mark that follows the name in a key and gives the record's kind, or -1. */
 export function documentMarkAt(key: string): number {
   let end = key.indexOf('\0', tag.length)
   while (end >= 0 && key.charCodeAt(end + 1) === 0xff) end = key.indexOf('\0', end + 2)
@@ -71,8 +72,8 @@ export function documentMarkAt(key: string): number {
 }
 
 /**
- * The names that a range of reserved keys is about, as bounds; undefined unless all of the range belongs to documents. A range that
- * begins or ends within the records of a document is about that document, too.
+ * Converts a range of reserved keys to the range of document names that it touches, even partly. Returns undefined if
+ * the range includes keys other than those of documents.
  */
 export function documentNames(
   start: string,
@@ -84,7 +85,7 @@ export function documentNames(
 
 const documentsEnd = prefixEnd(tag) as string
 
-/** The name with which a bound begins; with `after`, the first name behind it. */
+/** Extracts the document name from a range bound. If the bound contains a complete name, `after` is appended. */
 function nameIn(bound: string, after = ''): string {
   const end = documentMarkAt(bound)
   const name = bound.slice(tag.length, end < 0 ? undefined : end).replaceAll('\0\xff', '\0')

@@ -1,5 +1,6 @@
 /**
- * Arguments of the draws program. Those of `draw` are the name. All others are *statements* of members:
+ * Arguments of the draws program (the random beacon). The argument of `draw` is the name. Every other method takes a
+ * *statement*, a message signed by a member:
  *
  *   64 bytes         the member's signature, which a node checks before the command may enter the log
  *   canonical map    `by`, the member's id, and the fields of the method
@@ -19,58 +20,58 @@ export const drawLimits = {
 /** Bytes of the signature that begins a statement. */
 export const statementSignatureBytes = 64
 
-/** A member that wants a dealing. */
+/** A member's request for a round of key generation. */
 export type Want = {
   readonly cluster: Uint8Array
-  /** The rounds that it knows of: a later one has answered the wish. */
+  /** The number of rounds that the member knows of. A later round has already satisfied the request. */
   readonly rounds: number
   /** The round whose share it has lost; 0 for none. */
   readonly lost: number
 }
 
-/** The leader begins a round, and ends the one under way. */
+/** The leader's statement that starts a round and aborts any round in progress. */
 export type Begin = {
   readonly cluster: Uint8Array
   readonly round: number
-  /** Who shall get a share, in the order of their places. */
+  /** The members that are to get a share, in the order of their share indexes. */
   readonly members: readonly number[]
   readonly isNew: boolean
 }
 
-/** A member takes part in a round, or tells why it can't. */
+/** A member's statement that it joins a round, or why it cannot. */
 export type Entry = {
   readonly by: number
-  /** Public keys for this round alone, for which its shares are sealed; empty if it gets none. */
+  /** Ephemeral public keys to which the member's shares are encrypted in this round; empty if it gets no share. */
   readonly keys: Uint8Array
   readonly deals: boolean
   readonly unable: string
 }
 
-/** What a dealer gives all members of a round. */
+/** A dealer's commitments and the encrypted shares for all members of a round. */
 export type SealedDealing = {
   readonly by: number
   readonly commitments: Uint8Array
   readonly proof: Uint8Array
-  /** By place; empty for a member that has not entered. */
+  /** By share index; empty for a member that has not joined the round. */
   readonly sealed: readonly Uint8Array[]
 }
 
-/** The dealers that a member finds good. It accuses the others. */
+/** The dealers whose dealings a member has found valid. It accuses all other dealers. */
 export type Verdict = { readonly by: number; readonly good: readonly number[] }
 
 /** The shares of a dealer's accusers, in the order of the accusation. */
 export type Revealed = { readonly by: number; readonly shares: readonly Uint8Array[] }
 
-/** A member has its share of these commitments on its disk. */
+/** A member's statement that it has durably stored its share for these commitments. */
 export type Held = { readonly by: number; readonly commitments: Uint8Array }
 
-/** Signatures of names, by the key of that number. */
+/** Signatures of drawn names, made with the key whose number is `key`. */
 export type Settle = {
   readonly key: number
   readonly drawn: readonly { readonly name: Uint8Array; readonly signature: Uint8Array }[]
 }
 
-/** The key that a name counts as. Throws `InvalidArgument` if nothing can be drawn for it. */
+/** Validates the name of a draw and returns it as a latin1 key. Throws `InvalidArgument`. */
 export function drawnKey(name: Uint8Array): string {
   const limit = drawLimits.nameBytes
   if (name.length === 0 || name.length > limit) {
@@ -81,14 +82,17 @@ export function drawnKey(name: Uint8Array): string {
   return latin1(name)
 }
 
-/** The fields of a statement, apart from the bytes that it came in. Throws `MalformedFrame`, `NotCanonical`. */
+/** Decodes the fields of a statement from a copy of its bytes. Throws `MalformedFrame`, `NotCanonical`. */
 export function statementFields(args: Uint8Array): Fields {
   return new Fields(decodeValue(Uint8Array.from(args.subarray(statementSignatureBytes))), 'a statement about draws')
 }
 
 const fieldLengthMax = 256
 
-/** Each reads one kind of statement, and throws `MalformedFrame`. No statement can make the state large. */
+/**
+ * A decoder for each kind of statement. All field sizes are bounded, to keep the state small. They throw
+ * `MalformedFrame`.
+ */
 export const statements = {
   want: (fields: Fields): Want => ({
     cluster: short(fields.bytes('cluster')),

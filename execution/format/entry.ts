@@ -23,7 +23,7 @@ export const entryHeaderBytes = 32
 const entryFormat = 1
 const two32 = 0x1_0000_0000
 
-/** The facts of an entry header. */
+/** The decoded header of an entry. */
 export interface EntryHeader {
   /** Commands in the body; 0 for an entry that only carries time. */
   readonly count: number
@@ -136,7 +136,7 @@ export function readEntryHeader(bytes: Uint8Array, isOwn = false): EntryHeader {
   return { count, logTime: readTime(data, 8), wallTime: readTime(data, 16), bodyLength }
 }
 
-/** The length of the command whose length stands at `at`. */
+/** Reads the u32 length prefix of a command at offset `at`. */
 export function commandLengthAt(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) |
@@ -148,8 +148,9 @@ export function commandLengthAt(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Throws `UnsupportedFormat` for a command of a later version, and the errors that `look` throws: the node must stop before any command
- * of the entry has an effect. A malformed command is passed over here and answered with its error when its turn comes.
+ * Scans an entry before it is applied, so that the node can stop before any command has an effect. Throws
+ * `UnsupportedFormat` for a command of a later version, and any error that `check` throws. Malformed commands are
+ * skipped here and get their error as a result when they are applied.
  */
 export function refuseUnknown(entry: Uint8Array, count: number, look: (header: CommandHeader) => void): void {
   let at = entryHeaderBytes

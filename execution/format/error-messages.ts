@@ -1,6 +1,6 @@
 /**
- * Messages that follow from the code and the details of an error. A stored answer has nothing else, and neither has the answer of an
- * older release. No text of this file is replicated, so all of it may change.
+ * Builds readable error messages from an error's code and details. Stored results and results from older releases carry
+ * no message. No text in this file is replicated, so all of it may change.
  */
 import { errorCodes, quoted, quotedIfNeeded } from '../../base/index.ts'
 import type { ErrorCode, ErrorDetails, NitroError, Value } from '../../base/index.ts'
@@ -57,7 +57,7 @@ export function notOnBftMessage(program: string): string {
   return `a cluster that runs BFT has no ${featureName(program)}`
 }
 
-/** The message for a missing permission. `target` says what was to be read or written. */
+/** The message for a missing permission. `target` describes the keys that were to be read or written. */
 export function deniedMessage(user: string, access: string, target: string): string {
   const name = quotedIfNeeded(user)
   return `${name === user ? name : `the user ${name}`} has no role that may ${access} ${target}`
@@ -73,8 +73,8 @@ export function defaultMessage(code: ErrorCode, details: ErrorDetails): string {
 }
 
 /**
- * The message that a node sends with an error of its machine. It is empty if the details say everything, so that the first answer and a
- * stored one read the same.
+ * Returns the message that a node sends with an error of its machine. It is empty if the message can be derived from
+ * the details, so that the first answer and a stored answer read the same.
  */
 export function messageBeyondDetails({ code, details, message }: NitroError): string {
   return describe(code, details) === undefined ? message : ''

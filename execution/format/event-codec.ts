@@ -1,5 +1,5 @@
 /**
- * Events as they travel to watchers, coded by hand: one revision after the other, each event once.
+ * The wire format of watch events, grouped by revision in ascending order.
  *
  *   events   { u8 bits, [uint revision], latin1 key, [record], [uint mod, previous record] }*
  *   bits     0-1 kind: 0 put, 1 delete, 2 emit; 2 the first event of another revision; 3 has a previous record
@@ -58,9 +58,7 @@ interface Counts {
   readonly lease: number
 }
 
-/**
- * Reads events. The events of one revision stand together, in order. Throws `MalformedFrame`, also for revisions that do not rise.
- */
+/** Decodes events and groups them by revision. Throws `MalformedFrame`, also if revisions do not increase. */
 export function decodeEvents(bytes: Uint8Array): DecodedRevision[] {
   const reader = new ByteReader(bytes)
   const out: DecodedRevision[] = []

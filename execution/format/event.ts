@@ -1,6 +1,6 @@
-/** What a watcher is shown of an event. */
+/** The types through which the state machine exposes the events of its key history to watches. */
 
-/** What an event is. `emit` is a message of a program: it is in the history, but never the state of a key. */
+/** The kind of an event. `emit` is a message from a program: it appears in the history but does not change a key. */
 export type EventKind = 'put' | 'delete' | 'emit'
 
 /** A key's record before a change. The value is a view. */
@@ -12,7 +12,7 @@ export interface PreviousRecord {
   readonly value: Uint8Array
 }
 
-/** One event, during a visit only. */
+/** One event. The view is valid only during the visitor's call. */
 export interface EventView {
   readonly revision: number
   /** Counts the events of a revision, from 0. */

@@ -1,9 +1,11 @@
 /**
- * Numbered flags: changes of what the machine itself does with a command.
+ * The feature flags of the state machine. A flag gates a change in how commands are applied, so that all members switch
+ * at the same log index.
  *
- * A release that changes an answer keeps the old behaviour beside the new one, gives the change its number of `base/numbers.ts` here and in
- * `docs/reference/flags.md`, and asks `flagOn(number)` of the machine's `Activation`. The flag is switched on by the log once every member
- * knows it. Numbers are never reused; a flag is removed only when no log or state that was begun without it can be met any more.
+ * A release that changes an answer keeps the old behaviour next to the new one, lists the flag's number from
+ * `base/numbers.ts` here and in `docs/reference/flags.md`, and checks `flagOn(number)` of the machine's `Activation`. A
+ * log entry activates the flag once every member supports it. Numbers are never reused. A flag is removed only when no
+ * log or state that started without it can still exist.
  */
 import { flagNumbers } from '../../base/index.ts'
 
@@ -14,22 +16,22 @@ export interface Flag {
   readonly summary: string
 }
 
-/** Users, roles and permissions, and commands that say who they are for. */
+/** Users, roles and permissions, and commands that name their caller. */
 export const authFlag = flagNumbers.auth
 
-/** Keys of the product, keys of members, and first passwords given by the owner. */
+/** Writable product keys (`reserved.ts`), members' public keys, and the owner setting a user's first password. */
 export const groundFlag = flagNumbers.ground
 
-/** An authority of the cluster, with invites and certificates. */
+/** The cluster's certificate authority, with invites and certificates. */
 export const trustFlag = flagNumbers.trust
 
-/** Documents that many change at once. */
+/** Collaborative documents. */
 export const documentsFlag = flagNumbers.documents
 
-/** Streams of events, with groups. */
+/** Event streams with consumer groups. */
 export const streamsFlag = flagNumbers.streams
 
-/** Draws, and the dealing of their key. */
+/** Draws (the random beacon) and their distributed key generation. */
 export const drawsFlag = flagNumbers.draws
 
 /** Programs that are deployed as WebAssembly. */

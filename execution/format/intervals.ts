@@ -1,4 +1,7 @@
-/** Sets of keys, kept as sorted intervals that do not touch. Tells whether such a set covers a range. */
+/**
+ * A set of keys stored as sorted, disjoint intervals. Permission checks use it to test whether a user's permissions
+ * cover a key range.
+ */
 
 /** The keys from `start` (included) to `end` (excluded), as latin1; without `end` all from `start` on. */
 export interface KeyInterval {

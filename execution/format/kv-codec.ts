@@ -168,14 +168,14 @@ export function writePutArgs(writer: ByteWriter, key: Uint8Array, value: Uint8Ar
   writer.raw(value)
 }
 
-/** Arguments of kv.delete. Throws `InvalidArgument` for an end beside `fromKey`. */
+/** Arguments of kv.delete. Throws `InvalidArgument` if both `end` and `fromKey` are set. */
 export function encodeDeleteArgs(range: KeyRange): Uint8Array {
   const writer = new ByteWriter(64)
   writeKeyRange(writer, range)
   return writer.take()
 }
 
-/** Arguments of the kv.range query. Throws `InvalidArgument` for an end beside `fromKey`. */
+/** Arguments of the kv.range query. Throws `InvalidArgument` if both `end` and `fromKey` are set. */
 export function encodeRangeArgs(request: RangeRequest): Uint8Array {
   const writer = new ByteWriter(64)
   writeKeyRange(writer, request)
@@ -280,7 +280,7 @@ export function decodeRangeResult(payload: Uint8Array): RangeResult {
   return { revision, count, more, records }
 }
 
-/** Appends a key range. Throws `InvalidArgument` for an end beside `fromKey`. */
+/** Appends a key range. Throws `InvalidArgument` if both `end` and `fromKey` are set. */
 export function writeKeyRange(writer: ByteWriter, { start, end, fromKey }: KeyRange): void {
   if (end !== undefined && fromKey)
     throw new NitroError('InvalidArgument', 'a range has an end or goes on from its key')

@@ -6,7 +6,7 @@
  *   keepAlive   uint n, n x uint id                            -> uint n, n x uint ttlMs (0: there is no such lease)
  *   timeToLive  uint id, u8 with keys                          -> uint id, uint grantedMs, uint remainingMs, uint keys, u8 more,
  *                                                                 uint n, n x blob key
- *   list        nothing                                        -> uint n, n x uint id, rising
+ *   list        nothing                                        -> uint n, n x uint id, ascending
  */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 
@@ -25,7 +25,7 @@ export interface LeaseRevoke {
   readonly deleted: number
 }
 
-/** What is known of a lease. */
+/** The status of a lease. */
 export interface LeaseStatus {
   readonly id: number
   /** The whole time to live, in ms. */
@@ -50,7 +50,7 @@ export function encodeLeaseRevokeArgs(id: number): Uint8Array {
   return uints([id])
 }
 
-/** Arguments of lease.keepAlive: all the leases of a turn. */
+/** Arguments of lease.keepAlive, which renews a batch of leases. */
 export function encodeKeepAliveArgs(ids: readonly number[]): Uint8Array {
   return uints([ids.length, ...ids])
 }
@@ -95,7 +95,7 @@ export function decodeTimeToLiveResult(payload: Uint8Array): LeaseStatus {
   return { id, grantedMs, remainingMs, keyCount, keys, more }
 }
 
-/** The payload of a list's result: all ids, rising. */
+/** The payload of a list's result: all ids, ascending. */
 export function decodeLeaseListResult(payload: Uint8Array): readonly number[] {
   return readUints(payload)
 }

@@ -15,29 +15,32 @@ export const maxEntryCommands = 1024
 /** One encoded command, in bytes: a value of the largest size with its key, names and session header. Beyond: `RequestTooLarge`. */
 export const maxCommandBytes: number = 1536 * 1024
 
-/** What a machine accepts; each bound with the error beyond it. */
+/** The size and count limits of the state machine. "Beyond" names the error for exceeding a limit. */
 export interface MachineLimits {
   /** A key, in bytes; at least one, and 65,535 at most. Beyond: `KeyTooLarge`. */
   readonly keyBytes: number
   /** A value, in bytes. Beyond: `ValueTooLarge`. */
   readonly valueBytes: number
-  /** Records of one range answer; a longer range is cut and says `more`. */
+  /** Records of one range answer. A longer range is truncated and sets `more`. */
   readonly rangeRecords: number
-  /** Keys and values of one range answer, in bytes; cut as above, after at least one record. */
+  /** Keys and values of one range answer, in bytes. A larger range is truncated after at least one record. */
   readonly rangeBytes: number
   /** Keys of a range that is read with a filter, or in another order than by key. Beyond: `LimitExceeded`. */
   readonly rangeScanKeys: number
-  /** Revisions that can be read, and whose events can be watched, behind the current one. Older ones are compacted. */
+  /** How many past revisions can be read and watched. Older ones are compacted. */
   readonly historyRevisions: number
-  /** How long history is kept, in ms of log time, but never beyond `historyRevisions`; 0 for any time. */
+  /** How long history is kept, in ms of log time, but never beyond `historyRevisions`; 0 for no time limit. */
   readonly historyMs: number
   /** Keys one transaction may change. Beyond: `LimitExceeded`. */
   readonly transactionKeys: number
   /** Keys and values one transaction may write, in bytes. Beyond: `RequestTooLarge`. */
   readonly transactionBytes: number
-  /** The longest of a transaction's lists: conditions, `then`, `else`; with what is nested in it. Beyond: `LimitExceeded`. */
+  /**
+   * The length of a transaction's longest list (conditions, `then` or `else`), including nested transactions. Beyond:
+   * `LimitExceeded`.
+   */
   readonly transactionOps: number
-  /** Transactions within transactions. Beyond: `LimitExceeded`. */
+  /** The nesting depth of transactions. Beyond: `LimitExceeded`. */
   readonly transactionDepth: number
   /** Leases. One more gets `LimitExceeded`. */
   readonly leases: number
@@ -49,7 +52,9 @@ export interface MachineLimits {
   readonly leaseTtlMsMin: number
   /** The longest time to live, in ms of log time. Beyond: `InvalidArgument`. */
   readonly leaseTtlMsMax: number
-  /** Leases and grants that end at the start of one entry; the others that are due follow with the next entries. */
+  /**
+   * How many leases and grants expire at the start of one entry. Further due ones expire with the following entries.
+   */
   readonly leaseExpiriesPerEntry: number
   /** The name of a resource, its namespace, and the label of a holder or waiter: each in bytes. Beyond: `KeyTooLarge`. */
   readonly syncNameBytes: number

@@ -1,5 +1,6 @@
 /**
- * The modules program. Arguments and results are canonical maps:
+ * Decodes the arguments of the modules program, which deploys WebAssembly programs. Arguments and results are canonical
+ * maps:
  *
  *   deploy     name, module; and from the node that has checked it: methods, delayMs     gives a `Deployment` and `inMs`
  *   rollback   name                                                                      gives a `Deployment`
@@ -10,9 +11,9 @@
  */
 import { ByteReader, Fields, NitroError, decodeValue, decodeValueFrom, isNitroError } from '../../base/index.ts'
 
-/** Of canonical values. */
+/** Type tags of the canonical value encoding. */
 const tags = { text: 8, bytes: 9, map: 11 } as const
-/** Room for the names of all methods. */
+/** The size allowed for everything but top-level strings and byte arrays. It is enough for the names of all methods. */
 const restBytesMax = 20_000
 
 /** The arguments of a method, which are read before the caller's rights are known. Throws `MalformedFrame`, `NotCanonical`. */
@@ -22,7 +23,10 @@ export function moduleFields(args: Uint8Array): Fields {
   return new Fields(decodeValue(args), what)
 }
 
-/** Whether arguments are long only by fields that are texts or bytes. A megabyte of small values takes a third of a second. */
+/**
+ * Whether the arguments are small apart from top-level strings and byte arrays. Decoding a megabyte of small values
+ * would take a third of a second.
+ */
 export function isQuickToDecode(args: Uint8Array): boolean {
   let end = restBytesMax
   if (args.length <= end) return true

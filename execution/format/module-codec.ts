@@ -1,4 +1,4 @@
-/** Deployed programs as clients and nodes both know them: bounds, names and versions. */
+/** The limits, name rules and version type of deployed WebAssembly programs, shared by clients and nodes. */
 import { NitroError } from '../../base/index.ts'
 import { callsBuiltin } from './command.ts'
 
@@ -8,22 +8,22 @@ export const moduleLimits = {
   bytes: 1024 * 1024,
   programs: 64,
   methods: 256,
-  /** Of one call. */
+  /** The fuel of one call. */
   fuel: 10_000_000,
-  /** What the calls of one program have spent in an entry when its further calls there are put off. */
+  /** Once a program has used this much fuel in one entry, its further calls in that entry are deferred. */
   entryFuel: 30_000_000,
   /** Keys and events of one call: as many as a client's transaction may have. */
   changes: 128,
-  /** Between a deploy and its switch. */
+  /** The longest delay between a deploy and the switch to the new version. */
   delayMs: 20_000,
 } as const
 
 /** One version of a deployed program. */
 export type Deployment = {
   readonly name: string
-  /** From 1; each deploy and each rollback takes the next. */
+  /** Starts at 1 and increases with each deploy and each rollback. */
   readonly version: number
-  /** The version that has brought the module: another one after a rollback. */
+  /** The version that uploaded the module. It differs from `version` after a rollback. */
   readonly origin: number
   /** The size of the module, without its custom sections. */
   readonly bytes: number
@@ -36,7 +36,7 @@ export function isMethodName(name: string): boolean {
   return plainName.test(name)
 }
 
-/** Gives the name back. Throws `InvalidArgument` unless a deployed program can have it. */
+/** Validates and returns the name of a deployed program. Throws `InvalidArgument`. */
 export function deployedName(name: unknown): string {
   if (typeof name !== 'string' || !plainName.test(name)) {
     throw invalidName('must be 1 to 64 letters, digits, dots, dashes or underscores, and begin with a letter or digit')

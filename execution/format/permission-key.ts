@@ -1,6 +1,7 @@
 /**
- * The keys that stand for resources and programs in permissions. A lock, election or other resource of the sync program counts as the
- * key `namespace/name`, or `name` without a namespace; a program counts as a reserved key with its name. All keys are latin1.
+ * Maps locks, streams and programs to the keys on which their permissions are checked. A lock, election or other
+ * resource of the sync program maps to `namespace/name`, or to `name` without a namespace. Streams and programs map to
+ * reserved keys that contain their names. All keys are latin1.
  */
 import { fromLatin1, keyTags, latin1, prefixEnd } from '../../base/index.ts'
 import { isReserved } from './reserved.ts'
@@ -11,17 +12,17 @@ const productTag = `\0${keyTags.product}`
 const programTag = `\0${keyTags.program}`
 const tagLength = 2
 
-/** The key that a resource counts as. */
+/** The permission key of a resource. */
 export function resourcePermissionKey({ namespace, name }: Pick<SyncResource, 'namespace' | 'name'>): string {
   return namespacePrefix(namespace) + latin1(name)
 }
 
-/** The prefix of the keys that the resources of a namespace count as. */
+/** The prefix of the permission keys of all resources in a namespace. */
 export function namespacePrefix(namespace: Uint8Array): string {
   return namespace.length === 0 ? '' : `${latin1(namespace)}/`
 }
 
-/** The key that a stream counts as. Its name has a namespace; names are latin1. */
+/** The permission key of a stream. `name` is latin1 and includes the namespace. */
 export function streamPermissionKey(name: string): string {
   const slash = name.indexOf('/')
   return `${productTag}${name.slice(0, slash)}/streams/${name.slice(slash + 1)}`
@@ -34,18 +35,19 @@ export function streamOfPermissionKey(key: string): string | undefined {
   return kind === 'streams' && name.length > 0 ? [namespace, ...name].join('/') : undefined
 }
 
-/** The beginning of the keys that all streams count as whose names begin with `prefix`. */
+/** The prefix of the permission keys of all streams whose names begin with `prefix`. */
 export function streamsPermissionPrefix(prefix: string): string {
   return prefix.includes('/') ? streamPermissionKey(prefix) : productTag + prefix
 }
 
-/** The key that a user program counts as. */
+/** The permission key of a user program. */
 export function programPermissionKey(program: string): string {
   return programTag + program
 }
 
 /**
- * The key that a range of reserved keys counts as, if the whole range belongs to one resource: all its entries, one entry, or its cell.
+ * The permission key for a range of reserved keys, if the whole range belongs to one resource: all its entries, one
+ * entry, or its cell.
  */
 export function reservedPermissionKey(start: string, end: string | undefined): string | undefined {
   if (!isReserved(start) || end === undefined) return undefined
@@ -59,7 +61,7 @@ export function reservedPermissionKey(start: string, end: string | undefined): s
   return isInEntries || isCell ? resourcePermissionKey(resource) : undefined
 }
 
-/** The resource whose kind, namespace and name stand behind the tag of a reserved key. */
+/** Parses the kind, namespace and name of a resource that follow the tag of a reserved key. */
 function resourceAt(key: string): SyncResource | undefined {
   const kind = key.charCodeAt(tagLength)
   const namespace = textAt(key, tagLength + 1)

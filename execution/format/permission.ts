@@ -24,7 +24,7 @@ export interface StoredPermission {
 /** The end that stands for every key from the first key on. */
 export const openEnd = '\0'
 
-/** What the role `root` may do, as it is shown. */
+/** The permission that is reported for the role `root`. */
 export const rootPermission: StoredPermission = { access: 'readwrite', key: '', rangeEnd: openEnd }
 
 /** Whether a permission has any keys: one key that is not empty, or a range from such a key up to a later key or without end. */
@@ -38,7 +38,10 @@ export interface UserAccess {
   readonly root: boolean
   readonly read: KeyIntervals
   readonly write: KeyIntervals
-  /** What counts for the keys of the product: only permissions that begin there. */
+  /**
+   * The permissions on product keys (`reserved.ts`). Only a permission whose range starts at a product key applies to
+   * them.
+   */
   readonly product: { readonly read: KeyIntervals; readonly write: KeyIntervals }
 }
 

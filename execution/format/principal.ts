@@ -1,11 +1,14 @@
-/** The caller that a command or query is for. */
+/**
+ * Identifies the caller of a command or query for permission checks: an authenticated user, an anonymous caller, or the
+ * owner of the node's process.
+ */
 import { NitroError, latin1, utf8 } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
 import { authLimits } from './auth-limits.ts'
 
 /**
- * A user whose token or password was checked, and the auth revision at which it was checked. When users, roles or passwords have changed
- * since, the principal is void and must be made anew.
+ * A user whose token or password was verified, and the auth revision at that time. After any change to users, roles or
+ * passwords, the principal is invalid and must be authenticated again.
  */
 export interface Principal {
   /** Empty for {@link anonymous}. */
@@ -13,10 +16,10 @@ export interface Principal {
   readonly authRevision: number
 }
 
-/** Nobody in particular: a caller that has shown neither token nor password. */
+/** A caller that has presented neither a token nor a password. */
 export const anonymous: Principal = /* @__PURE__ */ Object.freeze({ user: '', authRevision: 0 })
 
-/** A user, nobody in particular, or the owner of the process itself, who may do everything. */
+/** A user, an anonymous caller, or the owner of the node's process, who may do everything. */
 export type Caller = Principal | 'owner'
 
 /** A caller as the machine compares it: the name is latin1 of its bytes. */

@@ -1,8 +1,9 @@
 /**
- * Sets of program versions and numbered flags. One set says what is active by the log, another one what a node offers.
+ * Sets of program versions and feature flags, used for rolling upgrades. The *active* set is the one that the cluster
+ * runs. A node's *offer* is the set that its code supports.
  *
- * The active set is part of the replicated state. It only grows: a version is followed by a higher one, and a flag that is on stays
- * on. Only a command changes the active set, so every node switches at the same place of the log.
+ * The active set is part of the replicated state. It only grows: versions increase, and an active flag stays active.
+ * Only a command changes it, so every node switches at the same position in the log.
  */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
@@ -26,7 +27,7 @@ export interface ProgramSet {
 /** The set in which nothing runs. */
 export const emptyProgramSet: ProgramSet = { programs: [], flags: [] }
 
-/** The most versions, and the most flags, of one set: a set has to fit into a hello. */
+/** The maximum number of versions, and of flags, in one set. A set must fit into a handshake message. */
 export const programSetMax = 128
 
 /** Appends a set. */
@@ -56,7 +57,7 @@ export function readProgramSet(reader: ByteReader): ProgramSet {
   return { programs, flags }
 }
 
-/** The set in bytes that hold nothing else. Throws `MalformedFrame`. */
+/** Decodes a set that fills `bytes` exactly. Throws `MalformedFrame`. */
 export function decodeProgramSet(bytes: Uint8Array): ProgramSet {
   const reader = new ByteReader(bytes)
   const set = readProgramSet(reader)
@@ -70,12 +71,12 @@ export function order(a: ProgramVersion, b: ProgramVersion): number {
   return a.version - b.version
 }
 
-/** A set as texts for people: `bank 2`, `flag 3`. */
+/** Returns readable names for the elements of a set: `bank 2`, `flag 3`. */
 export function namesOf({ programs, flags }: ProgramSet): string[] {
   return [...programs.map(({ name, version }) => `${name} ${version}`), ...flags.map((flag) => `flag ${flag}`)]
 }
 
-/** The versions and flags of `wanted` that `offer` does not have, as texts for people. */
+/** Returns readable names for the versions and flags of `wanted` that `offer` lacks. */
 export function lacking(wanted: ProgramSet, offer: ProgramSet): string[] {
   return namesOf({
     programs: wanted.programs.filter((one) => !offers(offer, one)),

@@ -1,4 +1,7 @@
-/** The answer of a range query. Its records become objects only when a caller asks for them: mostly they are written on in another form. */
+/**
+ * A lazily decoded result of a range query. Records become objects only on demand, because most results are re-encoded
+ * straight into another format.
+ */
 import { ByteReader } from '../../base/index.ts'
 import { readKvEntry } from './kv-codec.ts'
 import type { KvEntry, RangeResult } from './kv-codec.ts'
@@ -44,7 +47,7 @@ export class RangePage implements RangeResult {
   }
 }
 
-/** Reads records one after the other, and tells where their keys and values lie. */
+/** Iterates over encoded records and exposes the offsets of their keys and values. */
 export class RecordCursor {
   keyAt = 0
   keyBytes = 0

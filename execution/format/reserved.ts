@@ -1,10 +1,11 @@
 /**
- * Keys that begin with a zero byte are reserved: they belong to the store itself. Commands can write only those of the product, behind
- * `\0n`, and only once flag 2 is in force. Ranges over all keys reach none of them.
+ * The reserved part of the key space: all keys that begin with a zero byte. Ranges over all keys skip them. The only
+ * reserved keys that key-value commands can write, once flag 2 is active, are the *product keys* with the prefix `\0n`,
+ * where the platform stores data such as the service registry.
  */
 import { NitroError, keyTags } from '../../base/index.ts'
 
-/** The first key behind all reserved keys. Every key of a user is at or above it. */
+/** The first key after all reserved keys. Every user key is at or above it. */
 export const firstUserKey = '\x01'
 
 const productTag = `\0${keyTags.product}`

@@ -1,11 +1,11 @@
 /**
- * The bytes of an outcome.
+ * The binary format of the result of a command or query.
  *
  *   u8 status   0 ok: the payload is all the rest, in the method's own encoding
  *               1, 2, 3 error with executed no, maybe, yes: string code, canonical details, and optionally string message
  *
- * The machine's results have no message: messages may differ between versions, but sessions store and hash results. A node adds the
- * message to the copy that it hands to the caller.
+ * The machine's results have no message: messages may differ between versions, but sessions store and hash results. A
+ * node adds the message to the copy that it hands to the caller.
  */
 import {
   ByteReader,
@@ -56,7 +56,9 @@ export function explainedResult(error: NitroError, message: string = error.messa
   return writer.take()
 }
 
-/** A result as the machine gives it, for a receiver that reads no messages. Throws as {@link decodeResult} does. */
+/**
+ * Strips the message from a result, for a receiver that does not support messages. Throws as {@link decodeResult} does.
+ */
 export function withoutMessage(result: Uint8Array): Uint8Array {
   if (result[0] === okStatus) return result
   const reader = new ByteReader(result)

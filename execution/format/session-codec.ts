@@ -17,7 +17,10 @@ export function encodeSessionArgs(session: Uint8Array): Uint8Array {
 
 const header = /* @__PURE__ */ new CommandHeader()
 
-/** An `open` that says how often sessions were used before it was asked for. Any other command stays as it is. */
+/**
+ * Stamps a `session.open` command with the machine's count of session uses at the time of the request. Returns other
+ * commands unchanged.
+ */
 export function datedOpen(command: Uint8Array, uses: number): Uint8Array {
   decodeCommandHeader(command, 0, command.length, header)
   if (header.program !== builtins.session || header.method !== sessionMethods.open) return command

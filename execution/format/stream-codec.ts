@@ -1,5 +1,6 @@
 /**
- * Arguments and results of the commands of the streams program. The name of a stream is that of its namespace, a slash, and its own.
+ * Arguments and results of the stream commands that append events, move a consumer group's places (offsets) and bury
+ * (dead-letter) events. A stream's name is `namespace/name`.
  *
  *   append   blob stream, uint n, n x event                    -> uint n, n x (uint first sequence, uint count)
  *   move     blob stream, blob group, u8 bits, [grant], [uint number], then   -> u8 moved
@@ -11,7 +12,8 @@
  *            4 the number follows, which the stream must have, or the answer is `NotFound`
  *   grant    resource, uint token
  *
- * In kv.txn, `append` and `move` are operations with the same arguments and results. The others are in `stream-set-codec.ts`.
+ * In kv.txn, `append` and `move` are operations with the same arguments and results. The others are in
+ * `stream-set-codec.ts`.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { writeStreamRecord } from './stream-event-codec.ts'
@@ -21,15 +23,15 @@ import type { Grant } from './txn.ts'
 
 const moveBits = { held: 1, begin: 2, number: 4 } as const
 
-/** Where a group is in one partition. */
+/** The offset of a consumer group in one partition. */
 export interface StreamPlace {
-  /** The sequence from which on the group has not handled its events. */
+  /** The first sequence that the group has not handled. */
   readonly next: number
-  /** How often the event there, or the first one behind, has been begun. */
+  /** How many attempts were started for the partition's first event at or after `next`. */
   readonly attempts: number
 }
 
-/** The place that a group shall have in a partition. A place never goes back: one that lies behind the present one changes nothing. */
+/** The new offset of a group in a partition. Offsets never decrease: a move to an earlier offset has no effect. */
 export interface StreamMove extends StreamPlace {
   readonly partition: number
 }
@@ -48,7 +50,9 @@ interface GroupArgs {
 export type MoveArgs = GroupArgs &
   (
     | { readonly moves: readonly StreamMove[] }
-    /** Makes the group, with this place in all partitions; 0 for the end of the stream. If there is such a group, nothing changes. */
+    /**
+     * Creates the group with this offset in all partitions; 0 for the end of the stream. No effect if the group exists.
+     */
     | { readonly begin: number }
   )
 
@@ -57,7 +61,7 @@ export interface BuryArgs extends GroupArgs {
   readonly event: StreamRecord & { readonly burial: Burial }
 }
 
-/** Events that follow each other. */
+/** A run of consecutive sequence numbers. */
 export interface SequenceRun {
   readonly first: number
   readonly count: number
@@ -131,7 +135,7 @@ export function decodeStreamChanged(payload: Uint8Array): boolean {
   return changed === 1
 }
 
-/** Appends what `move` and `bury` begin with. */
+/** Appends the arguments that `move` and `bury` share. */
 export function writeGroupArgs(writer: ByteWriter, { stream, group, held, number = 0 }: GroupArgs, bits: number): void {
   writer.blob(stream)
   writer.blob(group)
@@ -143,7 +147,7 @@ export function writeGroupArgs(writer: ByteWriter, { stream, group, held, number
   if (number !== 0) writer.uint(number)
 }
 
-/** Reads what `move` and `bury` begin with. Throws `MalformedFrame`. */
+/** Reads the arguments that `move` and `bury` share. Throws `MalformedFrame`. */
 export function readGroupArgs(reader: ByteReader): GroupArgs & { readonly isBegin: boolean } {
   const stream = reader.blob()
   const group = reader.blob()

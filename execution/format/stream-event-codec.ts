@@ -1,11 +1,12 @@
 /**
- * One event of a stream as bytes. They are the same in a command, in a stored record and in an answer, so they are only copied.
+ * The binary format of a stream event, and the limits of streams. Commands, stored records and answers use the same
+ * format, so events are copied without re-encoding.
  *
  *   event    u8 bits (1 key, 2 id, 4 buried), [blob key], [blob id], [uint sequence, uint attempts, blob reason], blob value
  */
 import type { ByteWriter } from '../../base/index.ts'
 
-/** Limits of streams. They are no limits of the machine's manifest, which members compare, because flag 5 alone switches them on. */
+/** Fixed limits of streams. They are not in the manifest that members compare, because flag 5 alone enables them. */
 export const streamLimits = {
   /** The value of an event, in bytes. Beyond: `ValueTooLarge`. */
   eventBytes: 1024 * 1024,
@@ -23,24 +24,24 @@ export const streamLimits = {
   groups: 1000,
   /** The partitions of one stream. Beyond: `InvalidArgument`. */
   partitions: 256,
-  /** How many of the last events with ids are known by them. */
+  /** How many recent event ids a stream remembers for deduplication. */
   ids: 10_000,
-  /** Events in one answer, in bytes; a longer one is cut after at least one event. */
+  /** Events in one answer, in bytes. A longer answer is truncated after at least one event. */
   readBytes: 1024 * 1024,
-  /** How long a read may wait for an event, in ms. A longer time is cut. */
+  /** How long a read may wait for an event, in ms. A longer time is clamped. */
   waitMs: 60_000,
 } as const
 
-/** The stream to which members append administrative acts. Only root may change it. */
+/** The stream to which members append audit events. Only root may change it. */
 export const auditStream = 'nitro/audit'
 
-/** What a stream has until somebody sets something else. */
+/** The default settings of a stream. */
 export const streamDefaults = { partitions: 8, retainBytes: 64 * 1024 * 1024, retainMs: 7 * 24 * 3600 * 1000 } as const
 
 /** Which parts an event has. */
 export const eventBits = { key: 1, id: 2, buried: 4 } as const
 
-/** Why an event lies in the stream of dead letters of a group. */
+/** Why an event was moved to a group's dead-letter stream. */
 export interface Burial {
   /** The sequence that it has in the stream that it came from. */
   readonly sequence: number
@@ -50,9 +51,9 @@ export interface Burial {
 
 /** The content of an event. */
 export interface StreamRecord {
-  /** Events of one key lie in one partition and keep their order. */
+  /** Events with the same key go to the same partition and keep their order. */
   readonly key?: Uint8Array | undefined
-  /** An event is not appended again while its id is among the last ones. */
+  /** Deduplicates appends: the event is skipped if its id is among the stream's recent ids. */
   readonly id?: Uint8Array | undefined
   readonly value: Uint8Array
   readonly burial?: Burial | undefined

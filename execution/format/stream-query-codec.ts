@@ -10,8 +10,8 @@
  *
  *   row      uint number, uint first, uint next, uint bytes, uint groups
  *
- * The partitions of a read are bits, the lowest of a byte first; no byte stands for all of them. A read that waits does so in the node
- * (`src/replica/commands/stream-reads.ts`), never in the machine.
+ * `partitions` in a read is a bit set, least significant bit first; an empty one selects all partitions. A blocking
+ * read waits in the node (`src/replica/commands/stream-reads.ts`), never in the machine.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import type { StreamPlace } from './stream-codec.ts'
@@ -26,7 +26,10 @@ export { decodeStreamSettings, encodeBuryArgs, encodeStreamRemove, encodeStreamS
 /** Arguments of the query `read`. */
 export interface StreamReadArgs {
   readonly stream: Uint8Array
-  /** The number of the stream that is meant; 0 for whichever has the name. If that one is gone, the answer is `NotFound`. */
+  /**
+   * The expected number of the stream, or 0 for any stream with this name. If that stream was removed, the answer is
+   * `NotFound`.
+   */
   readonly number: number
   readonly byTime: boolean
   /** The first sequence wanted; by time: ms since 1970. */
@@ -39,23 +42,23 @@ export interface StreamReadArgs {
   readonly waitMs: number
 }
 
-/** An event with its place and time. */
+/** An event with its sequence and time. */
 export interface PlacedRecord extends StreamRecord {
   readonly sequence: number
-  /** When the log took it, in ms since 1970. In a stream it never goes back. */
+  /** When the event was appended, in ms since 1970. It never decreases within a stream. */
   readonly atMs: number
 }
 
-/** What a reader learns of a stream beside events. */
+/** The state of a stream that a read returns along with the events. */
 export interface StreamHead {
-  /** No other stream has this number, also none of the same name that came later; 0 if there is no such stream. */
+  /** Unique to this stream, even if its name is reused later; 0 if there is no such stream. */
   readonly number: number
   readonly partitions: number
   /** The first sequence that is still there. */
   readonly first: number
   /** The sequence of the next event. */
   readonly next: number
-  /** Read on from here. */
+  /** The sequence at which the next read should start. */
   readonly upTo: number
   /** Whether events from the wanted sequence on were dropped. */
   readonly hasGap: boolean
@@ -66,7 +69,7 @@ export interface StreamRead extends StreamHead {
   readonly events: readonly PlacedRecord[]
 }
 
-/** What is known of each stream. */
+/** A summary of a stream. */
 export interface StreamRow {
   readonly number: number
   readonly first: number
@@ -124,7 +127,7 @@ export function decodeStreamRead(args: Uint8Array): StreamReadArgs {
   return read
 }
 
-/** Appends the beginning of the answer to `read`. As many events must follow, each behind its sequence and time. */
+/** Appends the head of the answer to `read`. `events` events must follow, each preceded by its sequence and time. */
 export function writeStreamHead(writer: ByteWriter, head: StreamHead, events: number): void {
   for (const number of [head.number, head.partitions, head.first, head.next, head.upTo]) writer.uint(number)
   writer.u8(head.hasGap ? 1 : 0)
@@ -160,7 +163,10 @@ export function decodeStreamReading(payload: Uint8Array): StreamRead {
   return { ...head, events }
 }
 
-/** Arguments of the query `status`: with a group, only that one is told of; otherwise all, behind the group `after`. */
+/**
+ * Arguments of the query `status`. It reports only `group` if that is given, and otherwise the groups with names
+ * greater than `after`.
+ */
 export function encodeStreamStatus(stream: Uint8Array, group: Uint8Array, after: Uint8Array): Uint8Array {
   const writer = new ByteWriter(stream.length + group.length + after.length + 16)
   for (const bytes of [stream, group, after]) writer.blob(bytes)
@@ -214,7 +220,10 @@ export function decodeStreamFacts(payload: Uint8Array): StreamStatus | undefined
   return { ...row, settings, more, found }
 }
 
-/** Arguments of the query `list`: at most `limit` streams behind the name `after`, which is empty at first. */
+/**
+ * Arguments of the query `list`: at most `limit` streams with names greater than `after`, which is empty for the first
+ * page.
+ */
 export function encodeStreamList(prefix: Uint8Array, after: Uint8Array, limit: number): Uint8Array {
   const writer = new ByteWriter(prefix.length + after.length + 16)
   writer.blob(prefix)

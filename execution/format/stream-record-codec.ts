@@ -1,4 +1,7 @@
-/** What only readers of events need. The format is in `stream-event-codec.ts`. */
+/**
+ * Decodes stream events and computes their partitions. The format and the encoder are in `stream-event-codec.ts`, since
+ * writers need no decoder.
+ */
 import { NitroError, checksum32 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { eventBits } from './stream-event-codec.ts'
@@ -18,16 +21,16 @@ export function readStreamRecord(reader: ByteReader): StreamRecord {
   }
 }
 
-/** The partition of an event: that of its key, which never changes; events without a key are spread. */
+/** Returns an event's partition: by the hash of its key, or round-robin for events without a key. */
 export function partitionOf(key: Uint8Array | undefined, sequence: number, partitions: number): number {
   return key === undefined ? sequence % partitions : checksum32(key) % partitions
 }
 
-/** Where the parts of an event lie. One object is used again for every event. */
+/** The offsets of the parts of an encoded event. One object is reused for every event. */
 export class EventPlaces {
   at = 0
   end = 0
-  /** Where the key lies; -1 for an event without one. */
+  /** The offset of the key; -1 for an event without one. */
   keyAt = -1
   keyEnd = -1
   /** As for the key. */
@@ -37,7 +40,7 @@ export class EventPlaces {
   reasonBytes = 0
   valueBytes = 0
 
-  /** Passes over an event. Throws `MalformedFrame`. */
+  /** Advances the reader past an event and records its offsets. Throws `MalformedFrame`. */
   read(reader: ByteReader): void {
     this.at = reader.at
     const bits = readEventBits(reader)
@@ -68,7 +71,7 @@ export class EventPlaces {
     this.end = reader.at
   }
 
-  /** The partition in which the event lies. */
+  /** Returns the event's partition. */
   partition(bytes: Uint8Array, sequence: number, partitions: number): number {
     return this.keyAt < 0 ? sequence % partitions : checksum32(bytes, this.keyAt, this.keyEnd) % partitions
   }

@@ -1,7 +1,8 @@
 /**
- * The commands that set and remove streams, and bury events. No transaction has them.
+ * Arguments and results of the stream commands that cannot be part of a transaction: set, remove and bury
+ * (dead-letter).
  *
- *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 leaves what there is  -> the same
+ *   set      blob stream, uint partitions, uint retainBytes, uint retainMs; 0 keeps the old value   -> the same
  *   remove   blob stream, blob group; an empty one for the whole stream                             -> u8 removed
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
@@ -36,7 +37,7 @@ export function decodeBuryArgs(reader: ByteReader): BuryArgs {
   return { ...group, event: { ...event, burial } }
 }
 
-/** Arguments of streams.set; what is 0 stays as it is. */
+/** Arguments of streams.set. A setting of 0 is left unchanged. */
 export function encodeStreamSet(stream: Uint8Array, settings: StreamSettings): Uint8Array {
   const writer = new ByteWriter(stream.length + 32)
   writer.blob(stream)
@@ -51,7 +52,7 @@ export function decodeStreamSet(reader: ByteReader): StreamSettings & { readonly
   return args
 }
 
-/** The payload of the result of streams.set: what holds from then on. Throws `MalformedFrame`. */
+/** The payload of the result of streams.set: the settings now in effect. Throws `MalformedFrame`. */
 export function decodeStreamSettings(payload: Uint8Array): StreamSettings {
   const reader = new ByteReader(payload)
   const settings = readStreamSettings(reader)

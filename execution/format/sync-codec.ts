@@ -1,5 +1,5 @@
 /**
- * Arguments and results of the commands of the sync program.
+ * Arguments and results of the commands of the sync program, which implements locks, semaphores and elections.
  *
  *   resource   u8 kind, blob namespace, blob name
  *
@@ -13,8 +13,8 @@
  *   set        resource, uint token (0: none), u8 conditioned, uint revision of the cell, u8 there, value
  *                -> uint revision, u8 done, cell (as the query answers it)
  *
- * An acquire or a release must be sent within a session. The command then happens once, however often it is sent, and an
- * acquire can't take effect again after its entry has gone.
+ * An acquire or a release must be sent within a session. The command then happens once, however often it is sent, and
+ * an acquire can't take effect again after its entry has gone.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { readMode, writeMode } from './sync-entry.ts'

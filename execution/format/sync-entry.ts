@@ -1,10 +1,11 @@
 /**
- * The value of an entry's key: one acquisition, waiting or granted. Watchers of a resource see this value.
+ * The stored value of one acquisition of a lock or other sync resource, waiting or granted. Watchers of the resource
+ * see this value.
  *
  *   u8 format 1   u8 mode   16 bytes acquire id   u64 token   u64 sinceMs   u64 deadline   u64 maxHoldMs   u32 capacity
  *   u16 length, label   value
  *
- * All fields that a grant changes are at fixed places, so a grant is a copy with three numbers replaced.
+ * All fields that a grant changes are at fixed offsets, so a grant is a copy with three numbers replaced.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { acquireIdBytes } from './sync-key.ts'
@@ -23,11 +24,11 @@ export interface SyncEntry {
   readonly token: number
   /** Wall time of the grant, or of the enqueuing while waiting, in ms since 1970. */
   readonly sinceMs: number
-  /** The longest time that the resource may be held, in ms of log time; 0 for any time. */
+  /** The longest time that the resource may be held, in ms of log time; 0 for no limit. */
   readonly maxHoldMs: number
-  /** The log time at which the longest holding time is over; 0 for never, and while waiting. */
+  /** The log time at which `maxHoldMs` expires; 0 for never, and while waiting. */
   readonly deadline: number
-  /** A text for people that says who holds or waits. */
+  /** A human-readable description of the holder or waiter. */
   readonly label: Uint8Array
   /** The value that a leader proclaims. */
   readonly value: Uint8Array

@@ -1,12 +1,13 @@
 /**
- * The keys in which the sync program keeps its state. They are part of the versioned key space and begin with a zero byte; only this
- * program may change them. So history, watches, snapshots, the hash and leases work for them as for every other key.
+ * The keys in which the sync program (locks, semaphores, elections) keeps its state. They are part of the versioned key
+ * space and begin with a zero byte; only this program may change them. So history, watches, snapshots, the hash and
+ * leases work for them as for every other key.
  *
  *   entry  00 's' u8 kind, u16 length, namespace, u16 length, name, u64 sequence   one acquisition (sync-entry.ts), attached to its lease
  *   cell   00 'c' u8 kind, u16 length, namespace, u16 length, name                 a small value that outlives every lease
  *   mark   00 'x' u64 lease, 16 bytes acquire id                                   a cancel that came before its acquire
  *
- * Integers are big-endian, so the entries of one resource lie together, in the order in which they were enqueued.
+ * Integers are big-endian, so the entries of one resource are adjacent, in the order in which they were enqueued.
  */
 import { ByteReader, fromLatin1, isNitroError, keyTags, latin1, prefixEnd } from '../../base/index.ts'
 import type { KeyRange } from './kv-codec.ts'

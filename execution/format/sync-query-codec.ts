@@ -1,5 +1,5 @@
 /**
- * Arguments and results of the queries of the sync program.
+ * Arguments and results of the queries of the sync program, which inspect and list locks, semaphores and elections.
  *
  *   inspect   u8 kind, blob namespace, blob name, uint limit (0: as many as there may be)
  *               -> uint revision, u32 capacity, uint holding, uint waiting, uint n, n x entry (holders), uint m, m x entry (waiters)

@@ -1,24 +1,28 @@
 /**
- * Arguments and results of the trust program, all canonical maps.
+ * Arguments and results of the trust program, which manages the cluster's certificate authority and invites. All are
+ * canonical maps.
  *
- *   found    a new authority, with the cluster secret sealed for each member    -> epoch
- *   seal     the secret for further members, or for members that are gone       -> nothing
- *   invite   who may come in, and the hash of the invite's secret               -> number
- *   admit    somebody who has shown an invite                                   -> kind, name, learner, serial
- *   issued   a certificate for somebody who is known already                    -> serial
- *   revoke   what was issued to a holder, or an invite                          -> nothing
- *   require  whether plain text is refused                                      -> nothing
- *   device   a device was used                                                  -> nothing
- *   account  a user whom another login service knows, and its roles             -> nothing
+ *   found    creates an authority, with the cluster secret sealed for each member   -> epoch
+ *   seal     adds the sealed secret for new members, or drops that of removed ones  -> nothing
+ *   invite   creates an invite, with the hash of its secret                         -> number
+ *   admit    redeems an invite                                                      -> kind, name, learner, serial
+ *   issued   records a new certificate for an existing holder                       -> serial
+ *   revoke   revokes a holder's certificates, or an invite                          -> nothing
+ *   require  sets whether plain-text connections are refused                        -> nothing
+ *   device   records that a device was used                                         -> nothing
+ *   account  sets a user of an external identity provider, and its roles            -> nothing
  */
 import { Fields, decodeValue, encodeValue } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 
-/** What an invite lets in. */
+/** The kind of identity that an invite admits. */
 export type InviteKind = 'member' | 'user' | 'service'
 const inviteKinds: readonly InviteKind[] = ['member', 'user', 'service']
 
-/** The cluster secret, encrypted for the holder of these public keys. Empty: the holder is gone. */
+/**
+ * The cluster secret, encrypted for the member with these public keys. An empty secret means that the member was
+ * removed.
+ */
 export interface SealedSecret {
   readonly keys: Uint8Array
   readonly secret: Uint8Array
@@ -34,7 +38,7 @@ export interface FoundArgs {
   readonly seals: readonly SealedSecret[]
   /** Whether plain text is refused from then on. */
   readonly required: boolean
-  /** Puts permissions in force, with a user root without a password. Empty: permissions stay as they are. */
+  /** If not empty, enables authentication with this token key and a user root without a password. */
   readonly signingKey: Uint8Array
 }
 
@@ -50,9 +54,9 @@ export interface InviteArgs {
   readonly name: string
   /** SHA-256 of the secret in the invite. */
   readonly hash: Uint8Array
-  /** How many may use it; 0 for any number. */
+  /** How often the invite can be redeemed; 0 for no limit. */
   readonly uses: number
-  /** How long it counts, in ms of log time; 0 for ever. */
+  /** How long the invite is valid, in ms of log time; 0 for no expiry. */
   readonly ttlMs: number
   /** A role that the user gets; empty for none. */
   readonly role: string
@@ -63,15 +67,15 @@ export interface InviteArgs {
 export interface AdmitArgs {
   readonly number: number
   readonly hash: Uint8Array
-  /** Tells one newcomer from another: whoever asks again uses the invite once. */
+  /** Identifies the redeemer, so that its retries consume only one use of the invite. */
   readonly taker: Uint8Array
-  /** Wall time at which the certificate ends, in ms; 0 for no certificate. */
+  /** Wall time at which the certificate expires, in ms; 0 for no certificate. */
   readonly endMs: number
   /** The public key of a device that logs in with it, DER; empty for none. */
   readonly device: Uint8Array
 }
 
-/** Who was admitted. */
+/** The identity that an invite has admitted. */
 export interface Admitted {
   readonly kind: InviteKind
   readonly name: string
@@ -88,7 +92,7 @@ export interface IssuedArgs {
   readonly endMs: number
 }
 
-/** What to revoke: all of a holder, or one invite. */
+/** Revokes either everything issued to a holder, or one invite. */
 export type RevokeArgs = { readonly holder: string } | { readonly invite: number }
 
 /** A device that was used. */

@@ -1,8 +1,10 @@
-/** The greatest numbers and sizes of what the trust program keeps. They are fixed by the release, as those of users are. */
+/**
+ * Limits on the invites, devices and keys that the trust program stores. Like `authLimits`, they are not configurable.
+ */
 export const trustLimits = {
-  /** Invites that are kept, ended ones included. */
+  /** Stored invites, including those that are no longer valid. */
   invites: 10_000,
-  /** Machines or people that one invite lets in. */
+  /** How often one invite can be redeemed. */
   uses: 1_000,
   devices: 20_000,
   /** Public keys, certificates and sealed keys, each. */

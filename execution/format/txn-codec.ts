@@ -1,5 +1,6 @@
 /**
- * Arguments and results of kv.write, kv.remove and kv.txn.
+ * The binary format of transactions (kv.txn), of puts and deletes with options (kv.write, kv.remove), and of their
+ * results.
  *
  *   write      put                                   -> uint revision, put answer
  *   remove     delete                                -> uint revision, delete answer
@@ -71,7 +72,10 @@ export interface TxnAnswer {
   readonly answers: readonly OperationAnswer[]
 }
 
-/** What transactions can have beside keys, by the flags in force. Releases without it answer as if it were no transaction. */
+/**
+ * The optional parts of a transaction that the active flags enable. A disabled part is rejected as malformed, as in
+ * releases that lack it.
+ */
 export interface TxnParts {
   /** Conditions on documents. */
   readonly documents: boolean
@@ -90,14 +94,14 @@ export function encodeWriteArgs(op: Omit<PutOperation, 'kind'>): Uint8Array {
   return writer.take()
 }
 
-/** Arguments of kv.remove. Throws `InvalidArgument` for an end beside `fromKey`. */
+/** Arguments of kv.remove. Throws `InvalidArgument` if both `end` and `fromKey` are set. */
 export function encodeRemoveArgs(op: Omit<DeleteOperation, 'kind'>): Uint8Array {
   const writer = new ByteWriter(64)
   writeDeleteOperation(writer, op)
   return writer.take()
 }
 
-/** Arguments of kv.txn. Throws `InvalidArgument` for an end beside `fromKey`. */
+/** Arguments of kv.txn. Throws `InvalidArgument` if both `end` and `fromKey` are set. */
 export function encodeTxnArgs(txn: Txn): Uint8Array {
   const writer = new ByteWriter(256)
   writeTxn(writer, txn)
@@ -119,8 +123,8 @@ export function decodeRemoveArgs(reader: ByteReader): DeleteOperation {
 }
 
 /**
- * The transaction of kv.txn's arguments; its bytes are views. Throws `MalformedFrame`, also for what is not in `parts`, or
- * `LimitExceeded` for one too deep.
+ * Decodes the arguments of kv.txn as views. Throws `MalformedFrame`, also for a part that `parts` disables, or
+ * `LimitExceeded` if the nesting is too deep.
  */
 export function decodeTxnArgs(reader: ByteReader, parts: TxnParts = allParts): Txn {
   const txn = readTxn(reader, 0, parts)

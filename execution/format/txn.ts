@@ -1,9 +1,10 @@
 /**
- * Transactions as data: conditions decide between two lists of operations, and an operation may be a transaction again.
+ * The types and stateless validation of key-value transactions. Conditions select one of two lists of operations, and
+ * an operation may be a nested transaction.
  *
- * The rules are those of etcd. All conditions, those of nested transactions too, are decided on the state before the first change. Reads
- * see the changes of the operations before them. All changes share one revision. At most one operation changes a key. Everything that can
- * fail is known before the first change.
+ * The rules are those of etcd. All conditions, those of nested transactions too, are decided on the state before the
+ * first change. Reads see the changes of the operations before them. All changes share one revision. At most one
+ * operation changes a key. Everything that can fail is known before the first change.
  */
 import { NitroError, latin1 } from '../../base/index.ts'
 import { changedBounds } from './bounds.ts'
@@ -27,12 +28,12 @@ export type Condition =
   | HeldCondition
   | UnchangedCondition
 
-/** A grant of the sync program: what is held, and since which revision. */
+/** Identifies a held lock or other sync resource by the resource and its fencing token. */
 export interface Grant extends SyncResource {
   readonly token: number
 }
 
-/** Holds while exactly this grant is held. It no longer holds once the grant was released, its time was up, or its lease has ended. */
+/** True while exactly this grant is held. It becomes false when the grant is released or expires, or its lease ends. */
 export interface HeldCondition {
   readonly target: 'held'
   readonly grant: Grant
@@ -139,7 +140,7 @@ export function checkTxn(txn: Txn, limits: MachineLimits, withProduct = false): 
   new TxnCheck(limits, withProduct).txn(txn, limits.transactionOps, 0)
 }
 
-/** Throws the errors for which a put alone can be refused. The keys of the product can be written if `withProduct`. */
+/** Validates a put without looking at the state. Product keys are writable if `withProduct` is set. */
 export function checkPut(op: PutOperation, limits: MachineLimits, withProduct: boolean): void {
   checkKey(op.key, limits)
   if (op.key[0] === 0 && !(withProduct && isProductAt(op.key, 0, op.key.length))) throw reservedKey()

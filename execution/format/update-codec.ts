@@ -1,5 +1,5 @@
 /**
- * Arguments of the commands for documents of kind 2, whose bytes only guests understand.
+ * Arguments of the commands for Yjs documents (kind 2), whose bytes the engine treats as opaque.
  *
  *   append    blob key, uint created, blob update     -> uint revision, uint created
  *   replace   as `fold`                               -> uint revision, u8 replaced

@@ -1,9 +1,9 @@
 /**
- * A bounded cache of the bytes of blocks. The clock algorithm chooses the block to give up: the oldest one, but a block that was read
- * in the meantime is spared once.
+ * A size-limited cache of stored blocks of key records. Eviction uses the clock algorithm: the oldest block is evicted,
+ * but a block that was read since the last sweep is spared once.
  *
- * Written blocks pass through the cache fast, but live too long for the garbage collector: each block would be old memory when it is
- * given up. So they are made in the cache's own memory, which the cache uses again after it has given up a block.
+ * Newly written blocks pass through the cache quickly, but live long enough to reach the garbage collector's old
+ * generation. They are therefore built in buffers that the cache owns and reuses after eviction.
  */
 import { viewOf } from './record.ts'
 import { Slab } from './slab.ts'
@@ -20,7 +20,7 @@ export interface Block {
 interface CachedBlock extends Block {
   /** The bytes that the block counts towards the bound of the cache. */
   readonly memoryBytes: number
-  /** Whether the block was read since the cache last looked for a block to give up. */
+  /** Whether the block was read since the last eviction sweep passed it. */
   isUsed: boolean
   /** Whether the memory belongs to the cache and nobody else uses it. */
   isOwn: boolean
@@ -62,8 +62,8 @@ export class BlockCache {
   }
 
   /**
-   * Memory for a block of this size, with any content. The memory may have belonged to a block that was given up, so a caller must no
-   * longer use the blocks that it got before.
+   * Returns uninitialized memory for a block of this size. It may have belonged to an evicted block, so the caller must
+   * stop using all blocks that it obtained earlier.
    */
   memory(sizeBytes: number): Uint8Array {
     if (!this.isPiece(sizeBytes)) return new Uint8Array(sizeBytes)

@@ -1,6 +1,6 @@
 /**
- * What the machine knows of the durable blocks: which blocks there are, which keys have records in them, how much of each block is
- * live, and a bounded cache of their bytes.
+ * Tracks the durable blocks of a key space: which blocks exist, which keys have records in them, and how many bytes are
+ * live. Reads blocks through a bounded cache.
  */
 import { assert } from '../../base/index.ts'
 import { BlockCache } from './block-cache.ts'
@@ -41,7 +41,9 @@ export class BlockStore {
   liveBytes = 0
   /** By id, from the oldest block on. */
   private readonly infos: BlockInfo[] = []
-  /** Blocks that a flush under way removes: they may be gone from disk before the machine hears of it. */
+  /**
+   * Blocks that the flush in progress deletes. They may disappear from disk before the flush is reported as finished.
+   */
   private readonly pinned = new Map<number, Block>()
   private readonly cache: BlockCache
   private readonly readStored: BlockReader
@@ -53,7 +55,7 @@ export class BlockStore {
     this.readStored = readStored
     this.fullBytes = fullBytes
     this.partReads = partReads
-    // Moved records bring their endings along, which make a block a little longer.
+    // Moved records add endings (`blocks.ts`), which make a block slightly longer.
     this.cache = new BlockCache(cacheBytesMax, fullBytes + (fullBytes >> 5))
   }
 
@@ -95,7 +97,7 @@ export class BlockStore {
     return info
   }
 
-  /** Memory for a new block, which comes back with {@link added}. Views of other blocks are invalid after this call. */
+  /** Returns memory for a new block, to be handed back with {@link added}. Invalidates all views of other blocks. */
   memory(sizeBytes: number): Uint8Array {
     return this.cache.memory(sizeBytes)
   }
@@ -112,7 +114,7 @@ export class BlockStore {
     this.storedBytes += sizeBytes
   }
 
-  /** A kept record is now in its block. */
+  /** Registers a retained record with the block that now stores it. */
   hold(record: RecordId): void {
     const { records } = this
     this.liveBytes += records.length(record)
@@ -125,7 +127,7 @@ export class BlockStore {
     this.liveBytes -= this.records.length(record)
   }
 
-  /** A kept record is not current, or is about to be replaced. */
+  /** Registers a retained record as history of its block, because it is not current or is about to be replaced. */
   becomesHistory(record: RecordId): void {
     const block = this.records.block(record)
     if (block !== 0) this.infoOf(block).history.push(record)

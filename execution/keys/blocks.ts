@@ -1,5 +1,6 @@
 /**
- * Event blocks: the records of one flush, packed into stored values of some 128 KiB.
+ * The on-disk format of the key space: the records of one flush are packed into blocks of about 128 KiB, each stored as
+ * one database value.
  *
  *    0  u8   format 1
  *    1  u8   flags 0
@@ -10,14 +11,16 @@
  *       endings: u32 which record, u64 the revision that replaced it; in order
  *  end  16 bytes: hash of the first 16 bytes, of every record's hash, and of the endings, in order
  *
- * A record that moved here after it was replaced has an ending, since its successor may leave the disk first. Any other record was
- * written before its successor, which is then in this block or a later one for as long as the record is kept.
+ * A record that moved here after it was replaced has an ending, since its successor may leave the disk first. Any other
+ * record was written before its successor, which is then in this block or a later one for as long as the record is
+ * kept.
  *
- * The trailer is made from the hashes of the records, which were computed when the log was applied, so a seal hashes no value twice.
- * A record that is read later is checked against its hash in the table of records, which is stronger than the hash of the block.
+ * The trailer is made from the hashes of the records, which were computed when the log was applied, so a seal hashes no
+ * value twice. A record that is read later is checked against its hash in the table of records, which is stronger than
+ * the hash of the block.
  *
- * Ids count up without gaps, and only the oldest block is ever removed. Hence a missing block is always noticed, and when a tombstone
- * is removed with its block, no older record of its key is left that could come back.
+ * Ids count up without gaps, and only the oldest block is ever removed. Hence a missing block is always noticed, and
+ * when a tombstone is removed with its block, no older record of its key is left that could come back.
  */
 import { ByteReader, ByteWriter, NitroError, assert, hash128Into, hash128View } from '../../base/index.ts'
 import { RecordHeader, damaged, readRecordHeader, recordHeaderBytes, viewOf } from './record.ts'
@@ -124,7 +127,10 @@ function writeTrailer(block: Uint8Array, hashes: ByteWriter): void {
 }
 const trailer = new Uint32Array(4)
 
-/** Called for each record of a block, with its place, its header (one reused object) and its hash, whose lanes begin at `lanes[lane]`. */
+/**
+ * Called for each record of a block, with its offset, its header (one reused object) and its hash, whose lanes begin at
+ * `lanes[lane]`.
+ */
 export type RecordVisitor = (at: number, header: RecordHeader, lanes: Uint32Array, lane: number) => void
 
 /**

@@ -1,10 +1,11 @@
 /**
- * One number for the capacity of every chunk, page and block of a machine, so that tests reach the borders with a few keys
- * (docs/internals/capacities.md). Without this number each structure has a size of its own, the fastest one.
+ * The test-only `capacity` option of the state machine. One number sets the size of every chunk, page and block, so
+ * that tests reach their boundaries with a few keys (docs/internals/capacities.md). By default each structure uses its
+ * own fastest size.
  */
 import { NitroError } from '../../base/index.ts'
 
-/** What one short record counts, in bytes; a real one takes somewhat more. */
+/** The assumed size of a short record, in bytes. Real records are somewhat larger. */
 const shortRecordBytes = 64
 
 /** Returns the capacity if it is valid: 2 to 1024. Throws `InvalidArgument`. */

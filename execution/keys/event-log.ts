@@ -1,16 +1,19 @@
-/** The events that are kept, in the order of the log: appended at the end, dropped from the start. */
+/**
+ * The queue of retained key events that watches read, in log order. Events are appended at the end, and compaction
+ * drops them from the start.
+ */
 import type { RecordId, Records } from './records.ts'
 
-/** A queue of records in ascending (revision, position) order, with direct access to every place. */
+/** A queue of records in ascending (revision, position) order, with random access. */
 export class EventLog {
   /** How many events were ever dropped from the start, which is also the number of the oldest event. */
   dropped = 0
   private readonly chunks: Int32Array[] = []
   private readonly records: Records
-  /** The place of the oldest event in the first chunk. */
+  /** The index of the oldest event in the first chunk. */
   private head = 0
   private count = 0
-  /** A chunk has a power of two of places, so that the number of an event says where the event is. */
+  /** Log2 of the chunk size. A power of two lets a shift and a mask locate an event. */
   private readonly chunkBits: number
 
   /** A chunk holds as many events as the greatest power of two up to `chunkEvents`. */
@@ -30,7 +33,7 @@ export class EventLog {
     this.count++
   }
 
-  /** The event at a place, counted from the oldest; it must be there. */
+  /** Returns the event at an index, counted from the oldest. The index must be in range. */
   at(place: number): RecordId {
     const from = this.head + place
     const chunk = this.chunks[from >> this.chunkBits] as Int32Array
@@ -48,7 +51,7 @@ export class EventLog {
     this.head &= (1 << this.chunkBits) - 1
   }
 
-  /** The place of the first event of this revision or a later one; `length` when there is none. */
+  /** Returns the index of the first event at or after this revision, or `length` if there is none. */
   placeOf(revision: number): number {
     let low = 0
     let high = this.count

@@ -1,7 +1,9 @@
 /**
- * Events as watchers see them: every change of a key, and everything a program emitted, in the order of the log.
+ * Iterates over the history of a key space for watches: every change of a key and every event emitted by a program, in
+ * log order.
  *
- * A view is one object that is reused for each event of a visit, so callers must not keep it; the bytes that it gives are views too.
+ * A view is one object that is reused for each event of a visit, so callers must not keep it; the bytes that it gives
+ * are views too.
  */
 
 import { NitroError } from '../../base/index.ts'

@@ -1,11 +1,13 @@
 /**
- * Lazy flush of the key space: packs what changed into new blocks and takes room back from the oldest ones.
+ * Flushes a key space: packs the changed records into new blocks, and reclaims space from the oldest blocks.
  *
- * When stored bytes pass twice the kept bytes, the oldest blocks are rewritten: their kept records move into the new blocks, and the
- * old blocks are deleted in the same batch. How much is moved follows how much is written, so a seal stays bounded.
+ * When the stored bytes exceed twice the retained bytes, the oldest blocks are rewritten: their retained records move
+ * into the new blocks, and the old blocks are deleted in the same batch. The amount moved is proportional to the amount
+ * written, so the cost of a flush is bounded.
  *
- * A replaced record must never come back as current. Every record is written, so its successor is in the same block or a later one
- * for as long as the record is there. A record that moves after it was replaced takes its successor's revision along (blocks.ts).
+ * A replaced record must never reappear as current after a restart. Every record is written, so its successor is in the
+ * same block or a later one for as long as the record exists. A record that moves after it was replaced is stored with
+ * its successor's revision (blocks.ts).
  */
 import { ByteWriter, assert } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
@@ -26,7 +28,7 @@ export function blockKey(id: number): Uint8Array {
   return key
 }
 
-/** One seal of the key space, on its way to disk. */
+/** One flush of the key space, from sealing the changes until they are durable. */
 export class StateFlush {
   /** The block changes of the batch. */
   readonly changes: KvChange[] = []
@@ -44,8 +46,8 @@ export class StateFlush {
   private next: number
 
   /**
-   * Takes everything that changed since the last seal; `garbageBytes` of old records are not worth a rewrite.
-   * Throws `StateDamaged` when an old block can't be moved.
+   * Collects all changes since the last seal. Up to `garbageBytes` of additional dead records are tolerated without a
+   * rewrite. Throws `StateDamaged` if an old block cannot be moved.
    */
   constructor(state: State, garbageBytes: number) {
     this.state = state
@@ -123,7 +125,9 @@ export class StateFlush {
     return oldest
   }
 
-  /** Moves the kept records of a block, in the order of their places there, deletes the block, and returns the bytes moved. */
+  /**
+   * Moves the retained records of a block in offset order, deletes the block, and returns the number of bytes moved.
+   */
   private moveKept(id: number): number {
     const { blocks, records } = this.state
     let moved = 0

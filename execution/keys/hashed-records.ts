@@ -1,6 +1,6 @@
 /**
- * Small stored records under names, such as users and roles. Each value ends with a hash of its key and content, and the sum of these
- * hashes is part of the state hash.
+ * A table of small checksummed records of the replicated state, such as users and roles. Each value ends with a hash of
+ * its key and content, and the sum of these hashes is part of the state hash.
  */
 import { ByteReader, addHash, assert, fromLatin1, hash128Into, latin1, subtractHash } from '../../base/index.ts'
 import type { ByteWriter, Hash128, KvChange } from '../../base/index.ts'
@@ -36,7 +36,7 @@ export class HashedRecords {
     this.change(key, undefined)
   }
 
-  /** Takes in a stored record and returns its content. Throws `StateDamaged`. */
+  /** Verifies and loads a stored record, and returns its content. Throws `StateDamaged`. */
   load(keyBytes: Uint8Array, value: Uint8Array): Uint8Array {
     const key = latin1(keyBytes)
     const end = value.length - hashBytes
@@ -49,13 +49,13 @@ export class HashedRecords {
     return content
   }
 
-  /** Throws `StateDamaged` unless all records were loaded that the metadata count. */
+  /** Throws `StateDamaged` unless the loaded records match the count and hash sum from the metadata. */
   check(count: number, sum: Hash128 | undefined): void {
     if (this.count !== count) throw damaged(`${this.what}: ${this.count} of ${count}`)
     if (sum !== undefined && this.sum.some((lane, i) => lane !== sum[i])) throw damaged(`${this.what}: a wrong hash`)
   }
 
-  /** What to store so that the disk has every change since the last call. */
+  /** Returns the database writes for all changes since the last call. */
   seal(): KvChange[] {
     const changes = [...this.dirty].map((key) => ({ key: fromLatin1(key), value: this.stored.get(key) }))
     this.dirty = new Set()

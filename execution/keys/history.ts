@@ -1,18 +1,19 @@
 /**
- * History: which records are kept beside the current ones, and for how long.
+ * The version history of keys and its compaction: decides which old records are retained, and frees the rest.
  *
- * The rule is etcd's. At compact revision c a record is kept if its revision is c or later, or if it is the newest of its
- * key up to c and no tombstone. So every state from c on can be read, and every event from c on can be visited. An emitted
- * record is never the state of its key, so it is kept only if its revision is c or later.
+ * The rule is etcd's. At compact revision c a record is kept if its revision is c or later, or if it is the newest of
+ * its key up to c and no tombstone. So every state from c on can be read, and every event from c on can be visited. An
+ * emitted record is never the state of its key, so it is kept only if its revision is c or later.
  *
  *            c = 7
  *   key a    3  5  :  8        5 is what `a` was at 7: kept          3: dropped
  *   key b    4  6x :  9        6x says that `b` was not there at 7: a missing record says the same, so both are dropped
  *   key d    2  7x :           7x is an event at 7: kept             2: dropped, the key was gone at 7
  *
- * c moves at once and by the log alone, and every answer follows c. The records that c no longer needs are freed in slices, some with
- * each entry, so that a great compaction does not stop the machine. A record is freed only after it was sealed: every record is written
- * once. `freedRevision` says how far this node has come with freeing; it may differ between nodes.
+ * Only the log advances c, and every answer reflects it at once. The records that are no longer needed are freed in
+ * slices, some with each entry, so that a large compaction does not stall the machine. A record is freed only after it
+ * was sealed, so every record is written once. `freedRevision` is this node's progress in freeing; it may differ
+ * between nodes.
  */
 import { EventLog } from './event-log.ts'
 import type { KeyEntry, KeyIndex } from './key-index.ts'
@@ -26,13 +27,13 @@ export type ReleaseHistory = (record: RecordId) => void
 export class History {
   /** The oldest revision that can be read. Only ever raised. */
   compactRevision = 0
-  /** The compact revision for which the rule above is carried out so far; at most `compactRevision`. */
+  /** The compact revision up to which records have been freed; at most `compactRevision`. */
   freedRevision = 0
   /** Records kept that are not current. */
   count = 0
   /**
-   * Whether the records of this key space have no versions: none leads to the one before it, and the past can't be read. Then a record is
-   * kept while it is the state of its key or its revision is c or later, and nothing else is.
+   * Whether this key space is unversioned: records do not link to their predecessors, and past revisions cannot be
+   * read. A record is then retained only while it is current or its revision is c or later.
    */
   isFlat = false
   readonly events: EventLog
@@ -45,8 +46,8 @@ export class History {
   private readonly sliceEvents: number
 
   /**
-   * `gone` holds the deleted keys. One slice frees `sliceEvents` events, or twice as many as were added since the last slice if that is
-   * more; `chunkEvents` as in {@link EventLog}.
+   * `deleted` indexes the deleted keys. One slice frees `sliceEvents` events, or twice as many as were added since the
+   * last slice if that is more; `chunkEvents` as in {@link EventLog}.
    */
   constructor(records: Records, gone: KeyIndex, release: ReleaseHistory, sliceEvents = 4096, chunkEvents?: number) {
     this.sliceEvents = sliceEvents
@@ -69,7 +70,7 @@ export class History {
     this.loaded()
   }
 
-  /** All events come from disk, so all are sealed. */
+  /** Marks all events as sealed, as they are after loading from disk. */
   loaded(): void {
     this.sealed = this.events.dropped + this.events.length
   }

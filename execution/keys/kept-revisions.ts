@@ -1,7 +1,11 @@
 /**
- * How far back some revisions reach if only some of them count: those of strong keys, or those of documents. Marks say how many had counted
- * at some revisions; between two marks the answer is careful, so a little more history is kept than was asked for. While every revision
- * counts there are no marks, and the answer is exact.
+ * Computes the compact revision that retains the last N revisions of one kind. Ordinary keys and documents share one
+ * revision counter but have separate histories, so only some revisions count for each. Marks sample the count at
+ * certain revisions. Between two marks the result is conservative and retains slightly more history than requested.
+ * While every revision counts there are no marks, and the result is exact.
+ *
+ * For example, with N = 100, a count of 150 and a mark { count: 40, revision: 1000 }, the 50th counted revision is 1010
+ * or later, so history can be compacted at 1010.
  */
 
 /** `count` revisions up to this one have counted. */
@@ -14,7 +18,10 @@ export interface CountMark {
 const marksWanted = 64
 const start: CountMark = { count: 0, revision: 0 }
 
-/** Decides up to where history can go. Replicated: the marks are part of hash, metadata and snapshots. */
+/**
+ * Decides how far history can be compacted. The marks are replicated: they are part of the hash, the metadata and
+ * snapshots.
+ */
 export class KeptRevisions {
   marks: CountMark[] = []
   private readonly keep: number

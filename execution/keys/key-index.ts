@@ -39,7 +39,7 @@ export class KeyIndex {
     return this.points.get(key)
   }
 
-  /** The entry whose key stands in `bytes[start, end)`. */
+  /** Finds the entry for the key in `bytes[start, end)`. */
   find(bytes: Uint8Array, start: number, end: number): KeyEntry | undefined {
     return this.points.find(bytes, start, end)
   }
@@ -92,7 +92,9 @@ export class KeyIndex {
     return count - lowerBound(this.chunks[from] as KeyEntry[], start)
   }
 
-  /** Visits the keys of `[start, end)` in order until the visitor says false; the index must not change meanwhile. */
+  /**
+   * Visits the keys of `[start, end)` in order until the visitor returns false; the index must not change meanwhile.
+   */
   ascend(start: string, end: string | undefined, visit: (entry: KeyEntry) => boolean): void {
     let at = this.chunkOf(start)
     let i = at < this.chunks.length ? lowerBound(this.chunks[at] as KeyEntry[], start) : 0
@@ -144,7 +146,7 @@ export class KeyIndex {
     }
   }
 
-  /** The chunk that a key lies in or would be added to: the last chunk that starts at or before the key. */
+  /** The chunk that contains a key, or would contain it: the last chunk that starts at or before the key. */
   private chunkOf(key: string): number {
     let low = 0
     let high = this.chunks.length - 1

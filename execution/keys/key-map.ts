@@ -1,12 +1,15 @@
 /**
- * A map of key entries that grows without long pauses. One `Map` doubles by moving all of its entries, which takes half a second with a
- * million keys. Here many small maps each move their own share, at different moments.
+ * The hash map behind the key index, sharded so that it grows without long pauses. A single `Map` rehashes all its
+ * entries when it doubles, which takes half a second with a million keys. Many small maps rehash at different times.
  */
 import { latin1 } from '../../base/index.ts'
 import type { KeyEntry } from './key-index.ts'
 
 const partBits = 5
-/** Bits of the shortcut's first size. The shortcut grows with the entries, so that a small store stays small. */
+/**
+ * Log2 of the initial size of the lookup cache (`recent`). It grows with the entries, so that a small store stays
+ * small.
+ */
 const recentBitsMin = 6
 /** How many chars at the end of a key choose its part. Keys that agree in all of them share one part, which is no worse than one map. */
 const charsUsed = 16
@@ -16,15 +19,19 @@ export class KeyMap {
   /** Each part is made when it is first needed. */
   private readonly parts: (Map<string, KeyEntry> | undefined)[] = Array.from({ length: 1 << partBits })
   /**
-   * Entries that were looked up lately, each in the slot of the first bits of its key's hash or in the slot beside; only a shortcut.
+   * A cache of recently found entries. Each is in the slot given by the top bits of its key's hash, or in the
+   * neighbouring slot.
    */
   private recent: (KeyEntry | undefined)[] = []
   private recentBits = 0
   private readonly recentBitsMax: number
-  /** For so many entries the shortcut is wide enough: it has four slots or more for each entry, or its greatest size. */
+  /**
+   * The number of entries beyond which the cache must grow, to have four slots per entry until it reaches its maximum
+   * size.
+   */
   private enoughFor = 0
 
-  /** The shortcut has a power of two of slots, from 2 up to `recentSlots`. */
+  /** The size of the lookup cache is a power of two, from 2 up to `recentSlots`. */
   constructor(recentSlots = 1 << 16) {
     this.recentBitsMax = 31 - Math.clz32(recentSlots)
   }
@@ -33,7 +40,7 @@ export class KeyMap {
     return this.parts[hashOf(key) >>> (32 - partBits)]?.get(key)
   }
 
-  /** The entry whose key stands in `bytes[start, end)`. No string is made for a key that was looked up lately. */
+  /** Finds the entry for the key in `bytes[start, end)`. A cache hit allocates no string. */
   find(bytes: Uint8Array, start: number, end: number): KeyEntry | undefined {
     if (this.size === 0) return undefined
     if (this.size > this.enoughFor) this.widen()
@@ -45,7 +52,7 @@ export class KeyMap {
     if (beside !== undefined && isKey(beside.key, bytes, start, end)) return beside
     const found = this.parts[hash >>> (32 - partBits)]?.get(latin1(bytes, start, end))
     if (found === undefined) return undefined
-    // The entry that was here moves to the slot beside, so that two keys that are used in turn do not drive each other out.
+    // Move the previous entry to the neighbouring slot, so that two alternating keys do not evict each other.
     if (known !== undefined) this.recent[slot ^ 1] = known
     this.recent[slot] = found
     return found
@@ -72,7 +79,7 @@ export class KeyMap {
     return known
   }
 
-  /** Begins the shortcut anew, large enough for the entries there are. */
+  /** Replaces the lookup cache with an empty one that is large enough for the current entries. */
   private widen(): void {
     const wanted = 36 - Math.clz32(this.size)
     this.recentBits = Math.min(Math.max(wanted, recentBitsMin), this.recentBitsMax)
@@ -91,7 +98,7 @@ function hashOf(key: string): number {
   return spread(hash)
 }
 
-/** As {@link hashOf}, of a key that stands in bytes. */
+/** Like {@link hashOf}, for a key given as bytes. */
 export function hashOfBytes(bytes: Uint8Array, start: number, end: number): number {
   let hash = 0
   for (let at = end - start > charsUsed ? end - charsUsed : start; at < end; at++) {
@@ -104,7 +111,7 @@ function spread(hash: number): number {
   return Math.imul(hash ^ (hash >>> 15), 0x9e3779b1)
 }
 
-/** Whether a key stands in `bytes[start, end)`. */
+/** Whether `key` equals `bytes[start, end)`. */
 export function isKey(key: string, bytes: Uint8Array, start: number, end: number): boolean {
   if (key.length !== end - start) return false
   for (let at = 0; at < key.length; at++) if (key.charCodeAt(at) !== bytes[start + at]) return false

@@ -1,6 +1,6 @@
 /**
- * The keys that were met while stored records are read. Most records belong to a key that is known already, so keys are looked up by
- * their bytes, and the string of a key is made only once.
+ * A temporary hash table of the keys seen while the state is loaded from disk. Most records belong to a key that is
+ * already known, so keys are looked up by their bytes and each key's string is allocated only once.
  */
 import { latin1 } from '../../base/index.ts'
 import { hashOfBytes, isKey } from './key-map.ts'
@@ -13,7 +13,7 @@ export class LoadedKeys {
   /** In the order in which they came. */
   readonly entries: KeyEntry[] = []
   private readonly hashes: number[] = []
-  /** For each slot, the place of its entry in `entries` plus one, or 0 for a free slot. */
+  /** For each slot, the index of its entry in `entries` plus one, or 0 for a free slot. */
   private slots: Int32Array
   private readonly crowded = new Map<string, KeyEntry>()
   private readonly triesMax: number
@@ -70,7 +70,7 @@ export class LoadedKeys {
   }
 }
 
-/** Gives a record the facts that are stored with it. */
+/** Copies the fields of a stored header into the record's row. */
 export function setHeader(records: Records, record: RecordId, header: RecordHeader): void {
   records.setKind(record, header.kind)
   records.setCreate(record, header.create)

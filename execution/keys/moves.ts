@@ -1,4 +1,7 @@
-/** The places that the records of a flush go to: a table of numbers in memory that serves one flush after the other. */
+/**
+ * Remembers the new block and offset of each record in a flush until the flush is durable. One typed array is reused
+ * for all flushes.
+ */
 import type { RecordId } from './records.ts'
 
 const rowInts = 4

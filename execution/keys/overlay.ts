@@ -1,5 +1,6 @@
 /**
- * The overlay: the records of all changes since the last seal, in the memory they were encoded into.
+ * The write buffer (overlay) of a key space: holds the encoded records of recent changes in memory until they are
+ * flushed.
  *
  * A record is written once into a chunk, hashed there, read there until it is durable, and copied into its block by the
  * seal. A record names its chunk by number; a chunk is used again when all of its records are durable.
@@ -50,7 +51,7 @@ export class Overlay {
     return at
   }
 
-  /** Gives the memory of all free chunks back. */
+  /** Releases the memory of all free chunks. */
   rest(): void {
     this.spare.length = 0
   }
@@ -62,7 +63,7 @@ export class Overlay {
     return chunk
   }
 
-  /** Takes back all chunks before the one of this number: no record names them any more. */
+  /** Frees all chunks before the one with this number. No record may refer to them any more. */
   release(number: number): void {
     const kept = this.number - number + 1
     if (this.chunks.length <= kept) return

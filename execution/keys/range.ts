@@ -16,7 +16,7 @@ import { recordKinds } from './records.ts'
 import type { RecordId, Records } from './records.ts'
 import type { State } from './state.ts'
 
-/** What a request is answered with. */
+/** The records selected for a range request. */
 export interface Selection {
   /** Keys of the whole range. */
   readonly count: number
@@ -159,7 +159,7 @@ function countRange(state: State, bounds: Bounds, revision: number): number {
   return count
 }
 
-/** Visits the records of a range at a revision in the order of keys, until the visitor says false. */
+/** Visits the records of a range at a revision in the order of keys, until the visitor returns false. */
 function visitRange(state: State, [start, stop]: Bounds, revision: number, reverse: boolean, visit: Visit): void {
   const { index, gone, records } = state
   if (!isPast(state, revision)) {

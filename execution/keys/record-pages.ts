@@ -1,4 +1,4 @@
-/** The memory of records: pages of numbered rows, which are used again when they are free. */
+/** Allocates and recycles the typed-array pages that hold the rows of the record table (`records.ts`). */
 import type { KeyEntry } from './key-index.ts'
 import { Slab } from './slab.ts'
 
@@ -23,7 +23,10 @@ export class RecordPages {
   private readonly empty: number[] = []
   private readonly pageRows: number
   private readonly spareMax: number
-  /** Records that soon go and records that last have memory of their own, so that the former leave whole pieces free. */
+  /**
+   * Short-lived and long-lived records use separate slabs, so that the slabs of short-lived records become entirely
+   * free.
+   */
   private readonly passing: Slab
   private readonly lasting: Slab
 
@@ -36,7 +39,7 @@ export class RecordPages {
     this.lasting = new Slab(pageBytes, togetherCount)
   }
 
-  /** A blank page, for records that soon go or, with `lasts`, for records that last. */
+  /** Returns a zeroed page. */
   take(lasts = false): number {
     const used = lasts ? undefined : this.spare.pop()
     if (used !== undefined) {
@@ -51,13 +54,16 @@ export class RecordPages {
     return page
   }
 
-  /** Takes back a free page, which names no keys. After a great compaction many pages are free, and only some keep their memory. */
+  /**
+   * Takes back a free page, which must refer to no keys. A large compaction frees many pages, and only some keep their
+   * memory.
+   */
   give(page: number): void {
     if (this.spare.length < this.spareMax) this.spare.push(page)
     else this.drop(page)
   }
 
-  /** Gives the memory of all free pages back. */
+  /** Releases the memory of all free pages. */
   rest(): void {
     for (const page of this.spare.splice(0)) this.drop(page)
   }

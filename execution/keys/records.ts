@@ -1,7 +1,8 @@
 /**
- * The table of records: what is known of each change of each key without reading its value. A record is a number, and its facts are in a
- * row of memory that the garbage collector does not look at: with history there are many records, and they live for seconds, so as
- * objects they would be the worst case for the collector. A row is one event, one version of its key, and the place of the bytes.
+ * The in-memory table of records: the metadata of every retained version of every key, without the values. A record is
+ * identified by a number, and its fields are in a row of a typed array, which the garbage collector does not scan. With
+ * history there are many records that live for seconds, so as objects they would be the collector's worst case. A row
+ * describes one event, one version of its key, and the location of its bytes.
  *
  *    f64  create, mod, version, until (the revision that has replaced it; 0 for none), lease
  *    i32  hash, 4 lanes
@@ -11,13 +12,13 @@
  *    i32  older: the record this one replaced; 0 when there was none or it is not kept
  *    i32  flags: kind, and what still refers to it
  *
- * A record that is dropped is no longer part of the state or its history. It is freed when nothing refers to it: no newer record of its
- * key, and no flush under way.
+ * A record that is dropped is no longer part of the state or its history. It is freed when nothing refers to it: no
+ * newer record of its key, and no flush in progress.
  *
- * Records that are visited in the order of the log also lie in memory in that order, because access to distant memory is the greatest
- * cost of a put. So new records take row after row, whole pages at a time, and a page is used again when all of its records are freed.
- * A record that is still the state of its key when its event is no longer kept would hold its page for long. Such a record settles: it
- * moves to pages where any free row is used again.
+ * Records are laid out in log order, because cache misses are the largest cost of a put. New records take consecutive
+ * rows, a page at a time, and a page is reused when all its records are freed. A record that is still current after its
+ * event was compacted would pin its page for a long time. Such a record is tenured: it moves to pages whose rows are
+ * reused individually.
  */
 import { assert } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
@@ -62,12 +63,12 @@ export class Records {
   private readonly ints: readonly Int32Array[]
   private readonly floats: readonly Float64Array[]
   private readonly entries: readonly (KeyEntry | undefined)[][]
-  /** For each page the number of its records; -1 for a page of settled records. */
+  /** For each page the number of its records; -1 for a page of tenured records. */
   private readonly counts: number[] = []
   /** The number of the next new record, and the end of the page that it goes to. */
   private next = 1
   private end: number
-  /** The first free row among settled records; each free row names the next one in its `older`. */
+  /** The head of the free list of rows for tenured records, linked through `older`. */
   private free = 0
   private readonly pageRows: number
 
@@ -84,7 +85,7 @@ export class Records {
     this.counts[this.page()] = 1
   }
 
-  /** Keeps no memory of free pages. */
+  /** Releases the memory of free pages. */
   rest(): void {
     this.pages.rest()
   }
@@ -99,7 +100,7 @@ export class Records {
     return record
   }
 
-  /** Moves a record that is the state of its key, and whose event is not kept, to a page where it may stay for long. */
+  /** Moves a current record whose event was compacted to a page for long-lived records. */
   settle(record: RecordId): void {
     const page = record >> rowBits
     if (this.counts[page] === -1 || (this.int(record, flagsAt) & sealedBit) !== 0) return
@@ -113,7 +114,9 @@ export class Records {
     this.leave(record)
   }
 
-  /** Makes the record that replaces an entry's newest one at this revision. It is blank but for what it takes over from that record. */
+  /**
+   * Adds the record that replaces an entry's newest one at this revision. Only `create`, `version` and `older` are set.
+   */
   succeed(entry: KeyEntry, revision: number): RecordId {
     const before = entry.record
     const record = this.add(entry)
@@ -189,7 +192,7 @@ export class Records {
 
   /** Whether the record is the state of its key, not history. */
   isCurrent(record: RecordId): boolean {
-    // Most records that are asked about were replaced; their own flags say so, without a look at their distant entries.
+    // Most records tested here were replaced. Their own flags show that, which saves a cache miss on the key entry.
     const isPut = (this.int(record, flagsAt) & (kindBits | replacedBit)) === recordKinds.put
     return isPut && this.entry(record).record === record
   }
@@ -231,13 +234,13 @@ export class Records {
     this.setInt(record, flagsAt, (this.int(record, flagsAt) & ~kindBits) | kind)
   }
 
-  /** The record lies in memory. */
+  /** Sets the record's location in the overlay. */
   setChunk(record: RecordId, chunk: number, offset: number): void {
     this.setInt(record, chunkAt, chunk)
     this.setInt(record, offsetAt, offset)
   }
 
-  /** The record lies in a durable block, and no longer in memory. */
+  /** Sets the record's location in a durable block, and clears its location in the overlay. */
   setBlock(record: RecordId, block: number, offset: number): void {
     this.setInt(record, chunkAt, 0)
     this.setInt(record, blockAt, block)
@@ -269,7 +272,7 @@ export class Records {
     this.release(older, replacedBit)
   }
 
-  /** A flush under way refers to the record from now on. */
+  /** Marks the record as referenced by the flush in progress. */
   seal(record: RecordId): void {
     this.refer(record, sealedBit)
   }
@@ -313,7 +316,7 @@ export class Records {
     return record
   }
 
-  /** The record is no longer the state of its key, and no other record has replaced it. Its row stays until {@link dropRetired}. */
+  /** Marks a record as no longer current although it has no successor. Its row stays until {@link dropRetired}. */
   retire(record: RecordId, revision: number, isKept: boolean): void {
     this.setUntil(record, revision)
     this.refer(record, isKept ? replacedBit : replacedBit | droppedBit)
@@ -359,7 +362,7 @@ export class Records {
     this.end = this.next + this.pageRows
   }
 
-  /** A row for a settled record. */
+  /** Allocates a row for a tenured record. */
   private settledRow(): RecordId {
     if (this.free === 0) {
       const page = this.page(true)

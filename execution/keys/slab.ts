@@ -1,6 +1,6 @@
 /**
- * Pieces of memory that are allocated several at a time. Free memory in small pieces stays with the process, and small pieces that are
- * still in use stand in the way of others. A large allocation goes back to the system when no part of it is in use.
+ * A slab allocator that cuts fixed-size buffers from larger allocations. Small allocations fragment the heap and stay
+ * with the process after they are freed, while a large one returns to the system once no part of it is in use.
  */
 
 export class Slab {

@@ -21,7 +21,7 @@ import type { TxnParts } from '../format/txn-codec.ts'
 
 const noParts: TxnParts = { documents: false, streams: false }
 
-/** What a record says beside its key and value. */
+/** The fields of a record other than its key and value. */
 export interface RecordFacts {
   readonly kind: RecordKind
   readonly create: number
@@ -45,7 +45,7 @@ export class State {
   readonly records: Records
   readonly blocks: BlockStore
   readonly history: History
-  /** Where the flush under way puts records; there is one flush at a time. */
+  /** The new locations of the records of the flush in progress. There is one flush at a time. */
   readonly moves: Moves
   readonly leaseKeys: LeaseKeys = new LeaseKeys()
   /** The revision of the last transaction that changed a key. */
@@ -54,11 +54,11 @@ export class State {
   readonly sum: Hash128 = new Uint32Array(4)
   /** The chain over every change and every entry ever applied. */
   readonly chain: Hash128 = new Uint32Array(4)
-  /** Whether commands can write the keys of the product. */
+  /** Whether commands may write product keys (`format/reserved.ts`). */
   takesProductKeys = (): boolean => false
   /** Whether the options that programs give to puts and ranges are checked. */
   checksProgramOptions = (): boolean => false
-  /** What transactions can be about beside keys. */
+  /** The optional parts of a transaction that are enabled. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */
   foundBytes: Uint8Array = emptyBytes
@@ -143,8 +143,8 @@ export class State {
   }
 
   /**
-   * Finds the bytes of a record: after the call they lie in `foundBytes` at `foundAt`, verified.
-   * Throws `StateDamaged` when the bytes are missing or not what was written.
+   * Finds the bytes of a record: after the call they are in `foundBytes` at `foundAt`, verified. Throws `StateDamaged`
+   * when the bytes are missing or not what was written.
    */
   readRecord(record: RecordId): void {
     const { blocks, records } = this
@@ -162,7 +162,7 @@ export class State {
     this.verify(record, block?.view ?? viewOf(this.foundBytes), this.foundAt)
   }
 
-  /** Throws `StateDamaged` when the record, which stands at `at`, is not what was written into its block. */
+  /** Throws `StateDamaged` unless the bytes at offset `at` match the record's hash. */
   verify(record: RecordId, bytes: DataView, at: number): void {
     const { records } = this
     hash128View(lanes, 0, bytes, at, at + records.length(record))
@@ -182,7 +182,10 @@ export class State {
     return this.valueOf(entry.record)
   }
 
-  /** Frees a slice of the history that is not needed, as each entry does. When all is freed, gives back memory kept for new records. */
+  /**
+   * Frees a slice of compacted history, as each entry does. Once all of it is freed, releases the memory reserved for
+   * new records.
+   */
   rest(): void {
     const { history } = this
     history.compact(0)
@@ -204,12 +207,15 @@ export class State {
     chain[3] = (c3 ^ (c0 >>> 14)) + c2
   }
 
-  /** The entry whose key stands as latin1 in `bytes[start, end)`; for callers that have bytes. */
+  /** Finds the entry for the key in `bytes[start, end)`. */
   lookup(bytes: Uint8Array, start: number, end: number): KeyEntry | undefined {
     return this.index.find(bytes, start, end)
   }
 
-  /** Adds a record to a key space without versions (`history.isFlat`). The caller says what is the state of a key, and sums that up. */
+  /**
+   * Adds a record to an unversioned key space (`history.isFlat`). The caller decides whether the record is current, and
+   * adds its hash to `sum` if so.
+   */
   append(entry: KeyEntry, value: Uint8Array, facts: RecordFacts): RecordId {
     const { records } = this
     const record = records.add(entry)
@@ -227,8 +233,8 @@ export class State {
   }
 
   /**
-   * A record of a key space without versions is no longer the state of its key, as its entry says already. If it `isTold`, it is kept as an
-   * event; else its bytes are given up at once.
+   * Retires a record of an unversioned key space, after its key entry has stopped pointing to it. If `isWatchable`, it
+   * is retained as an event; otherwise its bytes become garbage at once.
    */
   retire(record: RecordId, revision: number, isTold: boolean): void {
     const { records, history, blocks } = this
@@ -277,7 +283,7 @@ export class State {
     this.finish(record)
   }
 
-  /** Writes the header of a record and returns its place; key and value go behind the header. */
+  /** Writes the header of a record and returns its offset. Key and value follow the header. */
   private begin(record: RecordId, valueLength: number): number {
     const { overlay, records } = this
     const keyLength = records.entry(record).key.length
@@ -300,7 +306,7 @@ export class State {
     return at
   }
 
-  /** Writes the header of a record and its key, and returns the place of the value. */
+  /** Writes the header of a record and its key, and returns the offset of the value. */
   private beginKeyed(record: RecordId, valueLength: number): number {
     const { key } = this.records.entry(record)
     const to = this.begin(record, valueLength) + recordHeaderBytes

@@ -1,6 +1,6 @@
 /**
- * A block reader that remembers a failure. Other nodes may have read what this node could not read. So after a failure nothing that the
- * command, or the program that it runs, makes of it may count as a result.
+ * Wraps the state machine's block reader and remembers a failed read, even if a program catches the error. The same
+ * read may succeed on other nodes, so after a failure the command must not produce a result.
  */
 import { plainBytes } from '../../base/index.ts'
 import type { BlockReader } from './block-store.ts'
@@ -28,7 +28,7 @@ export class WatchedReader {
     this.failure = undefined
   }
 
-  /** Throws the error with which a read has failed since the last {@link begin}. */
+  /** Rethrows the error of a read that failed since the last {@link begin}. */
   check(): void {
     if (this.failure !== undefined) throw this.failure.error
   }

@@ -1,10 +1,13 @@
-/** Items ordered by deadline: a binary heap in which each item knows its place, so that renewing and ending an item cost O(log n). */
+/**
+ * A binary min-heap that orders leases and lock grants by deadline. Each item stores its index, so renewing or removing
+ * an item costs O(log n).
+ */
 
-/** Something that ends when log time reaches its deadline. */
+/** An item that expires when log time reaches its deadline. */
 export interface Ending {
   readonly id: number
   readonly deadline: number
-  /** The item's place in the heap, or -1; only the heap sets it. */
+  /** The item's index in the heap, or -1. Only the heap sets it. */
   heapAt: number
 }
 
@@ -22,12 +25,12 @@ export class DeadlineHeap<T extends Ending> {
     this.rise(item)
   }
 
-  /** The deadline of an item in the heap has moved up. */
+  /** Restores the heap order after an item's deadline was extended. */
   moved(item: T): void {
     this.sink(item)
   }
 
-  /** Takes an item out, wherever it stands. */
+  /** Removes an item from any position. */
   remove(item: T): void {
     const at = item.heapAt
     const last = this.items.pop() as T

@@ -1,4 +1,4 @@
-/** One lease: it ends when log time reaches its deadline. */
+/** The in-memory state of one lease, which expires when log time reaches its deadline. */
 import type { Hash128 } from '../../base/index.ts'
 
 /** A lease of the machine. Its keys are in `lease-keys.ts`. */
@@ -6,9 +6,9 @@ export class Lease {
   readonly id: number
   /** Time to live, in ms of log time. */
   readonly ttlMs: number
-  /** The log time at which the lease is over. It only ever rises. */
+  /** The log time at which the lease expires. It never decreases. */
   deadline: number
-  /** Its place in the deadline heap, or -1 once it has ended. */
+  /** Its index in the deadline heap, or -1 once it has ended. */
   heapAt = -1
   /** The hash of its stored record, as last computed. */
   readonly hash: Hash128 = new Uint32Array(4)

@@ -1,10 +1,10 @@
 /**
- * Leases: lifetimes that keys can be attached to. All time is log time, so every node agrees about every lease at each
- * index of the log.
+ * The lease table of the state machine: grants, renews and revokes leases, and deletes the attached keys when a lease
+ * ends. All time is log time, so every node agrees about every lease at each index of the log.
  *
- * A lease is over when log time has reached its deadline. From then on every operation treats the lease as ended, although it may
- * take some entries until the lease is swept (`leaseExpiriesPerEntry`) and its keys are deleted. If the id of an overdue lease is
- * granted anew, the old lease is swept at that moment.
+ * A lease expires when log time reaches its deadline. From then on every operation treats the lease as ended, although
+ * it may take some entries until the lease is swept (`leaseExpiriesPerEntry`) and its keys are deleted. If the id of an
+ * overdue lease is granted anew, the old lease is swept at that moment.
  */
 import { NitroError, addHash, assert, subtractHash } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
@@ -20,7 +20,7 @@ import { isReserved } from '../format/reserved.ts'
 /** Bytes that a lease adds to what the next flush writes. */
 const recordBytes = 48
 
-/** Is told of the keys that are deleted with a lease. */
+/** Notified of the keys that are deleted with a lease. */
 export interface EndedKeys {
   /** A reserved key was deleted. */
   removed(key: string): void
@@ -28,22 +28,25 @@ export interface EndedKeys {
   settle(): void
 }
 
-/** Ends documents with their leases. */
+/** Deletes the documents that are attached to an ended lease. */
 export interface EndedDocuments {
-  /** Ends the document whose base has this key, in a revision that may end other things, too. False if there is none. */
+  /**
+   * Deletes the document with this base key, in a revision that may contain other deletions. Returns false if there is
+   * none.
+   */
   remove(key: string, revision: number): boolean
 }
 
 export class Leases {
-  /** Set once, before anything happens. */
+  /** Set once, when the machine is assembled. */
   documents: EndedDocuments | undefined
-  /** Set once, before anything happens. */
+  /** Set once, when the machine is assembled. */
   ended: EndedKeys | undefined
   /** The last id that the machine chose. */
   counter = 0
   /** The machine's log time, which decides whether a lease is overdue. */
   logTime = 0
-  /** How much longer than their time to live leases last, because log time may lie back by as much when they are granted. */
+  /** Added to every time to live, because log time may lag by this much when a lease is granted. */
   graceMs = 0
   /** Roughly what the next seal will write, in bytes. */
   dirtyBytes = 0
@@ -66,7 +69,7 @@ export class Leases {
     return this.byId.size
   }
 
-  /** The earliest log time at which a lease is over. */
+  /** The earliest log time at which a lease expires. */
   get nextDeadline(): number | undefined {
     return this.heap.first?.deadline
   }
@@ -84,7 +87,7 @@ export class Leases {
     return lease
   }
 
-  /** The ids of all leases that are not overdue, rising. */
+  /** The ids of all leases that are not overdue, ascending. */
   ids(): number[] {
     const ids: number[] = []
     for (const lease of this.byId.values()) if (lease.deadline > this.logTime) ids.push(lease.id)
@@ -103,7 +106,7 @@ export class Leases {
     return id
   }
 
-  /** The time to live that a lease gets when `wishMs` is asked for. Throws `InvalidArgument`. */
+  /** Returns the time to live to grant for a requested one. Throws `InvalidArgument`. */
   ttlOf(wishMs: number): number {
     const { leaseTtlMsMin, leaseTtlMsMax } = this.limits
     if (!Number.isSafeInteger(wishMs) || wishMs < 1 || wishMs > leaseTtlMsMax) {
@@ -132,7 +135,7 @@ export class Leases {
     return lease
   }
 
-  /** Starts a lease's time anew. Returns its time to live, or 0 if there is no such lease. */
+  /** Renews a lease. Returns its time to live, or 0 if there is no such lease. */
   keepAlive(id: number): number {
     const lease = this.find(id)
     if (lease === undefined) return 0
@@ -190,7 +193,7 @@ export class Leases {
     return this.sum
   }
 
-  /** What to store so that the disk has every change since the last call. */
+  /** Returns the database writes for all changes since the last call. */
   seal(): KvChange[] {
     const changes: KvChange[] = []
     for (const id of this.gone) if (!this.byId.has(id)) changes.push({ key: leaseKey(id), value: undefined })
@@ -204,7 +207,7 @@ export class Leases {
     return changes
   }
 
-  /** Takes a stored lease in. Throws `StateDamaged`. */
+  /** Loads a stored lease. Throws `StateDamaged`. */
   load(key: Uint8Array, value: Uint8Array): void {
     const lease = decodeLease(key, value)
     if (this.byId.has(lease.id)) throw damaged('a lease is stored twice')

@@ -1,4 +1,7 @@
-/** Runs the commands and queries of the built-in programs as their tables say. Permissions have been checked before. */
+/**
+ * Dispatches the commands and queries of built-in programs to the handlers listed in `../tables/`. Permissions must
+ * already have been checked.
+ */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { CommandHeader } from '../format/command.ts'

@@ -1,16 +1,17 @@
 /**
- * Rows of equal length that begin with a name, needed in order at the end; of those with one name only the last one counts.
+ * Sorts and deduplicates the rows of a state digest (`digest.ts`) in bounded memory. Rows have equal length and begin
+ * with a name. Of the rows with the same name, only the last in sort order is kept.
  *
- * They lie on shelves, by the first bits of their names. A full shelf loses the rows that don't count, or else becomes two, so no sorting
- * takes long. There are only so many shelves: when they are full, the rows with the greater names are given up, and come in a further
- * round. Names must be hashes, so that they spread evenly.
+ * Rows are distributed over buckets by the leading bits of their names. A full bucket drops its duplicates, or splits
+ * in two if that frees too little, so no single sort takes long. When there are too many buckets, the upper half of the
+ * name range is discarded and left to a further pass. Names must be hashes, so that they spread evenly.
  */
 import { compareBytes, equalBytes } from '../../base/index.ts'
 
 interface Shelf {
   bytes: Uint8Array
   length: number
-  /** What has taken its place: one for each value of the next bit. */
+  /** Set once the bucket has split: one child for each value of the next bit. */
   halves?: readonly [Shelf, Shelf]
 }
 
@@ -22,13 +23,13 @@ export interface DigestRowsOptions {
 }
 
 export class DigestRows {
-  /** Whether all rows must come once more, for those that are not handed out yet. */
+  /** Whether all rows must be added again, because some have not been returned yet. */
   lacksRows = false
   private readonly nameBytes: number
   private readonly rowBytes: number
   private readonly shelfBytes: number
   private readonly shelvesMax: number
-  /** This round takes the names that begin with these bits. */
+  /** The current pass covers the names that begin with these bits. */
   private prefix: readonly number[] = []
   private root: Shelf
   private count = 1
@@ -80,7 +81,7 @@ export class DigestRows {
     }
   }
 
-  /** The rows of a shelf that count, in order. */
+  /** Returns the rows of a bucket, sorted and deduplicated. */
   private lastOf({ bytes, length }: Shelf): readonly Uint8Array[] {
     const { nameBytes, rowBytes } = this
     const rows = Array.from({ length: length / rowBytes }, (_, at) =>
@@ -93,7 +94,7 @@ export class DigestRows {
     })
   }
 
-  /** Hands out the rows of this round, in order, a shelf at a time, and begins the next round if one is needed. */
+  /** Yields the rows of this pass in order, one bucket at a time, and starts the next pass if one is needed. */
   *take(): Generator<readonly Uint8Array[]> {
     yield* this.rowsOf(this.root)
     const last = this.prefix.lastIndexOf(0)

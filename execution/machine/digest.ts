@@ -1,21 +1,21 @@
 /**
- * The digest of a state: SHA-256 over all that is replicated, however it lies on a disk. Members that have applied the same log have the
- * same digest, though they have written their records at different times and have cleaned up differently far. Unlike the state hash, it
- * finds what somebody has made up.
+ * Computes the state digest: a SHA-256 hash of the replicated state that is independent of its layout on disk. Members
+ * that have applied the same log get the same digest, even if they flushed and freed records at different times. Unlike
+ * the state hash, it detects deliberate forgery.
  *
- * Each stored record becomes a row, and the rows are hashed in order, behind the metadata. Of very many records only some rows fit into
- * memory at a time: then all records are read several times.
+ * Each stored record becomes a row, and the sorted rows are hashed after the metadata. If the rows do not fit into
+ * memory, all records are read several times.
  *
  *    0  12 bytes  hash of the key, if other records of the key may be on the disk too; else of the record
  *   12  u64       the record's revision, big-endian
- *   20  20 bytes  hash of the record; 0 if it only says that those before it do not count
+ *   20  20 bytes  hash of the record; 0 if the row only hides the older rows of its key
  *
- * Blocks also hold records that are not kept any more. Which ones count follows from the compact revision, by the rule in `history.ts`: of
- * the rows with one key only the last, and that only if its hash is not 0. Hashes may be cut short, because they begin with a salt that
- * nobody knew when the records were made.
+ * Blocks also contain records that are no longer retained. The compact revision decides which ones count, by the rule
+ * in `history.ts`: of the rows with the same key only the last, and only if its hash is not 0. Hashes can be truncated
+ * safely, because they are salted with a value that was unknown when the records were created.
  *
- * The records of streams, their blocks too, are alike on all disks. Documents are left out: where members may lie,
- * nobody can read or change them.
+ * The records and blocks of streams are identical on all disks. Documents are omitted, because they cannot be read or
+ * changed in a BFT cluster.
  */
 import { ByteWriter } from '../../base/index.ts'
 import type { Crypto, Sha256 } from '../../base/index.ts'
@@ -38,13 +38,13 @@ const recordsPerLook = 32
 const two32 = 0x1_0000_0000
 const nothing = new Uint8Array(rowBytes - hashAt)
 
-/** What is hashed: the first byte behind the salt. */
+/** The domain separator that follows the salt in each hash. */
 const kinds = { record: 0, key: 1, other: 2 } as const
 
 interface Found {
   readonly at: number
   readonly end: number
-  /** Where its key lies. */
+  /** The offset of the record's key. */
   readonly keyAt: number
   readonly keyEnd: number
   readonly kind: RecordKind
@@ -52,7 +52,7 @@ interface Found {
   readonly until: number
 }
 
-/** Takes all stored records of one state. Its methods yield now and then, so that the caller can make a pause there. */
+/** Consumes all stored records of one state. Its methods yield regularly, so that the caller can pause. */
 export class StateDigest {
   private readonly crypto: Crypto
   private readonly salt: Uint8Array
@@ -65,8 +65,8 @@ export class StateDigest {
   private looks = 0
 
   /**
-   * `metadata` is the stored value of the metadata, which must be known first; `room` is for tests. Throws `StateDamaged` or
-   * `UnsupportedFormat`.
+   * `metadata` is the stored value of the metadata, which must be known first; `bucketSizes` is for tests. Throws
+   * `StateDamaged` or `UnsupportedFormat`.
    */
   constructor(
     crypto: Crypto,
@@ -141,7 +141,10 @@ export class StateDigest {
     this.rows.add(row)
   }
 
-  /** Ends a reading of all records. Returns the 32 bytes of the digest, or undefined if all records must be added once more. */
+  /**
+   * Ends a pass over all records. Returns the 32 bytes of the digest, or undefined if all records must be added once
+   * more.
+   */
   *finish(): Generator<void, Uint8Array | undefined> {
     for (const rows of this.rows.take()) {
       for (const row of rows) if (row.subarray(hashAt).some((byte) => byte !== 0)) this.sha.update(row)

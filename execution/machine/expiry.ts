@@ -1,12 +1,12 @@
-/** Ends whatever is due at the start of an entry: leases, and grants with a longest holding time. */
+/** Expires leases and time-limited lock grants at the start of each log entry. */
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { Sync } from '../sync/sync.ts'
 import type { Parts } from './parts.ts'
 
 /**
- * Ends the leases and grants that are due, in the order of deadlines, leases before grants: as many of them, and with as many keys, as
- * one entry may end. Then grants the resources that have become free.
+ * Expires the due leases and grants in deadline order, leases first on a tie, up to the per-entry limits on expiries
+ * and keys. Then grants the freed resources to their waiters.
  */
 export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void {
   let ends = limits.leaseExpiriesPerEntry
@@ -21,7 +21,7 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
   sync.settle()
 }
 
-/** The earliest log time at which a lease or a grant is due, or a module takes force. */
+/** The earliest log time at which a lease or grant expires or a deployed module becomes active. */
 export function nextDeadline({ leases, sync, modules }: Parts): number | undefined {
   const next = Math.min(
     leases.nextDeadline ?? Infinity,

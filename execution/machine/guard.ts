@@ -1,7 +1,7 @@
 /**
- * A record that stops version 0.1.0 at once. That release knows no documents, streams or records of trust, and would take them for damage:
- * it would throw its state away and ask others for one, instead of leaving everything as it is. This record comes before all others and
- * looks to it like a user of a later format.
+ * A stored record that protects the state from a downgrade to version 0.1.0. That release does not know documents,
+ * streams or trust records. It would treat them as damage, discard its state and request a snapshot. This record sorts
+ * before all others and looks like a user in a later format, so 0.1.0 stops at once and leaves the data untouched.
  */
 import { ByteWriter, latin1 } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
@@ -13,7 +13,7 @@ const guardKey = 'a\0later'
 /** Users of 0.1.0 have format 1. */
 const laterFormat = 2
 
-/** What to store beside what that release does not know; nothing as long as there is nothing of that. */
+/** Returns the guard record if the state contains anything that 0.1.0 cannot read. */
 export function guardRecords(trust: Trust, { documents, streams }: Parts): readonly KvChange[] {
   if (documents.state === undefined && !streams.wereUsed && !trust.hasRecords) return []
   const records = new HashedRecords('the guard of a state')

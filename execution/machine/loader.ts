@@ -1,9 +1,10 @@
 /**
- * Restores a machine: takes in and verifies every stored record, and at the end verifies the whole state against the metadata.
+ * Restores the state machine from its database or a snapshot. Verifies every stored record, and finally the whole state
+ * against the metadata.
  *
- * Blocks also hold records that are not kept any more. The retention rule (history.ts) says which records are kept; it is applied for
- * the compact revision up to which the node had freed records when it wrote the metadata. The records that a node must have are
- * counted, so a missing record is noticed as surely as a wrong one.
+ * Blocks also hold records that are not kept any more. The retention rule (history.ts) says which records are kept; it
+ * is applied for the compact revision up to which the node had freed records when it wrote the metadata. The records
+ * that a node must have are counted, so a missing record is noticed as surely as a wrong one.
  */
 import { latin1 } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
@@ -52,7 +53,7 @@ export class Loader {
   /** Values from which the queues of the sync program and the versions of modules are rebuilt, before any block can be read. */
   private readonly earlyValues = new Map<RecordId, Uint8Array>()
   private metadata: Metadata | undefined
-  /** Whether the metadata came before all other records; it then comes again in its place. */
+  /** Whether the metadata was passed before all other records. It is then passed again in key order. */
   private isAhead = false
   private records = 0
   private firstBlock = 0
@@ -71,8 +72,8 @@ export class Loader {
   }
 
   /**
-   * Takes one record; records come in key order. The metadata may come first as well, so that history that is not kept takes no room.
-   * Throws `StateDamaged` or `UnsupportedFormat`.
+   * Loads one record. Records must arrive in key order. The metadata may additionally be passed first, so that
+   * compacted history takes no memory. Throws `StateDamaged` or `UnsupportedFormat`.
    */
   load(key: Uint8Array, value: Uint8Array): void {
     this.records++
@@ -261,7 +262,10 @@ function retain(records: Records, entry: KeyEntry, compactRevision: number, keep
   return last !== 0
 }
 
-/** Whether the newest record up to the compact revision is kept. Its successor may be gone from disk; `until` still tells of it. */
+/**
+ * Whether the newest record up to the compact revision is kept. Its successor may be gone from disk; `until` still
+ * records its revision.
+ */
 function isKeptBelow(records: Records, record: RecordId, compactRevision: number): boolean {
   const until = records.until(record)
   if (until !== 0 && until <= compactRevision) return false

@@ -1,4 +1,4 @@
-/** The options of a machine, and the types of what it hands out. */
+/** The options of the state machine, and the types of its flushes and answer callback. */
 import type { KvChange } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
@@ -11,7 +11,7 @@ import type { MethodGuard, Program } from '../user-programs/program.ts'
 export interface MachineOptions extends ModuleOptions {
   /** User programs, each in as many versions as wanted; the log decides which version runs. */
   readonly programs?: readonly Program[]
-  /** Keeps the methods of programs away from everything that differs between nodes. Default: no guard. */
+  /** Blocks nondeterministic APIs while a program's method runs. Default: no guard. */
   readonly guard?: MethodGuard | undefined
   /** Run every method twice and answer `NonDeterministic` when the runs differ; the same on every node. Default false. */
   readonly checkPrograms?: boolean | undefined
@@ -22,8 +22,8 @@ export interface MachineOptions extends ModuleOptions {
   /** How much longer than their time to live leases last; the same on every node of the cluster. Default 0. */
   readonly leaseGraceMs?: number | undefined
   /**
-   * Whether whoever opens a session must say when that was asked for: then nobody can open it again once it is gone, and have its commands
-   * executed twice. The same on every node of the cluster. Default false.
+   * Whether `session.open` must be stamped by `datedOpen`. This prevents a replay from reopening an evicted session and
+   * executing its commands twice. The same on every node of the cluster. Default false.
    */
   readonly opensOnce?: boolean | undefined
   /** Other sizes for streams, for tests; the same on every node of the cluster. */
@@ -35,8 +35,9 @@ export interface MachineOptions extends ModuleOptions {
   /** Bytes of superseded records tolerated on disk beyond the size of the live ones; local to this node. Default 1 MiB. */
   readonly garbageBytes?: number
   /**
-   * How much each chunk, page and block of the tables holds, 2 to 1024, for tests: with 2 to 5, a few keys reach the borders that
-   * otherwise only many keys reach. Without it each structure has its fastest size. It changes no answer and no hash; local to this node.
+   * How much each chunk, page and block of the tables holds, 2 to 1024, for tests: with 2 to 5, a few keys reach the
+   * boundaries that otherwise only many keys reach. Without it each structure has its fastest size. It changes no
+   * answer and no hash; local to this node.
    */
   readonly capacity?: number | undefined
   /** The caller reads each answer to a query at once, so that the next query may use its memory again. Default false. */
@@ -45,11 +46,11 @@ export interface MachineOptions extends ModuleOptions {
   readonly readBlock: BlockReader
 }
 
-/** What one seal has to write, as one atomic batch. */
+/** The writes of one seal, to be stored as one atomic batch. */
 export interface Flush {
   readonly appliedIndex: number
   readonly appliedTerm: number
-  /** The machine uses the bytes of the changes again once it is told that they are durable. */
+  /** The machine reuses these buffers after `flushed` is called. */
   readonly changes: readonly KvChange[]
 }
 
