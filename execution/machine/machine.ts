@@ -1,11 +1,13 @@
 /**
- * The deterministic machine: the log in, results and stored state out.
+ * The replicated state machine. It applies committed log entries, answers queries, and produces the batches that
+ * persist its state. The order of calls is:
  *
  *   load* finishLoad   then per entry: startEntry step* finishEntry | applyConfiguration | skipEntry
  *                      between entries: seal, later flushed; queries at any time
  *
- * Everything is synchronous and depends on the log alone. A query sees a command whole or not at all; the applied index, the hash and a
- * flush cover an entry whole or not at all. Damage found while reading ends the machine: every later call throws the same error.
+ * Everything is synchronous and depends only on the log. Commands are atomic for queries, and entries are atomic for
+ * the applied index, the hash and flushes. If a read finds damaged state, the machine fails permanently: every later
+ * call throws the same error.
  */
 import { OptionRules, assert, checksum32, emptyBytes, flagNumbers, isNitroError, plainBytes } from '../../base/index.ts'
 import type { Hash128, NitroError } from '../../base/index.ts'
@@ -68,16 +70,16 @@ export class Machine {
   wallTime = 0
   /** The members of the cluster, as bytes that only the driver reads. Part of hash, metadata and snapshots. */
   configuration: Uint8Array = emptyBytes
-  /** Which programs and flags are in force. */
+  /** The active programs and feature flags. */
   readonly activation: Activation
   /** Users, roles and permissions. */
   readonly auth: Auth = new Auth()
   readonly trust: Trust = new Trust()
-  /** Who may do what. */
+  /** The permission checks. */
   readonly gate: MachineGate
-  /** Why this machine can't go on; undefined while it can. */
+  /** The error with which this machine has failed permanently, if any. */
   damage: NitroError | undefined = undefined
-  /** The newest error that became a result, for {@link explained}. It is no part of the state. */
+  /** The latest error that became a result, for {@link explained}. Not replicated. */
   private lastRefusal: { readonly result: Uint8Array; readonly error: NitroError } | undefined = undefined
   private readonly reader: WatchedReader
   private readonly state: State
@@ -102,7 +104,7 @@ export class Machine {
   private position = 0
   private at = 0
   private readonly header = new CommandHeader()
-  /** Gives memory back. To be called between entries, when no entry has come for a while. */
+  /** Releases spare memory. Call it between entries, after the machine has been idle for a while. */
   readonly rest = (): void => restParts(this.parts)
   /** Throws `InvalidArgument` for bad limits or programs. */
   constructor(options: MachineOptions) {
@@ -133,15 +135,17 @@ export class Machine {
     this.loader = new Loader(parts, this.auth, this.trust)
   }
 
-  /** Takes one stored record; all records must come, in key order. Throws `StateDamaged` or `UnsupportedFormat`. */
+  /**
+   * Loads one stored record. All records must be passed, in key order. Throws `StateDamaged` or `UnsupportedFormat`.
+   */
   load(key: Uint8Array, value: Uint8Array): void {
     assert(this.loader !== undefined, 'records are loaded before anything else')
     this.guard(() => this.loader?.load(plainBytes(key), plainBytes(value)))
   }
 
   /**
-   * Ends loading and verifies the whole state; if no record was loaded, the state is new and empty. Throws `StateDamaged`, or
-   * `UnsupportedVersion` for programs or flags in force that this node does not have.
+   * Ends loading and verifies the whole state; if no record was loaded, the state is new and empty. Throws
+   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have.
    */
   finishLoad(): void {
     const { loader } = this
@@ -174,9 +178,10 @@ export class Machine {
   }
 
   /**
-   * Visits the events of all revisions from this one on, oldest first. To be called between commands. The view is reused. The cost is
-   * the logarithm of the history plus the visited events; for a revision that has not come yet there are none.
-   * Those of `documents` are apart. Throws `Compacted` below the compact revision of what is visited, and `StateDamaged`.
+   * Visits the events from this revision on, oldest first. Call it between commands. The view is reused. The cost is
+   * logarithmic in the history plus linear in the visited events. A future revision has no events. Keys and documents
+   * have separate histories, selected by `what`. Throws `Compacted` below that history's compact revision, and
+   * `StateDamaged`.
    */
   visitEvents(fromRevision: number, visit: EventVisitor, what: 'keys' | 'documents' = 'keys'): void {
     if (this.damage !== undefined) throw this.damage
@@ -189,7 +194,10 @@ export class Machine {
     }
   }
 
-  /** The earliest log time at which something must expire: by then an entry with that time or a later one is due. */
+  /**
+   * The earliest log time at which something expires. The driver must then propose an entry with that time or a later
+   * one.
+   */
   get nextDeadline(): number | undefined {
     return nextDeadline(this.parts)
   }
@@ -206,7 +214,7 @@ export class Machine {
     return this.sessions.count
   }
 
-  /** What `datedOpen` says of the time; undefined if opening a session needs no time. */
+  /** The count to pass to `datedOpen`, or undefined if `opensOnce` is off. */
   get sessionUses(): number | undefined {
     return this.sessions.opensOnce ? this.sessions.uses : undefined
   }
@@ -242,7 +250,10 @@ export class Machine {
     expire(leases, sync, limits)
   }
 
-  /** Executes one command and hands its answer out; false when the entry has no command left. Throws what the block reader threw. */
+  /**
+   * Executes one command and passes its answer to `sink`. Returns false if the entry has no command left. Rethrows
+   * errors of the block reader.
+   */
   step(sink: AnswerSink): boolean {
     const { entry, position } = this
     assert(entry !== undefined, 'an entry has been started')
@@ -280,8 +291,9 @@ export class Machine {
   }
 
   /**
-   * Raises the revision, so that a state restored from a backup gives out no revision again that the old cluster has given out since the
-   * backup. Everything older counts as compacted. To be called between entries, and alike on every member of the new cluster.
+   * Raises the revision, so that a state restored from a backup reuses no revision that the old cluster assigned after
+   * the backup. All older history is compacted. Call it between entries, with the same amount on every member of the
+   * new cluster.
    */
   raiseRevision(by: number): void {
     assert(this.entry === undefined && this.loader === undefined, 'the revision is raised between entries')
@@ -289,15 +301,16 @@ export class Machine {
     this.changed = true
   }
 
-  /** Passes over an entry without bytes. */
+  /** Applies an empty entry. */
   skipEntry(index: number, term: number): void {
     this.begin(index, term)
     this.finish(index, term, 0, 2)
   }
 
   /**
-   * Answers a read-only query with result bytes; errors, also `StateDamaged`, are in the result. The remaining time of leases is counted
-   * from `nowMs`, the log time as far as it is known outside, since the newest entry may be old. `caller` must be identified already.
+   * Answers a read-only query with result bytes; errors, also `StateDamaged`, are in the result. The remaining time of
+   * leases is counted from `nowMs`, the node's estimate of the current log time, since the newest entry may be old.
+   * `caller` must be authenticated already.
    */
   query(program: string, method: string, args: Uint8Array, nowMs = 0, caller: Caller = 'owner'): Uint8Array {
     assert(this.loader === undefined, 'queries come after loading')
@@ -313,7 +326,10 @@ export class Machine {
     }
   }
 
-  /** The result that {@link step} or {@link query} has just given, as its caller is to get it: an error is copied, with its message. */
+  /**
+   * Prepares the latest result of {@link step} or {@link query} for the client: an error result is copied, with its
+   * message appended.
+   */
   explained(result: Uint8Array): Uint8Array {
     if (result !== this.lastRefusal?.result) return result
     const { error } = this.lastRefusal
@@ -386,7 +402,7 @@ export class Machine {
     return this.programs.run(entry, header, { index, position, logTime, wallTime })
   }
 
-  /** The result for an error that belongs to the command; any other error ends the machine. */
+  /** Converts a deterministic error of a command to its result. Any other error is rethrown and stops the machine. */
   private resultOf(thrown: unknown, isQuery: boolean): Uint8Array {
     if (!isNitroError(thrown) || (thrown.code === 'HostFailed' && !isQuery)) throw thrown
     if (thrown.code === 'StateDamaged') {

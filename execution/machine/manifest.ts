@@ -1,4 +1,7 @@
-/** Describes what a node would do with the log, in a form that two nodes can compare. */
+/**
+ * The manifest of a node: the program versions, feature flags and limits of its state machine. Members compare
+ * manifests to ensure that they apply the log identically.
+ */
 import { NitroError, encodeValue, hash128, hashText } from '../../base/index.ts'
 import { flagsUpTo } from '../format/flags.ts'
 import { limitsWith } from '../format/limits.ts'
@@ -8,7 +11,7 @@ import { order, programSetMax } from '../format/program-set.ts'
 import type { ProgramSet, ProgramVersion } from '../format/program-set.ts'
 import { checkProgram } from '../user-programs/user-programs.ts'
 
-/** What a node can run, and a hash of what its machine accepts. */
+/** The programs and flags that a node supports, and a hash of its limits. */
 export interface Manifest extends ProgramSet {
   /** 32 hexadecimal digits over the limits of the machine, which must be the same on every node. */
   readonly machine: string

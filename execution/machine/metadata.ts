@@ -1,4 +1,7 @@
-/** The metadata record, which says how far the state has come. Every flush writes it in the same batch. */
+/**
+ * The state machine's metadata record and its codec: the applied index, revisions, and the counts and hash sums that
+ * verify all other records. Every flush writes it in the same batch as the data.
+ */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, hash128, hash128Into, isNitroError } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { AuthStanding } from '../auth/auth.ts'
@@ -23,7 +26,7 @@ export const metadataKey: Uint8Array = Uint8Array.of(0x6d)
 const metadataFormat = 1
 const seed = 0x6d
 
-/** The facts that are the same on every node that has applied the same log. */
+/** The part of the metadata that is identical on every node that has applied the same log. */
 export interface Standing {
   readonly appliedIndex: number
   readonly appliedTerm: number
@@ -53,11 +56,11 @@ export interface Standing {
   readonly configuration: Uint8Array
 }
 
-/** Which blocks a node has, and how much history is in them. */
+/** The node-local part of the metadata: the range of stored blocks, and how much history they contain. */
 export interface BlockPlace {
   readonly oldestBlock: number
   readonly nextBlock: number
-  /** The compact revision for which the retention rule (history.ts) is carried out so far. */
+  /** The compact revision up to which records have been freed (history.ts). */
   readonly freedRevision: number
   /** How many kept records are not current. */
   readonly historyCount: number
@@ -165,13 +168,13 @@ function writeStanding(writer: ByteWriter, standing: Standing): void {
   writeProgramSet(writer, standing.active)
   writer.blob(standing.configuration)
   const { auth, trust, documents, streams } = standing
-  // Each part is written if it is there, or if more follows.
+  // An absent section is written as a placeholder if a later section is present.
   if ((auth ?? trust ?? documents ?? streams) !== undefined) writeAuth(writer, auth ?? withoutUsers)
   if ((trust ?? documents ?? streams) !== undefined) writeTrust(writer, trust ?? withoutTrust)
   if ((documents ?? streams) !== undefined) writeDocumentsStanding(writer, documents ?? withoutDocuments)
 }
 
-/** What stands for users and roles when there never was one, and more follows. */
+/** The placeholder for an absent auth section. */
 const withoutUsers: AuthStanding = {
   enabled: false,
   revision: 1,
@@ -193,7 +196,7 @@ const withoutDocuments: DocumentsStanding = {
   chain: new Uint32Array(4),
 }
 
-/** Says that there never was a document: no block has the id 0. */
+/** The placeholder for a state that never had a document. No real block has the id 0. */
 const noPlace: DocumentsPlace = { oldestBlock: 0, nextBlock: 0, freedRevision: 0, historyCount: 0 }
 
 function writeTrust(writer: ByteWriter, { isRequired, serial, recordCount, recordSum }: TrustStanding): void {

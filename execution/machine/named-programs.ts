@@ -1,4 +1,7 @@
-/** The programs that commands call by name: those in code, and those that are deployed. */
+/**
+ * Dispatches calls of user programs by name, either to a program defined in JavaScript or to a deployed WebAssembly
+ * module.
+ */
 import { latin1 } from '../../base/index.ts'
 import type { CommandHeader } from '../format/command.ts'
 import type { ProgramSet } from '../format/program-set.ts'

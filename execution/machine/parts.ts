@@ -1,4 +1,7 @@
-/** What the state of a machine consists of, and what of it is the same on every node that has applied the same log. */
+/**
+ * Creates the components of the state machine (keys, documents, streams, leases, sessions and others), and implements
+ * the operations that span all of them, such as sealing and collecting metadata.
+ */
 import type { KvChange } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { Documents } from '../documents/documents.ts'
@@ -60,7 +63,10 @@ interface Rights {
   readonly trust: Trust
 }
 
-/** Packs the changes of all keys and streams into blocks, and says which blocks of keys there are then. Throws `StateDamaged`. */
+/**
+ * Packs the changes of keys, documents and streams into blocks, and returns the resulting block layout. Throws
+ * `StateDamaged`.
+ */
 export function sealBlocks(
   { state: keys, documents, streams }: Parts,
   garbageBytes: number,
@@ -96,7 +102,7 @@ export function raiseRevision({ state, documents, leases }: Parts, by: number): 
   documents.state?.history.compact(state.revision)
 }
 
-/** Gives memory back. */
+/** Releases spare memory. */
 export function restParts({ state, documents }: Parts): void {
   state.rest()
   documents.state?.rest()

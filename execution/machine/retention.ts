@@ -1,6 +1,6 @@
 /**
- * Automatic compaction: the log itself decides how much history is kept. The decision is computed at the end of each entry
- * from replicated facts only, so every node compacts to the same revision at the same entry.
+ * Automatic compaction of the key history, by revision count and by age. The compact revision is computed at the end of
+ * each entry from replicated state only, so every node compacts to the same revision at the same entry.
  */
 import type { Documents } from '../documents/documents.ts'
 import type { MachineLimits } from '../format/limits.ts'
@@ -13,13 +13,13 @@ export interface TimeMark {
   readonly revision: number
 }
 
-/** How many marks cover the time for which history is kept; the error of that time is one part in as many. */
+/** The number of marks per `historyMs`. Retention by age is accurate to that fraction. */
 const marksWanted = 64
 
 /** The revisions of some past times, oldest first. Replicated: part of hash, metadata and snapshots. */
 export class Retention {
   marks: TimeMark[] = []
-  /** Counts the revisions that changed strong keys. */
+  /** Counts the revisions that changed ordinary (strong) keys. */
   readonly strong: KeptRevisions
   private readonly limits: MachineLimits
   private readonly documents: Pick<Documents, 'revisions'>
@@ -31,7 +31,7 @@ export class Retention {
     this.strong = new KeptRevisions(limits.historyRevisions)
   }
 
-  /** Takes over the marks of a loaded state. */
+  /** Restores the marks of a loaded state. */
   load(marks: readonly TimeMark[], strongMarks: readonly CountMark[]): void {
     this.marks = [...marks]
     this.strong.marks = [...strongMarks]

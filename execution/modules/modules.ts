@@ -1,8 +1,10 @@
 /**
- * The deployed programs of a machine: which module a call gets, and whether that module is ready.
+ * Runs deployed WebAssembly programs in the state machine: selects the version for each call, and tracks which modules
+ * are compiled.
  *
- * To prepare a module takes too long for the middle of an entry. So a node asks for what is `unprepared`, and gives it with `provide`;
- * it starts no entry and answers no query that it is `lateFor`. A machine that has a maker prepares a module itself, at its first call.
+ * Preparing a module takes too long to do while applying an entry. The node therefore compiles the versions listed in
+ * `unprepared` in the background and passes them to `provide`. It starts no entry and answers no query while `lateFor`
+ * is true. With the option `modules`, the machine instead prepares a module itself at its first call.
  */
 import { NitroError, assert, isNitroError } from '../../base/index.ts'
 import { moduleLimits } from '../format/module-codec.ts'
@@ -13,23 +15,26 @@ import type { RunPlace, Runnable } from './runnable.ts'
 import { Versions } from './versions.ts'
 import type { Version } from './versions.ts'
 
-/** Hears of calls in the middle of them: it must not throw, or call back. */
+/** Observes calls while they execute. It must not throw or call back into the machine. */
 export interface ModuleWatcher {
-  /** A command for the program has come, whether it will run or not. */
+  /** Called for each command addressed to the program, even if it is deferred. */
   seen(name: string): void
   began(): void
   ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean): void
 }
 
-/** What modules need from outside. */
+/** The options of a machine for deployed programs. */
 export interface ModuleOptions {
-  /** Makes a program of a module at once. Throws `InvalidModule`, `HostFailed`. */
+  /** Compiles a module synchronously. Throws `InvalidModule`, `HostFailed`. */
   readonly modules?: ((module: Uint8Array) => Runnable) | undefined
-  /** Gets what deployed programs print, when the call is over. What it throws is dropped. */
+  /** Receives the output of deployed programs after each call. Its exceptions are ignored. */
   readonly print?: ((text: string, program: string) => void) | undefined
 }
 
-/** Its number is not used up, so the same command may come again. */
+/**
+ * The result of a deferred call. Its session sequence number is not consumed, so the client can resend the same
+ * command.
+ */
 const putOff = errorResult(new NitroError('Overloaded', ''))
 
 export class Modules {
@@ -37,17 +42,20 @@ export class Modules {
   watcher: ModuleWatcher | undefined
   /** Whether a module has run since this was last set to false. */
   hasRun = false
-  /** Whether a program in code has this name, and so wins. */
+  /** Whether a program defined in JavaScript has this name. Such a program takes precedence. */
   isInCode = (_name: string): boolean => false
   private readonly base: ViewBase
   private readonly options: ModuleOptions
-  /** By the id of a module; null for one that breaks a rule. */
+  /** By module id; null for an invalid module. */
   private readonly prepared = new Map<number, Runnable | null>()
   private readonly places = new Map<string, RunPlace>()
   /** The fuel that each program has spent in the entry of this index. */
   private readonly spent = new Map<string, number>()
   private spentIndex = 0
-  /** Kept back during a call: whoever hears it might ask the same instance, and so change the result on one member. */
+  /**
+   * Buffered during a call, because the `print` callback might query the same instance and so change the result on one
+   * member.
+   */
   private readonly printed: (readonly [text: string, program: string])[] = []
   private waiting: readonly Version[] = []
   private changesSeen = 0
@@ -67,7 +75,7 @@ export class Modules {
     return this.count > 0 && this.versions.byName.has(name) && !this.isInCode(name)
   }
 
-  /** The first log time after this one at which a version takes force. */
+  /** The first log time after this one at which a version becomes active. */
   nextSwitch(logTime: number): number {
     let next = Infinity
     for (const versions of this.versions.byName.values()) {
@@ -83,18 +91,18 @@ export class Modules {
     return this.waiting
   }
 
-  /** Whether a module is not ready that could be called at this log time. */
+  /** Whether a module that could be called at this log time is still unprepared. */
   lateFor(logTime: number): boolean {
     return (this.unprepared[0]?.fromMs ?? Infinity) <= logTime
   }
 
-  /** Takes what was made of a version's module; null if it breaks a rule. */
+  /** Supplies the compiled module of a version, or null if the module is invalid. */
   provide({ id }: Version, runnable: Runnable | null): void {
     this.prepared.set(id, runnable)
     this.review()
   }
 
-  /** Lets go of what no version needs. */
+  /** Drops compiled modules that no version needs, and recomputes the unprepared versions. */
   private review(): void {
     const { byName, changes } = this.versions
     const all = [...byName.values()].flat()
@@ -105,8 +113,8 @@ export class Modules {
   }
 
   /**
-   * To be asked before a command's session is. Gives the answer for a call that is put off because its program has had its fuel for this
-   * entry: however many calls an entry has, the commands behind them wait only for a few.
+   * Returns `Overloaded` if the program has used up its fuel for this entry, which bounds how long its calls delay
+   * later commands. Must be called before the command's session admits it.
    */
   admit(name: string, index: number): Uint8Array | undefined {
     if (!this.has(name)) return undefined
@@ -116,7 +124,7 @@ export class Modules {
     return (this.spent.get(name) ?? 0) < moduleLimits.entryFuel ? undefined : putOff
   }
 
-  /** The result of a call; undefined if no module of this name is in force. Throws `HostFailed`, `StateDamaged`. */
+  /** The result of a call; undefined if no module of this name is active. Throws `HostFailed`, `StateDamaged`. */
   run(name: string, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined {
     const version = this.has(name) ? this.versions.inForce(name, times.logTime) : undefined
     if (version === undefined) return undefined
@@ -137,7 +145,7 @@ export class Modules {
       try {
         this.options.print?.(text, program)
       } catch {
-        // What one member does with the text must not change the result.
+        // A failure of one member's callback must not change the result.
       }
     }
   }

@@ -1,11 +1,14 @@
-/** A module that is ready to be called, as the machine knows it. `wasm/` makes them, and is loaded only where there are modules. */
+/**
+ * The interface through which the state machine calls a compiled WebAssembly module. `wasm/` implements it, and is
+ * loaded only when modules are used.
+ */
 import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
 
-/** A program within a machine. It stays the same object from call to call. */
+/** The environment of one deployed program in one machine. The same object is passed to every call. */
 export interface RunPlace {
   readonly name: string
   readonly base: ViewBase
-  /** Gets what the module prints; must not throw. */
+  /** Receives the module's output. Must not throw. */
   readonly print: ((text: string) => void) | undefined
 }
 
@@ -16,8 +19,8 @@ export interface Runnable {
   /** The code with which the last call has failed. */
   readonly failure: string | undefined
   /**
-   * Runs a method, commits it if it has succeeded, and gives its result; undefined for no such method.
-   * Throws `HostFailed`, `StateDamaged`.
+   * Runs a method, commits it if it has succeeded, and returns its result; undefined for no such method. Throws
+   * `HostFailed`, `StateDamaged`.
    */
   run(place: RunPlace, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined
 }

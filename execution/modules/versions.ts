@@ -1,10 +1,10 @@
 /**
- * What the state keeps of deployed programs, all as keys behind `\0m`:
+ * Stores the versions and code of deployed WebAssembly programs, as reserved keys with the prefix `\0m`:
  *
  *   `h` + name                    its last one or two versions, the older first, as a canonical list
  *   `c` + name + `\0` + origin    a module
  *
- * Nothing is written when a version takes force: that follows from the log time alone.
+ * Nothing is written when a version becomes active, because that follows from the log time.
  */
 import { NitroError, concatBytes, decodeValue, encodeValue, fromLatin1, keyTags, latin1 } from '../../base/index.ts'
 import { moduleLimits } from '../format/module-codec.ts'
@@ -13,9 +13,9 @@ import { damaged } from '../keys/record.ts'
 import type { State } from '../keys/state.ts'
 
 export type Version = Deployment & {
-  /** The number of the rules by which the module is checked and priced. */
+  /** The version of the rules by which the module is validated and metered. */
   readonly rules: number
-  /** The log time from which it is in force. */
+  /** The log time from which this version is active. */
   readonly fromMs: number
   /** The revision that wrote the module; no other module has it. */
   readonly id: number
@@ -45,7 +45,7 @@ export class Versions {
     this.state = state
   }
 
-  /** Takes over a loaded state, whose blocks may not be readable yet. Throws `StateDamaged`. */
+  /** Rebuilds the versions from a loaded state, whose blocks may not be readable yet. Throws `StateDamaged`. */
   load(valueOf: (record: number) => Uint8Array | undefined): void {
     this.state.index.ascend(headTag, afterHeads, ({ key, record }) => {
       const value = valueOf(record)
@@ -89,7 +89,10 @@ export class Versions {
     return next
   }
 
-  /** Members keep both modules prepared, so this one takes force at once. Throws `Conflict`, `NotFound`, `UnknownProgram`. */
+  /**
+   * A rollback takes effect at once, because members keep both modules prepared. Throws `Conflict`, `NotFound`,
+   * `UnknownProgram`.
+   */
   rollback(name: string, logTime: number): Version {
     const [older, last] = this.known(name, this.settled(name, logTime))
     if (older === undefined || last === undefined) throw new NitroError('NotFound', '', { details: { program: name } })
@@ -109,7 +112,7 @@ export class Versions {
     return versions
   }
 
-  /** The versions of a program that waits for no switch. */
+  /** Returns the versions of a program. Throws `Conflict` while a deployed version is not yet active. */
   private settled(program: string, logTime: number): readonly Version[] {
     const versions = this.byName.get(program) ?? []
     const inMs = (versions.at(-1)?.fromMs ?? 0) - logTime

@@ -1,4 +1,7 @@
-/** The programs and flags that are active on this machine, and the ones that this node offers. Only this module switches them. */
+/**
+ * Tracks which program versions and feature flags the log has activated, and checks them against the ones that this
+ * node supports (its offer). Only this module changes the active set.
+ */
 import { NitroError } from '../../base/index.ts'
 import { documentsFlag, streamsFlag, wasmFlag } from '../format/flags.ts'
 import { activeVersion, afterActivation, emptyProgramSet, lacking, newIn } from '../format/program-set.ts'
@@ -31,7 +34,7 @@ export class Activation {
     return this.current.flags.includes(flag)
   }
 
-  /** What transactions can be about beside keys. */
+  /** The optional parts of a transaction that are enabled. */
   get txnParts(): TxnParts {
     return { documents: this.flagOn(documentsFlag), streams: this.flagOn(streamsFlag) }
   }
@@ -52,7 +55,7 @@ export class Activation {
     this.set(afterActivation(this.current, changes))
   }
 
-  /** Takes over the active set of a loaded state. Throws `UnsupportedVersion` if this node does not have all of it. */
+  /** Restores the active set of a loaded state. Throws `UnsupportedVersion` if this node does not have all of it. */
   load(active: ProgramSet): void {
     const missing = lacking(active, this.offer)
     if (missing.length > 0) throw notInstalled(missing)

@@ -1,4 +1,7 @@
-/** The built-in auth program: its commands and queries. The right to call them has been checked before. */
+/**
+ * The handlers of the built-in auth program, which manages users, roles and permissions. The caller's permission has
+ * already been checked.
+ */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'

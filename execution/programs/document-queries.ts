@@ -1,4 +1,4 @@
-/** The queries of the documents program. */
+/** The query handlers of the built-in documents program: read a document or its recent updates, and list documents. */
 import { ByteWriter, fromLatin1, latin1 } from '../../base/index.ts'
 import { valueBytes } from '../documents/documents.ts'
 import { firstAfter } from '../documents/unfolded.ts'
@@ -18,7 +18,7 @@ import type { KeyEntry } from '../keys/key-index.ts'
 import { documentName } from './documents.ts'
 import type { TxnContext } from './txn.ts'
 
-/** The most that an answer needs beside its base, and beside each update. */
+/** The maximum overhead of an answer's head, and of each update. */
 const headBytesMax = 64
 const updateHeadBytesMax = 12
 
@@ -54,7 +54,7 @@ export function readDocument({ state: { revision }, documents, limits }: TxnCont
   return writer.view()
 }
 
-/** Answers the query documents.list: as many steps as documents, whatever their tails. */
+/** Answers the query documents.list. The cost depends on the number of documents, not of their updates. */
 export function listDocuments({ state: { revision }, documents, limits }: TxnContext, args: Uint8Array): Uint8Array {
   const { prefix, after, limit } = decodeDocumentList(args)
   const [first, end] = documentsBounds(latin1(prefix))

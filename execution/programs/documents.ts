@@ -1,4 +1,7 @@
-/** The documents program: its commands. The machine keeps the changes of documents and never opens one. */
+/**
+ * The command handlers of the built-in documents program: merge updates, fold (compact), hold and delete. The machine
+ * stores the changes of a document without ever materializing its content.
+ */
 import { emptyBytes, ByteWriter, NitroError, isNitroError, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import type { Judged, Ledger } from '../../crdt/index.ts'
@@ -40,7 +43,8 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   const name = documentName(args.key, limits)
   const head = documents.find(name)
   if (args.created !== 0 && args.created !== head?.created) throw gone(head)
-  // Its writer has opened the name while it was free. This answer ends the opening, and gives the user a copy.
+  // The writer opened the name before the Yjs document existed. This answer closes its document handle, and gives the
+  // user a copy.
   if (head?.kind === documentKinds.yjs) throw gone(head)
   checkLength('updateBytes', args.update.length)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
@@ -61,8 +65,8 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
 }
 
 /**
- * Finds out what is new in an update. Only what the log must answer alike for ever leaves this function: codes, and which event is
- * missing.
+ * Determines which events of an update are new. Error details are replicated and can never change, so they are reduced
+ * to the id of the missing event.
  */
 function judge(ledger: Ledger, update: Uint8Array): Judged {
   try {
@@ -85,19 +89,22 @@ function checkMerge(
   head: DocumentHead | undefined,
 ): void {
   const { aheadMs } = documentLimits
-  // Changes are a little later than those that they build on, and the clock of a leader may have been wrong for these.
+  // A change is timestamped slightly later than its predecessors, which a leader with a wrong clock may have accepted.
   if (latestMs > Math.max(sync.wallTime + aheadMs, documents.latestMs + 1)) {
     const details = { reason: 'ahead', latestMs, wallMs: sync.wallTime }
     throw new NitroError('InvalidArgument', 'the times in the update are too far ahead', { details })
   }
   if (head?.tail?.hold !== undefined) throw overloaded('folding')
   if (head !== undefined) checkSize(documents, head, update.length)
-  // Who knows of no document has seen no change, not even one of revision 1.
+  // A writer that knows of no document has seen no change, not even one at revision 1.
   const seen = created === 0 ? 0 : only
   if (only !== 0 && (head?.changed ?? 0) > seen) throw conflict('changed')
 }
 
-/** A document that is too large takes only what may make it smaller. All that it takes has to fit into one fold. */
+/**
+ * An oversized document accepts only small updates, which may shrink it. Base and updates together must fit into one
+ * fold.
+ */
 function checkSize(documents: Documents, { base, kind, tail }: DocumentHead, bytes: number): void {
   const { baseBytes, smallBytes, wholeBytes, tailUpdates } = documentLimits
   const folded = valueBytes(documents.open().records, base)
@@ -127,18 +134,18 @@ export function fold({ state, documents, limits }: TxnContext, reader: ByteReade
     documents.fold(head, document, upTo, revision)
     documents.ledgers.keep(head.base.key, ledger)
   }
-  // A hold that came later than what was folded waits for a fold of its own.
+  // A hold that was placed after `upTo` needs another fold.
   const held = documents.heldAt(head)
   if (upTo === 0 || held <= upTo) documents.release(head, revision)
-  // Whoever holds a document wants its past to be gone, and that is in the history, too.
+  // A hold is a request to erase the document's past, which includes the watch history.
   if (held !== 0 && held <= upTo) documents.forgetBefore(revision)
   state.revision = revision
   return answer(revision)
 }
 
 /**
- * The ledger of a folded document with the updates that stay behind it. They came while it was folded. One that was made without the
- * history that the fold has forgotten would not fit: then the document can't be folded like this, and the answer is `Conflict`.
+ * Builds the ledger of the new base plus the updates that arrived during the fold. Throws `Conflict` if one of them is
+ * concurrent with the history that the fold discards, since it could no longer be merged.
  */
 function ledgerWith(state: State, { tail }: DocumentHead, { document, upTo }: FoldArgs): Ledger {
   const ledger = ledgerOf(document)
@@ -153,7 +160,7 @@ function ledgerWith(state: State, { tail }: DocumentHead, { document, upTo }: Fo
   return ledger
 }
 
-/** Keeps an update of kind 2. Nobody here can cut it into parts, so it may be as long as a base. */
+/** Stores a Yjs update (kind 2). The engine cannot split it, so it may be as large as a base. */
 export function append({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const { key, created, update } = decodeUpdateArgs(reader)
   const name = documentName(key, limits)
@@ -169,7 +176,10 @@ export function append({ state, documents, limits }: TxnContext, reader: ByteRea
   return answer(revision, head?.created ?? revision)
 }
 
-/** A guest's fold of kind 2. One that ends no update has lost a race, and may lack what the present base has. */
+/**
+ * Applies a client's fold of a Yjs document. A fold that covers no stored update has lost a race and is ignored, since
+ * it may lack content of the current base.
+ */
 export function replace({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const { key, created, upTo, document } = decodeFoldArgs(reader)
   const head = documents.find(documentName(key, limits))

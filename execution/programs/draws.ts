@@ -1,4 +1,7 @@
-/** The built-in draws program. A statement that comes late, or twice, changes nothing. */
+/**
+ * The handlers of the built-in draws program (the random beacon): request a draw, store its signature, and run the
+ * rounds of key generation. Late or duplicate statements of members have no effect.
+ */
 import { NitroError, emptyBytes } from '../../base/index.ts'
 import type { ByteReader, Fields } from '../../base/index.ts'
 import type { Ceremony, Round } from '../draws/ceremony.ts'

@@ -1,6 +1,6 @@
 /**
- * The built-in kv program. It works on the state directly instead of through a transaction: everything that can fail is
- * checked before the first change.
+ * The handlers for put, delete, compact, get, range and history of the built-in key-value program. They modify the
+ * state directly, without a transaction, so everything that can fail is checked before the first change.
  */
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'

@@ -1,4 +1,4 @@
-/** The built-in lease program: its commands and queries. */
+/** The handlers of the built-in lease program: grant, revoke, keep alive, inspect and list leases. */
 import { ByteReader, ByteWriter, NitroError, fromLatin1 } from '../../base/index.ts'
 import { okStatus } from '../format/result.ts'
 import type { TxnContext } from './txn.ts'

@@ -1,4 +1,7 @@
-/** The built-in modules program. It takes a module unopened: the node that was asked has checked it, and each member will again. */
+/**
+ * The handlers of the built-in modules program, which deploys, rolls back and removes WebAssembly programs. They do not
+ * parse a module: the node that received it has validated it, and every member validates it again when compiling.
+ */
 import { NitroError, encodeValue } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { moduleFields } from '../format/module-args.ts'
@@ -38,24 +41,24 @@ export function remove({ modules }: ModuleContext, args: ByteReader): Uint8Array
   return okResult(encodeValue({}))
 }
 
-/** The refusal of a name that a program in code has. */
+/** The error for a name that belongs to a program defined in JavaScript. */
 export function inCode(program: string): NitroError {
   return new NitroError('InvalidArgument', '', { details: { program, isInCode: true } })
 }
 
-/** The machine opens no module. A member answers this query itself, and never passes it on. */
+/** The machine does not parse modules. A member answers this query itself and never passes it on. */
 export function refuseCheck(): never {
   throw new NitroError('UnknownMethod', '', { details: { program: 'nitro modules', method: 'check' } })
 }
 
-/** Answers whether a version is deployed, but not in force yet. Calls go by the time of the last entry, and so does this. */
+/** Answers whether a version is deployed but not yet active. Like calls, it uses the time of the last entry. */
 export function awaits({ leases: { logTime }, modules }: ModuleContext, args: Uint8Array): Uint8Array {
   const fields = moduleFields(args)
   const last = modules.versions.byName.get(fields.text('name'))?.at(-1)
   return okResult(encodeValue({ isAwaited: last?.version === fields.count('version') && last.fromMs > logTime }))
 }
 
-/** Answers with the programs in force, in the order of their names. */
+/** Answers with the active programs, in the order of their names. */
 export function list({ leases: { logTime }, modules: { versions } }: ModuleContext): Uint8Array {
   const inForce = [...versions.byName.keys()].sort().flatMap((name) => versions.inForce(name, logTime) ?? [])
   return okResult(encodeValue({ programs: inForce.map(told) }))

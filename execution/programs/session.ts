@@ -1,4 +1,6 @@
-/** The built-in session program: opens and closes sessions, and consumes numbers of commands. */
+/**
+ * The handlers of the built-in session program: open and close client sessions, and cancel commands by sequence number.
+ */
 import { NitroError, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { sessionIdBytes } from '../format/command.ts'
@@ -14,7 +16,8 @@ interface SessionContext {
 
 export function openSession({ sessions }: SessionContext, args: ByteReader): Uint8Array {
   const id = latin1(args.raw(sessionIdBytes))
-  // The member that took the command had no state, or did not know yet that it has to add the count. It does at the next attempt.
+  // The member that proposed the command had no state, or did not yet know that it must add the count. It adds it on
+  // the retry.
   if (sessions.opensOnce && args.remaining === 0) {
     throw new NitroError('Unavailable', 'the command does not say how often sessions were used')
   }

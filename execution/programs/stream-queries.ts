@@ -1,4 +1,6 @@
-/** The queries of the streams program. */
+/**
+ * The query handlers of the built-in streams program: read events, report a stream's consumer groups, and list streams.
+ */
 import { ByteWriter, NitroError, fromLatin1, latin1 } from '../../base/index.ts'
 import { okResult, okStatus } from '../format/result.ts'
 import {
@@ -18,7 +20,7 @@ import type { StreamContext } from './streams.ts'
 const groupsPerPage = 100
 const streamsPerPage = 1000
 
-/** The events of a read are gathered here. */
+/** A reused buffer for the events of a read. */
 const gathered = new ByteWriter(1024)
 
 export function read({ streams }: StreamContext, bytes: Uint8Array): Uint8Array {

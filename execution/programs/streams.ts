@@ -1,6 +1,7 @@
 /**
- * The commands of the streams program. Each is checked whole before it changes anything, so that a transaction can check all its
- * operations first. None takes a revision: events are no keys.
+ * The command handlers of the built-in streams program. Each command is fully validated before it changes anything, so
+ * that a transaction can validate all its operations first. Stream commands do not increment the revision, because
+ * events are not keys.
  */
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
 import { okResult } from '../format/result.ts'
@@ -24,7 +25,7 @@ export interface StreamContext {
   readonly sync: Sync
 }
 
-/** Carries out what was checked, and gives the payload of its result. */
+/** Executes a validated operation and returns the payload of its result. */
 export type Checked = () => Uint8Array
 
 export function appendEvents(context: StreamContext, args: ByteReader): Uint8Array {
@@ -47,11 +48,11 @@ export function removeStream(context: StreamContext, args: ByteReader): Uint8Arr
   return okResult(new StreamCommands(context).remove(args))
 }
 
-/** What one command of the log does with streams. */
+/** The stream operations of one log command. */
 export class StreamCommands {
   private readonly context: StreamContext
   private readonly streams: Streams
-  /** The streams that what was checked will make. */
+  /** The streams that the validated operations will create. */
   private readonly coming = new Set<string>()
 
   constructor(context: StreamContext) {
@@ -60,8 +61,8 @@ export class StreamCommands {
   }
 
   /**
-   * Checks an operation of a transaction. There a group must get ahead by each move, or the answer is `NotHeld`: what the transaction
-   * does for an event is then done once, also if a transaction whose answer was lost is sent anew.
+   * Validates an operation of a transaction. Each move must advance the group, or the answer is `NotHeld`. The
+   * transaction's writes for an event therefore happen once, even if it is resent after its answer was lost.
    */
   operation({ method, args }: StreamOperation): Checked {
     if (method === 'append') return this.append(new ByteReader(args))
@@ -163,7 +164,7 @@ export class StreamCommands {
     return true
   }
 
-  /** The stream of a command about a group, whose grant is held. */
+  /** Checks that the command's grant is still held, and returns its stream. */
   private streamOf({ stream: name, held, number = 0 }: Pick<MoveArgs, 'stream' | 'held' | 'number'>): Stream {
     if (held !== undefined && this.context.sync.holder(held) === undefined) {
       throw new NitroError('NotHeld', '', { details: { token: held.token } })

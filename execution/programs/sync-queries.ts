@@ -1,4 +1,7 @@
-/** The queries of the built-in sync program. They change nothing: entries that are over but still in a queue are passed over. */
+/**
+ * The query handlers of the built-in sync program, which inspect and list locks, semaphores and elections. They change
+ * nothing, so they skip expired entries that are still queued.
+ */
 import { ByteReader, ByteWriter, compareBytes, latin1 } from '../../base/index.ts'
 import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'

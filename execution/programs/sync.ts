@@ -1,4 +1,7 @@
-/** The built-in sync program: its commands. Everything that can fail is checked before the first change. */
+/**
+ * The command handlers of the built-in sync program, which acquire and release locks, semaphores and leaderships.
+ * Everything that can fail is checked before the first change.
+ */
 import { ByteWriter, NitroError, concatBytes, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import type { MachineLimits } from '../format/limits.ts'
@@ -68,7 +71,7 @@ export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
     return cancelled(sync.end(known), outcome)
   }
   const mark = markName(request.lease, acquireId)
-  // An acquire for a lease that is over fails anyway, so a cancel has to be remembered only while the lease lives.
+  // An acquire for an expired lease fails anyway, so a cancel has to be remembered only while the lease lives.
   if (leases.find(request.lease) !== undefined && state.index.get(mark) === undefined) {
     leases.checkAttach(request.lease, 1)
     state.put(mark, fromLatin1(mark), 0, 0, state.revision + 1, 0, request.lease)
@@ -120,7 +123,10 @@ function holderOf({ sync }: Pick<TxnContext, 'sync'>, grant: SyncResource & { re
   return entry
 }
 
-/** Returns an entry that is asked for again. Throws `InvalidArgument` if its resource or lease is another one than before. */
+/**
+ * Returns the existing entry for a repeated request. Throws `InvalidArgument` if the request has a different resource
+ * or lease.
+ */
 function sameAs(known: QueueEntry, resource: string, lease: number): QueueEntry {
   if (known.resource.name !== resource || known.lease !== lease) {
     throw new NitroError('InvalidArgument', 'the acquire id is of another resource or lease')

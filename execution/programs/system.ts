@@ -1,4 +1,7 @@
-/** The system program: the leader's decisions about the machine itself. Members propose its commands, clients can't. */
+/**
+ * The built-in system program, with which the leader activates program versions and feature flags. Clients cannot
+ * propose its commands.
+ */
 import { ByteReader, emptyBytes } from '../../base/index.ts'
 import type { Activation } from './activation.ts'
 import { readProgramSet } from '../format/program-set.ts'
@@ -13,7 +16,7 @@ export function readActivateArgs(bytes: Uint8Array, at: number, end: number): Pr
   return changes
 }
 
-/** Activates programs and flags from the next command on. Whatever is older than the active set changes nothing. */
+/** Activates programs and flags from the next command on. Versions older than the active ones are ignored. */
 export function activate(
   { activation }: { readonly activation: Activation },
   { bytes, at, end }: ByteReader,

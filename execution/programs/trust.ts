@@ -1,4 +1,7 @@
-/** The built-in trust program: its commands. The right to call them has been checked before. */
+/**
+ * The command handlers of the built-in trust program: create the certificate authority, invite, admit and revoke, and
+ * set up the users and roles of invited services. The caller's permission has already been checked.
+ */
 import {
   NitroError,
   emptyBytes,
@@ -82,7 +85,7 @@ export function revoke({ auth, trust }: TrustContext, args: ByteReader): Uint8Ar
   else {
     const holder = fields.text('holder')
     trust.revoke(holder)
-    // Logins were issued, too. Passwords stay.
+    // Revocation also invalidates login tokens. The password is kept.
     auth.endLogins(latin1(utf8(holder.replace(/^user\//, ''))))
   }
   return answer({})
@@ -100,7 +103,9 @@ export function touchDevice(context: TrustContext, args: ByteReader): Uint8Array
   return answer({})
 }
 
-/** Makes a user whom another login service knows, and gives it exactly those of the roles that exist. */
+/**
+ * Creates or updates a user of an external identity provider. It gets exactly the listed roles that exist, except root.
+ */
 export function setAccount({ auth }: TrustContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
   const user = latin1(utf8(fields.text('user')))
@@ -124,7 +129,7 @@ function timesOf({ leases, sync }: TxnContext): Times {
 function checkInvite(auth: Auth, { kind, name, role }: InviteArgs): void {
   if (kind === 'member') return
   if (name === '') throw new NitroError('UserEmpty', 'the invite names nobody')
-  // A slash in a name tells services from people.
+  // Service names contain a slash, and the names of people do not.
   const isWrong = kind === 'service' ? !isServiceName(name) || isRoleOfMany(name) : name.includes('/')
   if (isWrong) {
     throw new NitroError('InvalidArgument', '', { details: { name } })
@@ -141,17 +146,21 @@ function prepareUser(auth: Auth, { kind, name, role }: InviteArgs): void {
   if (kind === 'service') for (const one of rolesOf(name)) auth.grantRole(user, prepareRole(auth, one))
 }
 
-/** The role of all services of a namespace. No service has this name, or the role of its own would be that of all. */
+/**
+ * The role shared by all services of a namespace. No service may have this name, or its own role would be the shared
+ * one.
+ */
 const shared = 'service'
 
-/** Whether a name is that of the role of all services of a namespace, or of those who deploy them. */
+/** Whether a name is one of the namespace-wide roles: for all its services, or for the developers who deploy them. */
 export function isRoleOfMany(name: string): boolean {
   return name.endsWith(`/${shared}`) || name.endsWith('/developer')
 }
 
 /**
- * What two services of the product need in every namespace. A permission is a range of keys, so it can't pick the same part of each.
- * Neither gains by the rest: the runner gets the identity of any service, and the gateway may act for it.
+ * The runner and the gateway need some product keys in every namespace. A permission is a single key range, so they get
+ * all product keys. That adds no privilege: the runner can obtain any service's identity, and the gateway may act for
+ * any service.
  */
 const ofAllNamespaces: ReadonlyMap<string, Access> = new Map([
   [runner, 'readwrite'],
@@ -160,11 +169,16 @@ const ofAllNamespaces: ReadonlyMap<string, Access> = new Map([
 
 interface ServiceRole {
   readonly name: string
-  /** Ranges by their prefix. Those of the product are added to a role that was made without them; its others are the operator's. */
+  /**
+   * Key prefixes. Missing permissions on product keys are also added to an existing role; its other permissions are
+   * left to the operator.
+   */
   readonly permissions: readonly (readonly [Access, string])[]
 }
 
-/** The roles of a service: what all services of its namespace share, and the entries by which callers find it, which are its own. */
+/**
+ * The two roles of a service: the shared role of its namespace, and its own role, which may write its registry entries.
+ */
 function rolesOf(service: string): readonly ServiceRole[] {
   const namespace = service.slice(0, service.indexOf('/'))
   const product = `\0${keyTags.product}${namespace}/`
@@ -186,7 +200,7 @@ function rolesOf(service: string): readonly ServiceRole[] {
   ]
 }
 
-/** Makes a role, or gives it what it lacks of the product's keys. */
+/** Creates a role, or adds the missing permissions on product keys to an existing one. */
 function prepareRole(auth: Auth, { name, permissions }: ServiceRole): string {
   const isNew = !auth.roles.has(name)
   if (isNew) auth.addRole(name)

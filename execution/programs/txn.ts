@@ -1,6 +1,7 @@
 /**
- * kv.write, kv.remove and kv.txn on the state. Everything that can fail is checked before the first change. Then the
- * operations run in order on the state itself, so that reads see the changes of the operations before them.
+ * Executes key-value transactions (kv.txn), and puts and deletes with options (kv.write, kv.remove). Everything that
+ * can fail is checked before the first change. Then the operations run in order on the state itself, so that reads see
+ * the changes of the operations before them.
  */
 import { ByteWriter, NitroError, assert, compareBytes, concatBytes, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
@@ -94,7 +95,7 @@ function holdsFor(state: State, condition: RangeCondition, entry: KeyEntry | und
   }
 }
 
-/** Results are built here, one at a time; a read within a result is built in a place of its own. */
+/** A reused buffer for results. Reads within a transaction are built in a separate buffer. */
 const results = new ByteWriter(1024)
 
 /** One run: first every check, then every change. */

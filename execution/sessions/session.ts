@@ -1,4 +1,7 @@
-/** One session: the numbers of its commands, and the answers above the number that its client has acknowledged. */
+/**
+ * The state of one client session: the cached answers of its commands, by sequence number, that the client has not yet
+ * acknowledged.
+ */
 import type { Hash128 } from '../../base/index.ts'
 import { answerLength } from '../format/answer-codec.ts'
 import type { Answer } from '../format/answer-codec.ts'

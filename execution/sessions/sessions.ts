@@ -1,9 +1,9 @@
 /**
- * Sessions make a numbered command execute at most once.
+ * The table of client sessions, which deduplicates retried commands so that each executes at most once.
  *
- * A session keeps the answers of its numbers above `answeredUpTo` in a ring, so finding a duplicate is one look. Commands
- * may arrive in any order. The least recently used session (by log order) is evicted when there are too many; answers and
- * that order are replicated state and part of the hash.
+ * A session keeps the answers of its numbers above `answeredUpTo` in a ring, so finding a duplicate is one lookup.
+ * Commands may arrive in any order. The least recently used session (by log order) is evicted when there are too many;
+ * answers and that order are replicated state and part of the hash.
  */
 import { NitroError, addHash, equalBytes, latin1, present, subtractHash } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
@@ -29,7 +29,7 @@ const recordBytes = 48
 
 /** Every open session of a machine. */
 export class Sessions {
-  /** Uses ever counted; the order of sessions by use. */
+  /** The total number of session uses, which serves as the clock for LRU order. */
   uses = 0
   /** Whether a session that is gone must not be opened again; see `MachineOptions`. */
   opensOnce = false
@@ -37,7 +37,7 @@ export class Sessions {
   dirtyBytes = 0
   private readonly limits: MachineLimits
   private readonly open = new Map<string, ClientSession>()
-  /** Sessions that were used lately, by the first bits of their ids; only a shortcut to `open`. */
+  /** A lookup cache for `open`, indexed by the first bits of the session id. */
   private readonly recent: (ClientSession | undefined)[]
   /** The ends of the list by use: the head is the next session to be evicted. */
   private head: ClientSession | undefined
@@ -46,7 +46,7 @@ export class Sessions {
   private gone: string[] = []
   private stale: ClientSession[] = []
   private readonly sum: Hash128 = new Uint32Array(4)
-  /** The record of those that are gone, if it is kept. Its `answeredUpTo` is the last use of any of them. */
+  /** A pseudo-session, stored only with `opensOnce`. Its `answeredUpTo` is the latest use of any removed session. */
   private past = new ClientSession(pastId)
 
   /** `recent` has as many slots as the greatest power of two up to `recentSlots`. */
@@ -84,9 +84,9 @@ export class Sessions {
   }
 
   /**
-   * Opens a session, and evicts the least recently used one if there are too many. Returns false if the session was open already.
-   * `asked` is the count of uses when that was asked for. Throws `Unavailable` if a session that is gone was used since: it might be
-   * this one.
+   * Opens a session, and evicts the least recently used one if there are too many. Returns false if it was already
+   * open. `usesAtRequest` is the use count when the open was requested. With `opensOnce`, throws `Unavailable` if a
+   * removed session was used after that, because it might be this one.
    */
   add(id: string, asked = 0): boolean {
     const known = this.open.get(id)
@@ -111,7 +111,10 @@ export class Sessions {
     return true
   }
 
-  /** Consumes a number. True: its command will never execute; false: it has executed. Bytes are the result of an error: neither is sure. */
+  /**
+   * Consumes a sequence number. Returns true if its command will never execute, false if it has executed, or an error
+   * result if neither is certain.
+   */
   cancel(id: string, seq: number): boolean | Uint8Array {
     const session = this.open.get(id)
     if (session === undefined) return evicted
@@ -138,7 +141,7 @@ export class Sessions {
     return this.sum
   }
 
-  /** What to store so that the disk has every change since the last call. */
+  /** Returns the database writes for all changes since the last call. */
   seal(): KvChange[] {
     this.hash()
     const changes: KvChange[] = []
@@ -157,7 +160,7 @@ export class Sessions {
     return changes
   }
 
-  /** Takes a stored session in. Throws `StateDamaged`. */
+  /** Loads a stored session. Throws `StateDamaged`. */
   load(key: Uint8Array, value: Uint8Array): void {
     const session = decodeSession(key, value)
     if (this.open.has(session.id)) throw damaged('a session is stored twice')
@@ -178,7 +181,7 @@ export class Sessions {
     this.uses = uses
   }
 
-  /** The session whose id stands at `at`. No string is made for a session that was used lately. */
+  /** Finds the session whose id is at offset `at`. A cache hit allocates no string. */
   private find(bytes: Uint8Array, at: number): ClientSession | undefined {
     const slot = ((bytes[at] as number) | ((bytes[at + 1] as number) << 8)) & (this.recent.length - 1)
     const recent = this.recent[slot]

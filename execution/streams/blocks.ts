@@ -1,6 +1,7 @@
 /**
- * The blocks of all streams: full open ends, each one stored record. A block is in memory until its flush is durable, and afterwards only
- * while it is among the last ones that were read. Ids are given by the log, so blocks are the same on every node.
+ * Stores the older events of streams in immutable blocks. A stream's tail becomes a block, one database record, when it
+ * is full. A block stays in memory until its flush is durable, and afterwards only in an LRU cache. Block ids follow
+ * from the log, so blocks are identical on every node.
  *
  *   block   u8 format, uint id, uint number of the stream, uint first sequence, uint time of the last event, uint its log time, runs
  */
@@ -25,7 +26,10 @@ import type { Runs } from './runs.ts'
 
 const format = 1
 
-/** What is kept in memory of each block. The lanes of its hash are fields, as an array would take twice as much as all the rest. */
+/**
+ * The in-memory descriptor of a block. The hash lanes are separate fields, because an array would take twice as much
+ * memory as all the rest.
+ */
 export interface StreamBlock {
   /** Counts from 0; the stored id is {@link firstStreamBlock} more. */
   readonly id: number
@@ -49,9 +53,9 @@ export class StreamBlocks {
   /** The length of the runs of all blocks. */
   bytes = 0
   readonly sum: Hash128 = new Uint32Array(4)
-  /** What the next flush stores or, without bytes, removes. */
+  /** The blocks that the next flush writes, or deletes if the value is undefined. */
   private unsealed = new Map<number, Stored | undefined>()
-  /** What the flush under way does. */
+  /** The same for the flush in progress. */
   private sealed = new Map<number, Stored | undefined>()
   /** Least recently read first. */
   private readonly cache = new Map<number, Uint8Array>()
@@ -64,7 +68,7 @@ export class StreamBlocks {
     this.cacheBytes = cacheBytes
   }
 
-  /** Makes a block of an open end. */
+  /** Creates a block from a stream's tail. */
   add(stream: number, end: OpenEnd, lastAtMs: number, lastLogMs: number): StreamBlock {
     const head = { id: this.nextId++, first: end.first, lastAtMs, lastLogMs }
     const writer = new ByteWriter(64 + end.length)
@@ -78,7 +82,7 @@ export class StreamBlocks {
     return this.counted(head, end.length, hash)
   }
 
-  /** Takes in a stored block; its runs are a view of `bytes`. Throws `StateDamaged`. */
+  /** Loads a stored block; its runs are a view of `bytes`. Throws `StateDamaged`. */
   load(storedId: number, bytes: Uint8Array): { stream: number; block: StreamBlock; runs: Runs } {
     const { stream, head, runs, hash } = parse(bytes)
     if (firstStreamBlock + head.id !== storedId) throw damaged(`block ${head.id} of a stream is in another's place`)
@@ -108,14 +112,14 @@ export class StreamBlocks {
     return { first, bytes }
   }
 
-  /** Adds what to store so that the disk has all blocks, and no others. */
+  /** Appends the pending block writes and deletions to `changes`. */
   seal(changes: KvChange[]): void {
     this.sealed = this.unsealed
     this.unsealed = new Map()
     for (const [id, stored] of this.sealed) changes.push({ key: blockKey(firstStreamBlock + id), value: stored?.bytes })
   }
 
-  /** What was sealed is durable. */
+  /** Called when the sealed blocks are durable. */
   flushed(): void {
     this.sealed.clear()
   }
@@ -168,7 +172,7 @@ function parse(bytes: Uint8Array): { stream: number; head: Head; runs: Runs; has
   })
 }
 
-/** Reads stored bytes: what is malformed there is damaged. */
+/** Runs a decoder on stored bytes, and converts `MalformedFrame` to `StateDamaged`. */
 export function stored<T>(what: string, read: () => T): T {
   try {
     return read()

@@ -1,4 +1,4 @@
-/** What names and events must be like before they enter a stream. */
+/** Validates stream names, consumer group names and event sizes before a command changes a stream. */
 import { ByteReader, NitroError, latin1 } from '../../base/index.ts'
 import { streamLimits } from '../format/stream-event-codec.ts'
 import { EventPlaces } from '../format/stream-record-codec.ts'
@@ -15,7 +15,10 @@ export function checkStreamName(bytes: Uint8Array): string {
   throw new NitroError('InvalidArgument', '', { details: { stream: bytes.slice() } })
 }
 
-/** The name of a new group as latin1. Its dead letters must have a good name, too. Throws `KeyTooLarge` or `InvalidArgument`. */
+/**
+ * The name of a new group as latin1. The name of its dead-letter stream must also be valid. Throws `KeyTooLarge` or
+ * `InvalidArgument`.
+ */
 export function checkGroupName(stream: string, bytes: Uint8Array): string {
   checkLength('KeyTooLarge', 'group', bytes.length, streamLimits.groupBytes)
   const group = latin1(bytes)
@@ -24,12 +27,15 @@ export function checkGroupName(stream: string, bytes: Uint8Array): string {
   throw new NitroError('InvalidArgument', '', { details: { group: bytes.slice() } })
 }
 
-/** The name of the stream to which a group gives events up. */
+/** The name of a group's dead-letter stream. */
 export function deadLettersOf(stream: string, group: string): string {
   return `${stream}.dead.${group}`
 }
 
-/** Throws `MalformedFrame`, `KeyTooLarge` or `ValueTooLarge`. Events say why they were buried exactly if they are `buried`. */
+/**
+ * Throws `MalformedFrame`, `KeyTooLarge` or `ValueTooLarge`. Events must carry dead-letter details if and only if
+ * `buried` is set.
+ */
 export function checkEvents({ bytes, count }: NewEvents, buried: boolean): void {
   const reader = new ByteReader(bytes)
   for (let left = count; left > 0; left--) {

@@ -1,4 +1,7 @@
-/** The stored records of streams beside their blocks, and which of them the next flush has to write. */
+/**
+ * Maintains the stored records of stream heads, consumer groups and tails, and tracks which of them the next flush must
+ * write.
+ */
 import type { KvChange } from '../../base/index.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import { groupKey, headKey } from './keys.ts'
@@ -7,9 +10,12 @@ import type { Stream } from './stream.ts'
 
 export class Heads {
   private readonly records = new HashedRecords('a record of a stream')
-  /** What has changed since the records were made: streams, with their groups. Many changes come between two looks at the records. */
+  /**
+   * The streams and groups whose records are out of date. Records are encoded lazily, because they change far more
+   * often than they are read.
+   */
   private readonly stale = new Map<Stream, Set<string> | undefined>()
-  /** Streams whose open ends may differ from what is on disk; also removed ones. */
+  /** Streams whose tails may differ from the disk, including removed streams. */
   private readonly unsealed = new Set<Stream>()
 
   changed(stream: Stream): void {
@@ -43,7 +49,7 @@ export class Heads {
     return records
   }
 
-  /** What to store so that the disk has all heads, groups and open ends. */
+  /** Returns the database writes for all changed heads, groups and tails. */
   seal(pieceBytes: number): KvChange[] {
     const changes = this.current().seal()
     for (const { end, number } of this.unsealed) end.seal(number, pieceBytes, changes)

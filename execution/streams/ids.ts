@@ -1,11 +1,17 @@
-/** The last ids of a stream's events. They are not stored: a start finds them in the events. */
+/**
+ * The recent event ids of a stream, used to deduplicate appends. They are not stored separately, but rebuilt from the
+ * events at startup.
+ */
 import { hash128Into, latin1 } from '../../base/index.ts'
 
 /** Longer ids are known by their hashes, so that an id takes some 100 bytes however long it is. */
 const plainBytesMax = 40
 const hash = new Uint32Array(4)
 
-/** What stands for the id in `bytes[at, end)`. Hashes begin with a character that no byte is. */
+/**
+ * Returns the map key for the id in `bytes[at, end)`. A hashed id starts with U+0100, so it cannot collide with a
+ * latin1 id.
+ */
 export function idAt(bytes: Uint8Array, at: number, end: number): string {
   if (end - at <= plainBytesMax) return latin1(bytes, at, end)
   hash128Into(hash, 0, bytes, at, end)

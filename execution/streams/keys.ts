@@ -1,7 +1,8 @@
 /**
- * The keys under which streams are stored, as latin1. The records of one stream lie together, its head first.
+ * The database keys under which streams are stored, as latin1. The records of one stream are adjacent, and its head
+ * comes first.
  *
- *   `e`, u64 number of the stream, then: 1 its head | 2, name: a group | 3, u16: a piece of its open end
+ *   `e`, u64 number of the stream, then: 1 its head | 2, name: a group | 3, u16: a piece of its tail
  */
 import { latin1 } from '../../base/index.ts'
 import { blockKey } from '../keys/flush.ts'

@@ -1,4 +1,7 @@
-/** Restores streams from stored records, which come in key order: all blocks, then of each stream its head, groups and pieces. */
+/**
+ * Restores streams from the database or a snapshot. Records arrive in key order: all blocks, then each stream's head,
+ * groups and tail pieces.
+ */
 import { ByteReader, concatBytes, equalHash, latin1 } from '../../base/index.ts'
 import { EventPlaces } from '../format/stream-record-codec.ts'
 import { damaged } from '../keys/record.ts'
@@ -13,11 +16,11 @@ import { decodeGroup, decodeHead } from './stream.ts'
 import type { Stream } from './stream.ts'
 import type { Streams } from './streams.ts'
 
-/** What the events of a stream have shown so far. */
+/** The state collected from a stream's events so far. */
 interface Found {
   readonly blocks: StreamBlock[]
   ids: RecentIds | undefined
-  /** The sequence behind the last event; 0 before the first. */
+  /** The sequence after the last event; 0 before the first. */
   next: number
 }
 

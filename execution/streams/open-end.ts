@@ -1,6 +1,7 @@
 /**
- * The last events of a stream, which do not fill a block yet. They are in memory, and on disk in pieces of one size. A flush writes the
- * pieces that have changed, so it writes little more than what is new, and what it leaves does not depend on when flushes were.
+ * The tail of a stream: its newest events, which do not fill a block yet. The tail is kept in memory and stored in
+ * fixed-size pieces. A flush writes only the changed pieces, so it writes little more than the new events, and the
+ * stored records do not depend on when flushes happened.
  */
 import { ByteWriter, emptyBytes, fromLatin1 } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
@@ -16,11 +17,11 @@ export class OpenEnd implements Runs {
   /** The log time of the first event. */
   sinceMs = 0
   readonly hash: Hash128 = new Uint32Array(4)
-  /** Bytes are only added to it, and it is never used again: a flush under way keeps views of it. */
+  /** Append-only and never reused, because a flush in progress holds views of it. */
   private memory = emptyBytes
   /** How many of the bytes are on disk. */
   private storedBytes = 0
-  /** How many pieces are on disk, be they of these bytes or of earlier ones. */
+  /** How many pieces are on disk, including stale ones from before the last {@link clear}. */
   private storedPieces = 0
 
   get bytes(): Uint8Array {
@@ -47,7 +48,7 @@ export class OpenEnd implements Runs {
     return end - at
   }
 
-  /** Begins anew, with this sequence. */
+  /** Empties the tail. `first` is the sequence of its next event. */
   clear(first: number): void {
     this.first = first
     this.memory = emptyBytes
@@ -56,7 +57,7 @@ export class OpenEnd implements Runs {
     this.hash.fill(0)
   }
 
-  /** Takes over what is on disk. */
+  /** Restores the tail from its stored pieces. */
   loaded(bytes: Uint8Array, pieces: number): void {
     this.memory = bytes
     this.length = bytes.length
@@ -64,7 +65,7 @@ export class OpenEnd implements Runs {
     this.storedPieces = pieces
   }
 
-  /** Adds what to store so that the disk has these bytes, and no piece beside them. */
+  /** Appends the writes of changed pieces and the deletions of stale pieces to `changes`. */
   seal(stream: number, pieceBytes: number, changes: KvChange[]): void {
     const { bytes, length } = this
     const pieces = Math.ceil(length / pieceBytes)

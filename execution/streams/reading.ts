@@ -1,4 +1,7 @@
-/** Finds the events that a read asks for, and copies them into its answer. */
+/**
+ * Executes a read of a stream: scans its blocks and tail from a sequence or time, and copies the events of the
+ * requested partitions into the answer.
+ */
 import { ByteReader } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
 import { streamLimits } from '../format/stream-event-codec.ts'
@@ -9,7 +12,7 @@ import { RunCursor } from './runs.ts'
 import type { Runs } from './runs.ts'
 import type { Stream } from './stream.ts'
 
-/** A read that wants few partitions looks at no more than this, and then tells how far it has come. */
+/** A read that filters by partition stops after scanning this much, and reports its progress in `upTo`. */
 const lookedBytesMax = 2 * streamLimits.readBytes
 
 const event = new EventPlaces()
@@ -18,14 +21,14 @@ const event = new EventPlaces()
 export class Reading {
   /** How many events are written. */
   count = 0
-  /** The sequence from which on nothing was looked at. */
+  /** The first sequence that has not been scanned. */
   upTo: number
   private readonly stream: Stream
   private readonly args: StreamReadArgs
   private readonly writer: ByteWriter
   private readonly maxBytes: number
 
-  /** The events go to `writer`, which is empty, each behind its sequence and time. */
+  /** The events are written to `writer`, which must be empty, each preceded by its sequence and time. */
   constructor(stream: Stream, args: StreamReadArgs, writer: ByteWriter) {
     this.stream = stream
     this.args = args
@@ -46,7 +49,7 @@ export class Reading {
     if (this.upTo < stream.next) this.copy(stream.end)
   }
 
-  /** The index of the first block that is not wholly before what is wanted. */
+  /** The index of the first block that can contain a requested event. */
   private firstBlock(): number {
     const { blocks, end } = this.stream
     const { byTime, from } = this.args

@@ -1,10 +1,10 @@
 /**
- * Events as they are kept: in runs, each of events that one command has appended.
+ * The storage format of stream events. A *run* holds events that one command has appended.
  *
  *   run   uint time in ms since 1970, uint count, blob of the events
  *
- * The hash of several runs is the sum of their hashes, each seeded with its first sequence. So it grows with each append, and is the same
- * whether the runs lie in the open end of a stream or in a block.
+ * The hash of several runs is the sum of their hashes, each seeded with its first sequence. It can be updated with each
+ * append, and is the same whether the runs are in a stream's tail or in a block.
  */
 import { ByteReader, addHash, hash128Into } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
@@ -16,7 +16,7 @@ export interface Runs {
   readonly bytes: Uint8Array
 }
 
-/** Goes through runs; its fields tell of the one at which it stands. */
+/** Iterates over runs. Its fields describe the current run. */
 export class RunCursor {
   atMs = 0
   first: number
@@ -32,7 +32,10 @@ export class RunCursor {
     this.reader = new ByteReader(bytes)
   }
 
-  /** Goes to the next run. After the last one it gives false, and `first` is the sequence behind it. Throws `MalformedFrame`. */
+  /**
+   * Advances to the next run. At the end it returns false, and `first` is the sequence after the last event. Throws
+   * `MalformedFrame`.
+   */
   next(): boolean {
     const { reader } = this
     this.first += this.count

@@ -1,13 +1,16 @@
-/** The part of the metadata that is about streams. It is written once there was a stream. */
+/**
+ * The streams section of the state machine's metadata record, and its codec. It is absent until the first stream is
+ * created.
+ */
 import type { ByteReader, ByteWriter, Hash128 } from '../../base/index.ts'
 
-/** The facts about streams, which are the same on every node. */
+/** The replicated metadata of streams, identical on every node. */
 export interface StreamsStanding {
   /** How many streams were ever made, how many appends there were, and how many blocks. */
   readonly made: number
   readonly appends: number
   readonly nextBlock: number
-  /** Heads and groups. A head has the hash of its open end. */
+  /** Counts head and group records. A head includes the hash of its stream's tail. */
   readonly recordCount: number
   readonly recordSum: Hash128
   readonly blockCount: number

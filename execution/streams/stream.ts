@@ -1,8 +1,8 @@
 /**
- * One stream, and the records that tell of it beside its events.
+ * The in-memory state of one stream, and the stored format of its head and of its consumer groups' places (offsets).
  *
  *   head    u8 format, latin1 name, settings, uint next, uint touched, uint last time, uint last log time,
- *           the open end: uint first sequence, uint first log time, 4 x u32 hash
+ *           the tail: uint first sequence, uint first log time, 4 x u32 hash
  *   group   partitions x (uint next, uint attempts)
  */
 import { ByteWriter, NitroError } from '../../base/index.ts'
@@ -17,7 +17,7 @@ import { OpenEnd } from './open-end.ts'
 const format = 1
 
 export class Stream {
-  /** No other stream ever has it. */
+  /** Unique, and never reused for another stream. */
   readonly number: number
   /** As latin1, like the names of groups. */
   readonly name: string
@@ -26,17 +26,17 @@ export class Stream {
   next = 1
   /** The length of all runs. */
   bytes = 0
-  /** Which append of all streams was its last one. */
+  /** The global append count at this stream's last append. */
   touched = 0
   /** When its last event was appended: in ms since 1970, and in log time. */
   lastAtMs = 0
   lastLogMs = 0
-  /** Oldest first. The events of each, and those of the open end, follow those before without a gap. */
+  /** Oldest first. Sequences are contiguous across the blocks and the tail. */
   blocks: StreamBlock[] = []
   readonly end: OpenEnd = new OpenEnd()
   /** Undefined until an event has an id. */
   ids: RecentIds | undefined
-  /** One place for each partition. */
+  /** By group name, the offset in each partition. */
   readonly groups: Map<string, StreamPlace[]> = new Map()
 
   constructor(number: number, name: string, settings: StreamSettings) {

@@ -1,4 +1,7 @@
-/** All streams of a machine. Nothing here refuses anything: commands are checked before (`programs/streams.ts`). */
+/**
+ * The replicated state of all event streams: appends and deduplicates events, moves the offsets of consumer groups, and
+ * applies retention. Commands must already be validated (`programs/streams.ts`).
+ */
 import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import type { SequenceRun, StreamMove } from '../format/stream-codec.ts'
@@ -12,15 +15,15 @@ import { RecentIds, idAt } from './ids.ts'
 import type { StreamsStanding } from './standing.ts'
 import { Stream } from './stream.ts'
 
-/** Sizes that decide answers and what is stored, so they are the same on every node. Only tests have others. */
+/** Sizes that affect answers and stored records, so they must be the same on every node. Only tests override them. */
 export interface StreamSizes {
-  /** An open end that has reached this length becomes a block. */
+  /** A stream's tail becomes a block at this length. */
   readonly blockBytes: number
-  /** Open ends are stored in pieces of this length. */
+  /** Tails are stored in pieces of this length. */
   readonly pieceBytes: number
-  /** The length of all open ends together. Beyond, those that were untouched longest become blocks. */
+  /** The total length of all tails. Beyond it, the least recently appended tails become blocks. */
   readonly openBytes: number
-  /** How many ids a stream knows. */
+  /** How many event ids a stream remembers for deduplication. */
   readonly ids: number
   readonly streams: number
   readonly groups: number
@@ -35,12 +38,12 @@ const usualSizes: StreamSizes = {
   groups: streamLimits.groups,
 }
 
-/** An open end becomes a block at this share of the time for which events stay, so that those of a slow stream go, too. */
+/** A tail becomes a block at this fraction of the retention time, so that the events of a slow stream expire too. */
 const openShare = 1 / 4
-/** What a changed head or group counts for towards the next flush. */
+/** The estimated size of a changed head or group in the next flush. */
 const recordBytes = 64
 
-/** The times of an entry. Events carry the wall time; how long they stay is decided by log time, which no wrong clock moves. */
+/** The times of an entry. Events carry the wall time. Retention uses log time, which a wrong clock does not affect. */
 export interface EntryTimes {
   readonly logTime: number
   readonly wallTime: number
@@ -58,11 +61,11 @@ export class Streams {
   readonly heads: Heads = new Heads()
   /** Roughly what the next seal would write, in bytes. */
   dirtyBytes = 0
-  /** Is told the name of each stream that gets events or is removed. It must not touch the machine. */
+  /** Called with the name of each stream that gets events or is removed. It must not call the machine. */
   changed: ((name: string) => void) | undefined
   private readonly byName = new Map<string, Stream>()
   private sorted: readonly Stream[] | undefined
-  /** The streams with open ends, the longest untouched first. */
+  /** The streams with a non-empty tail, least recently appended first. */
   private readonly open = new Set<Stream>()
   private openBytes = 0
   private made = 0
@@ -78,7 +81,7 @@ export class Streams {
     return this.byName.size
   }
 
-  /** The length of all events, as they are kept. */
+  /** The stored size of all events. */
   get bytes(): number {
     return this.openBytes + this.blocks.bytes
   }
@@ -129,13 +132,15 @@ export class Streams {
     this.changed?.(stream.name)
   }
 
-  /** Appends events and gives their sequences. An event whose id is known is left out, unless it is a dead letter. */
+  /**
+   * Appends events and returns their sequences. An event with a duplicate id is skipped, unless it is a dead letter.
+   */
   append(stream: Stream, { bytes, count }: NewEvents, times: EntryTimes): readonly SequenceRun[] {
     const { event, sizes } = this
     const sequences: { first: number; count: number }[] = []
     this.retain(stream, times.logTime)
     const reader = new ByteReader(bytes)
-    // The events from `from` on that wait to become a run.
+    // `waiting` events, starting at offset `from`, will form the next run.
     let from = 0
     let waiting = 0
     for (let left = count; left > 0; left--) {
@@ -169,7 +174,7 @@ export class Streams {
     this.moved(stream, group)
   }
 
-  /** Gives a group the places that are ahead of its own; false if there is none. */
+  /** Applies the moves that advance a group's offsets. Returns false if none does. */
   move(stream: Stream, group: string, moves: readonly StreamMove[]): boolean {
     const places = stream.groups.get(group) ?? []
     let isMoved = false
@@ -188,7 +193,7 @@ export class Streams {
     this.dirtyBytes += recordBytes
   }
 
-  /** What to store so that the disk has every change since the last call. */
+  /** Returns the database writes for all changes since the last call. */
   seal(): readonly KvChange[] {
     const changes = this.heads.seal(this.sizes.pieceBytes)
     this.blocks.seal(changes)
@@ -196,7 +201,7 @@ export class Streams {
     return changes
   }
 
-  /** Takes over streams that were loaded and verified. */
+  /** Installs streams that were loaded and verified. */
   loaded(streams: readonly Stream[], { made, appends, nextBlock }: StreamsStanding): void {
     this.made = made
     this.appends = appends
@@ -208,14 +213,17 @@ export class Streams {
     }
   }
 
-  /** The sequence that the id of the event at hand has already. If it has none, it gets `sequence`, and the answer is 0. */
+  /**
+   * Returns the sequence of an earlier event with the current event's id. If there is none, registers the id under
+   * `sequence` and returns 0.
+   */
   private knownAs(stream: Stream, bytes: Uint8Array, sequence: number): number {
     const { event } = this
     stream.ids ??= new RecentIds(this.sizes.ids)
     const ids = stream.ids
     const id = idAt(bytes, event.idAt, event.idEnd)
     const known = ids.sequenceOf(id)
-    // The ids of dropped events do not count: a start would not find them.
+    // Ids of dropped events must be ignored, because a restarted node would not know them.
     if (known >= stream.first && !event.isBuried) return known
     ids.add(id, sequence)
     return 0
@@ -252,7 +260,10 @@ export class Streams {
     stream.end.clear(stream.next)
   }
 
-  /** Drops the blocks without which enough bytes are left, and those whose events are all too old. */
+  /**
+   * Drops the oldest blocks while at least `retainBytes` remain without them, or all their events are older than
+   * `retainMs`.
+   */
   private retain(stream: Stream, logTime: number): void {
     const { retainBytes, retainMs } = stream.settings
     if (stream.end.length > 0 && logTime - stream.end.sinceMs > retainMs * openShare) this.close(stream)
@@ -279,7 +290,7 @@ export class Streams {
   }
 }
 
-/** Whether a move would change the place of its partition. */
+/** Whether a move would advance the offset of its partition. */
 export function isAhead(places: readonly Omit<StreamMove, 'partition'>[], move: StreamMove): boolean {
   const place = places[move.partition]
   return place !== undefined && (move.next === place.next ? move.attempts > place.attempts : move.next > place.next)

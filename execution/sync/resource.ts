@@ -1,4 +1,4 @@
-/** One resource that can be held, as it is in memory: its holders, and its waiters in the order of arrival. */
+/** The in-memory state of one lock, semaphore or election: its holders, and its waiters in arrival order. */
 import type { Ending } from '../leases/deadline-heap.ts'
 
 /** One acquisition. The value of its key has the remaining fields. */
@@ -13,7 +13,7 @@ export class QueueEntry implements Ending {
   readonly maxHoldMs: number
   /** The revision of the grant; 0 while the entry waits. */
   token = 0
-  /** The log time at which the longest holding time is over; 0 for never. */
+  /** The log time at which `maxHoldMs` expires; 0 for never. */
   deadline = 0
   heapAt = -1
   /** The neighbours of the entry in the queue. */
@@ -75,7 +75,7 @@ export class Resource {
     this.waiting++
   }
 
-  /** Takes a waiting entry out, wherever it stands. */
+  /** Removes a waiting entry from any position in the queue. */
   dequeue(entry: QueueEntry): void {
     const { before, after } = entry
     if (before === undefined) this.first = after

@@ -1,12 +1,14 @@
 /**
- * The holders of locks and other resources, and the queues of the waiters.
+ * The replicated state of locks, semaphores and elections: queues waiters and grants resources to them.
  *
- * An acquisition is a key (`sync-entry.ts`) that lives as long as its session's lease; everything here is derived from those keys. The
- * queue of a resource is in the order of arrival, and only its head is ever granted, so nobody overtakes: a writer that waits
- * holds back the readers behind it. Every grant takes a revision of its own, which is its fencing token.
+ * An acquisition is a key (`sync-entry.ts`) that lives as long as its session's lease; everything here is derived from
+ * those keys. The queue of a resource is in the order of arrival, and only its head is ever granted, so nobody
+ * overtakes: a writer that waits holds back the readers behind it. Every grant takes a revision of its own, which is
+ * its fencing token.
  *
- * A grant is over when it is released, when its lease is over, or when its longest holding time is over. Log time decides the last two,
- * whether the entry is swept already or not. After every command and every sweep, no resource is free for the head of its own queue.
+ * A grant ends when it is released, when its lease expires, or when its `maxHoldMs` expires. Log time decides the last
+ * two, even before the entry is swept. After every command and every sweep, no resource is free for the head of its own
+ * queue.
  */
 import { concatBytes, fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
 import { DeadlineHeap } from '../leases/deadline-heap.ts'
@@ -36,7 +38,7 @@ export class Sync implements EndedKeys {
   private readonly byKey = new Map<string, QueueEntry>()
   private readonly byAcquireId = new Map<string, QueueEntry>()
   private readonly heap = new DeadlineHeap<QueueEntry>()
-  /** Resources that have lost an entry since they were last looked at. */
+  /** Resources that have lost an entry and may now be able to grant a waiter. */
   private readonly touched = new Set<Resource>()
 
   constructor(state: State, leases: Leases) {
@@ -45,7 +47,7 @@ export class Sync implements EndedKeys {
     leases.ended = this
   }
 
-  /** The earliest log time at which the longest holding time of a grant is over. */
+  /** The earliest log time at which the `maxHoldMs` of a grant expires. */
   get nextDeadline(): number | undefined {
     return this.heap.first?.deadline
   }
@@ -60,17 +62,17 @@ export class Sync implements EndedKeys {
     return this.byAcquireId.get(acquireId)
   }
 
-  /** Whether an entry counts: its lease is there, and its holding time is not over. */
+  /** Whether neither the entry's lease nor its `maxHoldMs` has expired. */
   isLive({ lease, deadline }: QueueEntry): boolean {
     return this.leases.find(lease) !== undefined && (deadline === 0 || deadline > this.leases.logTime)
   }
 
-  /** For how long a grant with a longest hold is sure to last, in ms of log time; 0 without one. */
+  /** The guaranteed remainder of a grant's `maxHoldMs`, in ms of log time; 0 if it has none. */
   remainingMs({ deadline }: QueueEntry, logTime: number): number {
     return deadline === 0 ? 0 : Math.max(0, deadline - this.leases.graceMs - logTime)
   }
 
-  /** The resource without entries that are over; undefined when nobody holds the resource or waits for it. */
+  /** Sweeps a resource's expired entries and returns it, or undefined if it has no holders or waiters. */
   current(name: string): Resource | undefined {
     const resource = this.resources.get(name)
     if (resource !== undefined) this.advance(resource)
@@ -92,14 +94,20 @@ export class Sync implements EndedKeys {
     return entry
   }
 
-  /** Ends an entry and deletes its key in a revision of its own, which is returned. Then grants what has become free. */
+  /**
+   * Ends an entry and deletes its key in a revision of its own, which is returned. Then grants the resource to the next
+   * waiters.
+   */
   end(entry: QueueEntry): number {
     const revision = this.take(entry)
     this.settle()
     return revision
   }
 
-  /** Ends the grant whose holding time is over first; {@link settle} must follow. Returns how many keys it had: one. */
+  /**
+   * Ends the grant with the earliest deadline; {@link settle} must follow. Returns the number of deleted keys, which is
+   * 1.
+   */
   endFirst(): number {
     if (this.heap.first !== undefined) this.take(this.heap.first)
     return 1
@@ -134,7 +142,7 @@ export class Sync implements EndedKeys {
     this.touched.clear()
   }
 
-  /** Takes a stored entry in; entries come in the order of keys. Throws `StateDamaged`. */
+  /** Loads a stored entry; entries come in the order of keys. Throws `StateDamaged`. */
   load(key: string, value: Uint8Array, lease: number): void {
     const at = decodeSyncKey(fromLatin1(key))
     if (at === undefined) throw damaged('a sync entry under an impossible key')
@@ -182,7 +190,9 @@ export class Sync implements EndedKeys {
     return entry
   }
 
-  /** Ends the entries that are over and stand in the way of others, and grants what is free, one entry after the other. */
+  /**
+   * Removes the expired entries that block others, and grants the resource to waiters in order while it admits them.
+   */
   private advance(resource: Resource): void {
     if (this.isAnythingDue) {
       for (const holder of [...resource.holders.values()]) if (!this.isLive(holder)) this.take(holder)

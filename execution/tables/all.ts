@@ -1,4 +1,7 @@
-/** Finds the row of a command or a query among the tables of all built-in programs. A request without a row is refused. */
+/**
+ * Looks up a built-in command or query in the dispatch tables. Its row gives the feature flag, permission check and
+ * handler. A request without a row is refused.
+ */
 import { NitroError } from '../../base/index.ts'
 import { byCode, calledName } from '../format/command.ts'
 import type { Builtin, CommandHeader, MethodCodes } from '../format/command.ts'
@@ -32,7 +35,7 @@ export const tables: Readonly<Record<Builtin, Table>> = {
 /** The row of a built-in method, with the name of its program. */
 export type BuiltinMethod<Kind extends Row = Row> = Kind & { readonly program: Builtin }
 
-/** Rows by the name that requests call their program, and then by the name of the method. */
+/** Rows by the program name used in requests, and then by method name. */
 type RowsByName<Kind extends Row> = ReadonlyMap<string, ReadonlyMap<string, BuiltinMethod<Kind>>>
 
 function indexByName<Kind extends Row>(rowsOf: (table: Table) => Readonly<Record<string, Kind>>): RowsByName<Kind> {

@@ -1,4 +1,7 @@
-/** The table of the auth program. Its queries are answered without its flag and on BFT, where they say that there are no users. */
+/**
+ * The dispatch table and permission checks of the auth program (users and roles). Its queries also work without its
+ * flag and on BFT, where they report that there are no users.
+ */
 import type { authMethods } from '../format/command.ts'
 import { authFlag } from '../format/flags.ts'
 import {
@@ -23,7 +26,7 @@ import { rootOnly } from './permissions.ts'
 import { noFlag } from './row.ts'
 import type { PermissionCheck, Table } from './row.ts'
 
-/** As in etcd, users may look at themselves, even if they were identified before the last change. */
+/** As in etcd, users may read their own record, even with an old auth revision. */
 const maySeeUser: PermissionCheck = (gate, caller, args) => {
   const isSelf = args.latin1() === caller.name && caller.name !== ''
   if (!isSelf) gate.root(caller)

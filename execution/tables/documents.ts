@@ -1,4 +1,7 @@
-/** The table of the documents program. For permissions, a document counts as the key of its name. Only the leader proposes folds. */
+/**
+ * The dispatch table and permission checks of the documents program. A document needs the same permissions as the key
+ * with its name. Only the leader proposes folds.
+ */
 import { latin1 } from '../../base/index.ts'
 import type { documentMethods } from '../format/command.ts'
 import { decodeDocumentKey, decodeDocumentList, decodeDocumentRead, decodeMergeArgs } from '../format/document-codec.ts'

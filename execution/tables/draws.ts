@@ -1,4 +1,7 @@
-/** The table of the draws program. All commands but `draw` are signed by members, which nodes check before they enter the log. */
+/**
+ * The dispatch table and permission checks of the draws program (the random beacon). All commands except `draw` are
+ * signed by members, and nodes verify the signature before proposing them.
+ */
 import type { drawMethods } from '../format/command.ts'
 import { drawnKey } from '../format/draw-codec.ts'
 import { drawsFlag } from '../format/flags.ts'
@@ -6,7 +9,7 @@ import { beginRound, closePhase, draw, drawKey, drawnValue, settle, speak, wantR
 import { anyUser, checkedBeforeProposal } from './permissions.ts'
 import type { PermissionCheck, Table } from './row.ts'
 
-/** A draw counts as the key of its name, and to ask for its value is part of drawing it. */
+/** Drawing a name, and also reading its value, needs write permission on the key with that name. */
 const mayDraw: PermissionCheck = (gate, caller, args) => gate.key(caller, 'write', drawnKey(args.rest()))
 
 export const drawsTable: Table<typeof drawMethods> = {

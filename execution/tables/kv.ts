@@ -1,4 +1,4 @@
-/** The table of the kv program. */
+/** The dispatch table and permission checks of the key-value program. */
 import { ByteReader, latin1, unreachable } from '../../base/index.ts'
 import type { Gate } from '../auth/gate.ts'
 import { boundsOf } from '../format/bounds.ts'

@@ -1,4 +1,7 @@
-/** The table of the lease program. The machine of release 0.1.0 checks only revoking, so all else is checked before the proposal. */
+/**
+ * The dispatch table and permission checks of the lease program. The machine of release 0.1.0 checks only `revoke`, so
+ * the other commands are checked before they are proposed.
+ */
 import type { leaseMethods } from '../format/command.ts'
 import { grantLease, keepAlive, listLeases, revokeLease, timeToLive } from '../programs/lease.ts'
 import { anyUser, checkedBeforeProposal } from './permissions.ts'

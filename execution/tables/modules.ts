@@ -1,4 +1,4 @@
-/** The table of the modules program. */
+/** The dispatch table and permission checks of the modules program, which deploys WebAssembly programs. */
 import type { moduleMethods } from '../format/command.ts'
 import { wasmFlag } from '../format/flags.ts'
 import { moduleFields } from '../format/module-args.ts'

@@ -1,4 +1,4 @@
-/** The permission checks that several tables use. */
+/** Permission checks shared by the dispatch tables of several built-in programs. */
 import { prefixEnd } from '../../base/index.ts'
 import type { Gate } from '../auth/gate.ts'
 import type { KnownCaller } from '../format/principal.ts'

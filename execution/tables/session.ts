@@ -1,4 +1,6 @@
-/** The table of the session program. */
+/**
+ * The dispatch table of the session program. Any authenticated user may open and close sessions and cancel commands.
+ */
 import type { sessionMethods } from '../format/command.ts'
 import { cancelCommand, closeSession, openSession } from '../programs/session.ts'
 import { anyUser } from './permissions.ts'

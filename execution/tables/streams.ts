@@ -1,4 +1,7 @@
-/** The table of the streams program. For permissions, a stream counts as a key. */
+/**
+ * The dispatch table and permission checks of the streams program. Permissions on a stream are checked on a reserved
+ * key that contains its name.
+ */
 import { latin1, prefixEnd } from '../../base/index.ts'
 import type { Gate } from '../auth/gate.ts'
 import type { streamMethods } from '../format/command.ts'
@@ -45,7 +48,7 @@ export const streamsTable: Table<typeof streamMethods> = {
   },
 }
 
-/** Whoever may read a stream may move the offsets of its groups. */
+/** Read permission on a stream is enough to move the offsets of its groups. */
 function checkConsumer(gate: Gate, caller: KnownCaller, { stream, held }: Pick<MoveArgs, 'stream' | 'held'>): void {
   gate.key(caller, 'read', streamPermissionKey(latin1(stream)))
   if (held !== undefined) gate.key(caller, 'read', resourcePermissionKey(held))

@@ -1,4 +1,7 @@
-/** The table of the sync program. For permissions, a lock, election or semaphore counts as a key. */
+/**
+ * The dispatch table and permission checks of the sync program. A lock, election or semaphore needs the same
+ * permissions as the key `namespace/name`.
+ */
 import { latin1 } from '../../base/index.ts'
 import type { syncMethods } from '../format/command.ts'
 import { namespacePrefix, resourcePermissionKey } from '../format/permission-key.ts'

@@ -1,4 +1,7 @@
-/** The table of the system program. `checkCommand` refuses its commands when they come from a client. */
+/**
+ * The dispatch table of the system program, which activates program versions and feature flags. `checkCommand` refuses
+ * its commands when they come from a client.
+ */
 import type { systemMethods } from '../format/command.ts'
 import { activate } from '../programs/system.ts'
 import { checkedBeforeProposal } from './permissions.ts'

@@ -1,4 +1,4 @@
-/** The table of the trust program. */
+/** The dispatch table and permission checks of the trust program (certificate authority and invites). */
 import { mayRunnerInvite, runner } from '../auth/runner.ts'
 import type { trustMethods } from '../format/command.ts'
 import { trustFlag } from '../format/flags.ts'

@@ -1,5 +1,6 @@
 /**
- * What the cluster knows of whom it trusts, and the stored form of it.
+ * The types and stored format of the cluster's trust records: the certificate authority, sealed secrets, invites,
+ * certificate holders and devices.
  *
  *   key    't', then 'c' | 'k' public keys | 'i' number | 'h' holder | 'd' device id
  *   value  u8 format 1, a canonical map, 16 bytes: hash of the key and everything before
@@ -25,12 +26,15 @@ import { damaged } from '../keys/record.ts'
 
 /** The authority that issues certificates. */
 export interface Authority {
-  /** 1 for the first one; each later one makes everything void that came before. */
+  /**
+   * 1 for the first authority. Each later one invalidates the invites, certificates and sealed secrets of its
+   * predecessor.
+   */
   readonly epoch: number
   readonly certificate: Uint8Array
   /** The private key, encrypted with the cluster secret. */
   readonly key: Uint8Array
-  /** Log time since which the cluster has an authority. Logins of before end by themselves. */
+  /** The log time since which the cluster has had an authority. Earlier logins expire on their own. */
   readonly sinceMs: number
 }
 
@@ -41,22 +45,22 @@ export interface Invite {
   readonly name: string
   readonly hash: Uint8Array
   readonly uses: number
-  /** Who has used it. Not kept for invites that count any number of times. */
+  /** The ids of the parties that have redeemed the invite. Not recorded for invites with unlimited uses. */
   readonly takers: readonly Uint8Array[]
-  /** Log time at which it ends; 0 for never. */
+  /** The log time at which the invite expires; 0 for never. */
   readonly endMs: number
   readonly learner: boolean
   readonly isRevoked: boolean
 }
 
-/** Somebody who has certificates: `user/NAME` or `member/NAME`. */
+/** A user or member that has certificates: `user/NAME` or `member/NAME`. */
 export interface Holder {
   readonly name: string
   /** The number of the newest certificate. */
   readonly serial: number
-  /** Wall time at which the last of them ends. */
+  /** The wall time at which the holder's last certificate expires. */
   readonly endMs: number
-  /** Certificates up to this number are void. */
+  /** Certificates up to this serial number are revoked. */
   readonly revoked: number
 }
 
@@ -80,7 +84,7 @@ export type TrustRecord =
 const recordFormat = 1
 const prefix = 0x74
 
-/** Whether a stored record is one of these. */
+/** Whether a database key belongs to a trust record. */
 export function isTrustKey(key: Uint8Array): boolean {
   return key[0] === prefix
 }

@@ -1,6 +1,7 @@
 /**
- * Whom the cluster trusts: its authority, the members that hold the cluster secret, invites, certificates and devices. All of it is
- * replicated state. Certificates themselves are not in it, only their numbers: a holder's certificates up to a number can be void.
+ * The replicated state of the cluster's certificate authority: its key, the cluster secret sealed for each member,
+ * invites, certificate holders and devices. Issued certificates are not stored, only their serial numbers. Revocation
+ * covers all of a holder's certificates up to a serial number.
  */
 import { NitroError, equalBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import type { Hash128, KvChange } from '../../base/index.ts'
@@ -25,7 +26,7 @@ export interface Times {
 }
 
 const dayMs = 86_400_000
-/** How long ended invites are kept, so that whoever tries one is told what became of it. */
+/** How long expired invites are kept, so that using one reports that it has expired and not that it is unknown. */
 const endedKeptMs = 7 * dayMs
 /** How long a device may go unused. */
 export const deviceIdleMs: number = 30 * dayMs
@@ -35,9 +36,9 @@ export class Trust {
   authority: Authority | undefined
   /** Whether the members refuse plain text. */
   isRequired = false
-  /** The number that was given out last, to a certificate or an invite. */
+  /** The last serial number assigned to a certificate or an invite. */
   serial = 0
-  /** Rises with every change; each node counts for itself. */
+  /** Increases with every change. Local to this node. */
   version = 0
   /** The cluster secret, encrypted for a member, by the latin1 of its public keys. */
   readonly seals = new Map<string, Uint8Array>()
@@ -53,7 +54,7 @@ export class Trust {
     return { isRequired, serial, recordCount: records.count, recordSum: records.sum }
   }
 
-  /** Takes a new authority. All invites, certificates and sealed secrets of the one before are void. */
+  /** Installs a new authority, and drops all invites, certificates and sealed secrets of the previous one. */
   found({ epoch, certificate, key, seals, required }: FoundArgs, { logTime }: Times): void {
     if (epoch !== (this.authority?.epoch ?? 0) + 1) return
     for (const invite of this.invites.values()) this.remove({ kind: 'invite', invite })
@@ -66,7 +67,7 @@ export class Trust {
     this.isRequired = required
   }
 
-  /** Keeps the secret for further members. Nothing changes if it is the secret of an earlier authority. */
+  /** Stores the sealed secret for additional members. No effect if it belongs to an earlier authority. */
   seal({ epoch, seals }: SealArgs): void {
     if (epoch === this.authority?.epoch) this.keepSeals(seals)
   }
@@ -104,7 +105,7 @@ export class Trust {
     }
   }
 
-  /** Uses an invite. Throws `InviteInvalid`, and `LimitExceeded` for devices. */
+  /** Redeems an invite. Throws `InviteInvalid`, and `LimitExceeded` for devices. */
   admit({ number, hash, taker, endMs, device }: AdmitArgs, { logTime }: Times): Invite & { readonly serial: number } {
     const invite = this.invites.get(number)
     if (invite === undefined || !equalBytes(invite.hash, hash)) throw invalid('unknown')
@@ -115,7 +116,7 @@ export class Trust {
       if (invite.uses > 0 && invite.takers.length >= invite.uses) throw invalid('used up')
       isNew = invite.uses > 0
     }
-    // Whoever is refused has not used the invite.
+    // Add the device first, so that a refusal does not consume a use of the invite.
     if (device.length > 0) this.addDevice(invite, latin1(taker), device, logTime)
     if (isNew) this.put({ kind: 'invite', invite: { ...invite, takers: [...invite.takers, taker.slice()] } })
     const holder = `user/${invite.name}`
@@ -134,7 +135,10 @@ export class Trust {
     if (device !== undefined) this.put({ kind: 'device', device: { ...device, usedMs: dayOf(logTime) } })
   }
 
-  /** Gives a number to a certificate. Throws `CertificateRevoked` if the one that it replaces is void. */
+  /**
+   * Assigns a serial number to a certificate. Throws `CertificateRevoked` if the certificate that it replaces is
+   * revoked.
+   */
   issued({ holder: name, basis, endMs }: IssuedArgs): number {
     this.mustBeFounded()
     const holder = this.holders.get(name)
@@ -150,7 +154,7 @@ export class Trust {
     return serial <= (this.holders.get(holder)?.revoked ?? 0)
   }
 
-  /** Makes everything void that was issued to a holder, its invites and devices included. */
+  /** Revokes all certificates, invites and devices of a holder. */
   revoke(name: string): void {
     const holder = this.holders.get(name)
     if (holder !== undefined) this.put({ kind: 'holder', holder: { ...holder, revoked: this.serial } })
@@ -179,22 +183,22 @@ export class Trust {
     if (this.authority === undefined) throw new NitroError('NotFound', 'the cluster has no authority yet')
   }
 
-  /** Whether anything of trust is stored. */
+  /** Whether any trust record is stored. */
   get hasRecords(): boolean {
     return this.records.count > 0
   }
 
-  /** What to store so that the disk has every change since the last call. */
+  /** Returns the database writes for all changes since the last call. */
   changes(): KvChange[] {
     return this.records.seal()
   }
 
-  /** Takes a stored record in. Throws `StateDamaged`, `UnsupportedFormat`. */
+  /** Loads a stored record. Throws `StateDamaged`, `UnsupportedFormat`. */
   load(key: Uint8Array, value: Uint8Array): void {
     this.keep(decodeTrustRecord(latin1(key), this.records.load(key, value)))
   }
 
-  /** Ends loading when all records are there, and takes over what the metadata says. Throws `StateDamaged`. */
+  /** Verifies the loaded records against the metadata and restores its fields. Throws `StateDamaged`. */
   finishLoad(standing: TrustStanding | undefined): void {
     this.records.check(standing?.recordCount ?? 0, standing?.recordSum)
     if (standing === undefined) return

@@ -1,4 +1,7 @@
-/** Programs with types for the arguments and the results of their methods and queries. */
+/**
+ * `defineProgram`, with which users declare a replicated program so that the arguments and results of its calls are
+ * type-checked.
+ */
 import type { Value } from '../../base/index.ts'
 import type { Program, ReadView, Transaction } from './program.ts'
 import { checkProgram } from './user-programs.ts'

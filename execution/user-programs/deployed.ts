@@ -1,12 +1,15 @@
-/** Typed calls of a program that is deployed as WebAssembly. */
+/** `deployed`, with which users describe a deployed WebAssembly program so that its calls are type-checked. */
 import { NitroError } from '../../base/index.ts'
 import type { TypedMethods, TypedProgram, TypedQueries } from './define-program.ts'
 import type { ReadView } from './program.ts'
 
-/** The same type without interfaces, which TypeScript does not take for values. */
+/** Maps interfaces to plain object types, because TypeScript does not accept an interface as a `Value`. */
 type Plain<T> = T extends Uint8Array ? T : { [Field in keyof T]: Plain<T[Field]> }
 
-/** The functions of an interface as those of a program. They stand as queries, whose options include those of methods. */
+/**
+ * Converts the functions of an interface to program functions. All are typed as queries, whose call options include
+ * those of methods.
+ */
 type FunctionsOf<Calls> = {
   readonly [Name in keyof Calls]: Calls[Name] extends (...args: infer Args) => infer Result
     ? (view: ReadView, ...args: Args) => Plain<Awaited<Result>>
@@ -20,10 +23,10 @@ export interface DeployedCalls<Calls> {
 }
 
 /**
- * Describes a deployed program for the option `programs`, so that its calls are typed. It brings no code, and nothing compares it with
- * the module. The name stands twice, since TypeScript infers no type argument beside one that is given:
- * `deployed<Counter, 'counter'>('counter', { methods: ['add'], queries: ['count'] })`.
- * Throws `InvalidArgument` for a function that is in both lists.
+ * Describes a deployed program for the option `programs`, so that its calls are typed. It contains no code, and nothing
+ * compares it with the module. The name appears twice, because TypeScript cannot infer one type argument when another
+ * is explicit: `deployed<Counter, 'counter'>('counter', { methods: ['add'], queries: ['count'] })`. Throws
+ * `InvalidArgument` for a function that is in both lists.
  */
 export function deployed<Calls, Name extends string>(
   name: Name,

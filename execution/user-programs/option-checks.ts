@@ -1,7 +1,9 @@
 /**
- * Refuses the options of `tx.put` and `range` that a method evidently relies on, and that would be ignored. Other fields are allowed.
+ * Rejects misspelt or unsupported options that a user program passes to `tx.put` or `range`, which would otherwise be
+ * silently ignored. Unrelated fields are allowed.
  *
- * A refusal is a replicated answer, so any change of these rules takes a new flag. That is why they are apart from `OptionRules`.
+ * A rejection is a replicated result, so any change to these rules needs a new feature flag. That is why they are
+ * separate from `OptionRules`.
  */
 import { isTypoOf } from '../../base/index.ts'
 import { ProgramError } from './program.ts'

@@ -1,5 +1,6 @@
 /**
- * Programs: named, versioned sets of methods over one transactional view. Everything the machine does for a command is done by a program.
+ * The public types for writing replicated programs. A program is a named, versioned set of methods, each of which runs
+ * in a transaction over the state.
  *
  * A method runs on every node and must do the same on each: it may read its arguments and the transaction and nothing
  * else. No clock but the transaction's, no randomness, no I/O, no promises, no state of its own between calls.
@@ -57,7 +58,7 @@ export interface LeaseInfo {
 
 /** The leases as one command sees them. */
 export interface LeaseView {
-  /** Undefined when there is no such lease, or it is over. */
+  /** Undefined if the lease does not exist or has expired. */
   get(id: number): LeaseInfo | undefined
 }
 
@@ -67,7 +68,7 @@ export interface LeaseTransaction extends LeaseView {
   grant(ttlMs: number, id?: number): number
   /** Ends a lease and deletes its keys, as part of the transaction. Throws `LeaseNotFound`. */
   revoke(id: number): void
-  /** Starts the time of a lease anew. Throws `LeaseNotFound`. */
+  /** Renews a lease. Throws `LeaseNotFound`. */
   keepAlive(id: number): void
 }
 
@@ -101,7 +102,9 @@ export type Method = (tx: Transaction, args: Value) => Value | void
  */
 export interface MethodGuard {
   enter(): void
-  /** What the method tried to use although it must not, even if the method caught the error; undefined for nothing. */
+  /**
+   * Returns the name of a forbidden API that the method tried to use, even if it caught the error; otherwise undefined.
+   */
   leave(): string | undefined
 }
 
@@ -116,7 +119,7 @@ export interface Program {
   readonly version: number
   readonly methods: Readonly<Record<string, Method>>
   readonly queries?: Readonly<Record<string, Query>>
-  /** True for what `deployed` gives: it only names the functions of a module, and no node runs it. */
+  /** Set by `deployed`. Such a program only names the functions of a module, and no node runs it. */
   readonly isDeployed?: boolean
 }
 

@@ -1,18 +1,19 @@
-/** Ranges of any size, for programs. */
+/** `recordsOf`, with which a user program iterates over a key range of any size, page by page. */
 import { concatBytes, utf8 } from '../../base/index.ts'
 import type { KvEntry } from '../format/kv-codec.ts'
 import type { RangeInput, ReadView } from './program.ts'
 
 const zero = Uint8Array.of(0)
-/** The first key behind the reserved keys, which are visible only in a range that has no other keys. */
+/** The first key after the reserved keys, which are visible only in a range that has no other keys. */
 const firstUserKey = Uint8Array.of(1)
 
 /**
- * Every record of a range in key order, or the first `limit` of them. The `range` of a view ends at 10,000 records or 4 MiB without
- * notice; this function reads on behind the last record. A change that a method makes meanwhile is seen if its key is not passed yet.
+ * Every record of a range in key order, or the first `limit` of them. The `range` of a view ends at 10,000 records or 4
+ * MiB without notice; this function continues after the last record. A change that a method makes meanwhile is seen if
+ * its key is not passed yet.
  *
- * This is a function and not a method of the view, so that a member whose release lacks it can't load a program that uses it: there the
- * program would decide something else.
+ * This is a function and not a method of the view, so that a member whose release lacks it can't load a program that
+ * uses it: there the program would produce a different result.
  */
 export function* recordsOf(view: ReadView, range: RangeInput): Generator<KvEntry, void, undefined> {
   let rest = range

@@ -1,5 +1,6 @@
 /**
- * Random numbers that are the same on every node: xoshiro128** (Blackman and Vigna, 2018), seeded from the log.
+ * The random number generator for user programs, which gives the same numbers on every node: xoshiro128** (Blackman and
+ * Vigna, 2018), seeded from the log.
  *
  * The numbers are deterministic and so not secret: anyone who reads the log can compute them.
  */
@@ -10,7 +11,7 @@ import type { Hash128 } from '../../base/index.ts'
 export class SeededRandom {
   private readonly s: Uint32Array
 
-  /** The seed is made from the place of the command in the log and the chain over all changes before the command. */
+  /** The seed is made from the position of the command in the log and the chain over all changes before the command. */
   constructor(index: number, position: number, chain: Hash128) {
     const writer = new ByteWriter(32)
     writer.u64(index)

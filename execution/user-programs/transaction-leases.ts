@@ -1,4 +1,7 @@
-/** The leases as a transaction changes them. The changes are held back, like its other changes, until the transaction is committed. */
+/**
+ * The lease operations of a user program's transaction. Like its key changes, they are buffered until the transaction
+ * commits.
+ */
 import { NitroError } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
 import { leaseExists } from '../leases/leases.ts'
@@ -84,7 +87,7 @@ export class TransactionLeases implements LeaseTransaction {
     leases.counter = this.counter
   }
 
-  /** Ends a document with its lease. */
+  /** Deletes a document whose lease was revoked. */
   endDocument(key: string, revision: number): boolean {
     return this.leases.documents?.remove(key, revision) === true
   }

@@ -1,6 +1,6 @@
 /**
- * The view that user programs get. Reads see the state and the transaction's own changes. The changes are held back until the method has
- * returned, so undoing them only means to forget them.
+ * The transaction that a user program's method runs in. Reads see the state and the transaction's own changes. Changes
+ * are buffered until the method returns, so a rollback only has to discard them.
  */
 import { ByteWriter, NitroError, assert, fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
@@ -17,10 +17,10 @@ import { isReserved, reservedKey } from '../format/reserved.ts'
 import type { Sync } from '../sync/sync.ts'
 import { TransactionLeases } from './transaction-leases.ts'
 
-/** The place of a command in the log, and the times that its view shows. */
+/** The position of a command in the log, and the times that its view shows. */
 export interface ViewTimes {
   readonly index: number
-  /** The command's place among the commands of the entry, from 0. */
+  /** The command's position among the commands of the entry, from 0. */
   readonly position: number
   readonly logTime: number
   readonly wallTime: number
@@ -157,7 +157,10 @@ export class StateTransaction implements Transaction {
     return this.randomSource().bytes(length)
   }
 
-  /** Ends the view: every part of it that a method has kept throws from now on. Throws the damage that was met, if any. */
+  /**
+   * Closes the transaction, so that any reference that the method has kept throws from now on. Rethrows a failed read,
+   * if there was one.
+   */
   close(): void {
     this.isOpen = false
     if (this.damage !== undefined) throw this.damage

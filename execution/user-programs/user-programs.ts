@@ -1,4 +1,7 @@
-/** The programs that are registered in code. Runs their methods, each as a whole or not at all. */
+/**
+ * Runs user programs that are defined in JavaScript. Each method call is atomic, and its return value or exception
+ * becomes a deterministic result.
+ */
 import {
   AssertionError,
   ByteWriter,
@@ -22,7 +25,7 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
 
-/** How the methods of user programs are watched. */
+/** The determinism checks for the methods of user programs. */
 export interface ProgramChecks {
   readonly guard?: MethodGuard | undefined
   /** Run every command twice, and refuse it when the two runs differ. */
@@ -180,7 +183,7 @@ interface Execution {
   readonly outcome: Uint8Array
 }
 
-/** Tells in what two runs of the same command differ; undefined when they don't. */
+/** Describes how two runs of the same command differ, or returns undefined if they are equal. */
 function difference(first: Execution, second: Execution): string | undefined {
   if (!equalBytes(first.outcome, second.outcome)) return 'the result of a second run'
   if (first.outcome[0] !== okStatus) return undefined

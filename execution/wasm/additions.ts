@@ -1,16 +1,20 @@
 /**
- * The globals and functions that are added to a module, behind its own so that no index moves. They keep the fuel and the depth of a
- * call, the range of memory that it has written, and a copy of each global as it is when a call begins.
+ * The globals and functions that instrumentation adds to a WebAssembly module. They are appended after the module's
+ * own, so that no index changes. They track a call's fuel, its remaining stack (`room`) and the memory range that it
+ * has written, and hold the initial value of each mutable global.
  */
 import type { Code } from './code.ts'
 import { wasmPageBytes } from './limits.ts'
 import { i32, op } from './opcodes.ts'
 import type { Sections, Signature } from './sections.ts'
 
-/** Why the added code has ended a call. With `trap`, the module's own `unreachable` has; without any, some other trap. */
+/**
+ * The values of the `stop` global, which records why a call trapped. `trap` is the module's own `unreachable`; 0 is any
+ * other trap.
+ */
 export const stops = { fuel: 1, depth: 2, trap: 3 } as const
 
-/** The written range grows in steps of this many bytes, so that most stores find themselves within it. */
+/** The written range grows in steps of this many bytes, so that most stores already fall within it. */
 const markBytes = 256
 /** A store may reach so far beyond the address that was marked. */
 export const storeBytesMax = 8
@@ -19,11 +23,11 @@ const globalNames = ['fuel', 'room', 'stop', 'low', 'high', 'pages'] as const
 
 /** The added functions, which are exported with a `~` before their names. */
 export const addedFunctions = {
-  /** Puts the globals back, and takes fuel and room for a call. */
+  /** Resets the globals, and sets the fuel and stack budget for a call. */
   begin: { takes: [i32, i32], gives: [] },
-  /** Makes the present globals those that calls begin with. */
+  /** Saves the current globals as the initial values for every call. */
   save: { takes: [], gives: [] },
-  /** Takes fuel, and gives what is left. */
+  /** Subtracts fuel and returns the remainder. */
   pay: { takes: [i32], gives: [i32] },
   /** Widens the written range to an address. */
   mark: { takes: [i32], gives: [] },
@@ -34,13 +38,13 @@ export const addedFunctions = {
 
 type FunctionName = keyof typeof addedFunctions
 
-/** The indexes of what is added to one module, and its code. */
+/** The indexes and the code of the additions to one module. */
 export class Additions {
   readonly globals: Readonly<Record<(typeof globalNames)[number], number>>
   readonly functions: Readonly<Record<FunctionName, number>>
-  /** The size of the memory, which it has from the start: no member can fail to grow it. */
+  /** The size of the memory. All of it is allocated at the start, so growing cannot fail on one member only. */
   readonly pages: number
-  /** For each type of several results, a type that gives them and takes nothing. */
+  /** The function types with several results. Each gets an added block type with these results and no parameters. */
   readonly resultTypes: readonly Signature[]
   private readonly module: Sections
   /** The globals that change, each followed by the index of its copy. */
@@ -66,7 +70,7 @@ export class Additions {
     return [...Object.values(addedFunctions), ...this.resultTypes.map(({ gives }) => ({ takes: [], gives }))]
   }
 
-  /** The index of the type that gives what a function of this type does. */
+  /** The index of the added block type that has the results of this function type. */
   resultType(type: Signature): number {
     return this.module.types.length + Object.keys(addedFunctions).length + this.resultTypes.indexOf(type)
   }

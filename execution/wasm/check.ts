@@ -1,6 +1,7 @@
 /**
- * Checks the code of one function, an instruction at a time, by the algorithm in the appendix of the WebAssembly specification. It also
- * tells what each instruction costs, and what a frame of the function weighs.
+ * Validates the code of one WebAssembly function, an instruction at a time, with the algorithm from the appendix of the
+ * specification. It also computes the fuel price of each instruction and the weight (an upper bound on the size) of the
+ * function's stack frame.
  */
 import {
   accessTypes,
@@ -23,9 +24,9 @@ import type { Global, Sections, Signature } from './sections.ts'
 /** The type of an operand in code that is never reached. */
 const anyType = 0
 const nothing: Signature = { takes: [], gives: [] }
-/** What a frame weighs beside its values: the address to return to, and the locals that are added. */
+/** The fixed part of a frame's weight: the return address and the added locals. */
 const frameWeight = 24
-/** Where that is not 1; see `forks` of the limits. */
+/** How much a control instruction counts towards `wasmLimits.forks`, where that is not 1. */
 const controlForks: Readonly<Record<number, number>> = {
   [op.block]: 0,
   [op.end]: 0,
@@ -38,25 +39,25 @@ const controlForks: Readonly<Record<number, number>> = {
 
 interface Block extends Signature {
   readonly code: number
-  /** The operands that belong to the blocks around it. */
+  /** The height of the operand stack at the start of the block. */
   readonly height: number
-  /** Whether its beginning is reached. */
+  /** Whether the start of the block is reachable. */
   readonly isEntered: boolean
-  /** Whether the rest of it is behind a jump. */
+  /** Whether the rest of the block follows an unconditional jump. */
   isLeft: boolean
 }
 
-/** All methods throw a `Flaw`. */
+/** All methods throw a `ValidationError`. */
 export class Checker {
   /** The types of parameters and locals. */
   readonly locals: number[]
-  /** Whether the last instruction has a place in code that runs: it is reached, or ends a block that is. */
+  /** Whether the last instruction must be emitted: it is reachable, or it ends a reachable block. */
   isLive = true
   /** The fuel for the last instruction. */
   price = 0
-  /** Of the last load or store. */
+  /** The offset immediate of the last load or store. */
   offset = 0
-  /** How much a compiler has to do; see `tangle` of the limits. */
+  /** An estimate of the compiler's work, limited by `wasmLimits.tangle`. */
   tangle = 0
   private readonly module: Sections
   private readonly reader: Reader
@@ -68,7 +69,7 @@ export class Checker {
   /** Instructions whose value an optimizing compiler may compute early, or keep for a second use. */
   private values = 0
 
-  /** The reader stands at the locals of the function, and then at its first instruction. */
+  /** The reader must be at the function's locals, and is left at its first instruction. */
   constructor(module: Sections, reader: Reader, { takes, gives }: Signature) {
     this.module = module
     this.reader = reader
@@ -85,7 +86,7 @@ export class Checker {
       for (let left = count; left > 0; left--) this.locals.push(type)
     }
     this.tangle = this.locals.length
-    // The caller puts them on the stack, and the function may copy them.
+    // The caller puts the parameters on the stack, and the function may copy them.
     this.values = 2 * takes.length
     this.block = { code: op.block, takes: [], gives, height: 0, isEntered: true, isLeft: false }
     this.blocks.push(this.block)
@@ -96,17 +97,20 @@ export class Checker {
     return this.blocks.length
   }
 
-  /** The fuel for moving all values that the function has here. */
+  /** The fuel for moving all locals and operands where control flow merges. */
   get meetingPrice(): number {
     return (this.locals.length + this.operands.length) >> meetingShift
   }
 
-  /** More words than any engine needs for a frame. A value that is kept needs an instruction that uses it, hence the half. */
+  /**
+   * An upper bound on the words that any engine needs for a frame. `values` is halved because each spilled value needs
+   * another instruction that uses it.
+   */
   get weight(): number {
     return frameWeight + this.locals.length + this.highest + (this.values >> 1)
   }
 
-  /** Checks the next instruction, and gives its code. */
+  /** Validates the next instruction and returns its opcode. */
   next(): number {
     const { reader } = this
     reader.mark = reader.at
@@ -116,7 +120,7 @@ export class Checker {
     const operator = operators[code]
     if (operator !== undefined) {
       if (operator.count === 2) this.pop(operator.takes)
-      // The optimizer of Node 20 takes time and memory with the cube of their number.
+      // In Node 20, the optimizer's time and memory are cubic in the number of these divisions.
       if (code === op.i64DivS) this.fork(18)
       this.compute(operator.takes, operator.gives, operator.price)
     } else if (code <= op.callIndirect) this.control(code)
@@ -135,7 +139,7 @@ export class Checker {
     this.push(gives)
     this.price = price
     this.values++
-    // The dear instructions are those that may trap, or of which engines make several.
+    // The expensive instructions are those that may trap or that engines expand into several.
     if (price >= prices.load) this.fork(price === prices.load ? 1 : 2)
     else if (takes !== gives && takes <= f32) this.fork(1)
   }
@@ -229,7 +233,7 @@ export class Checker {
     if (this.blocks.length === 0 && !reader.isDone) reader.malformed('a function goes on after its end')
   }
 
-  /** Reads a label, and gives the types that a jump to it carries. */
+  /** Reads a label, and returns the types that a jump to it carries. */
   private label(): readonly number[] {
     const index = this.blocks.length - 1 - this.reader.u32()
     const block = this.blocks[index] ?? this.reader.malformed('a jump has no block')
@@ -311,7 +315,7 @@ export class Checker {
     this.entangle(1)
   }
 
-  /** Reads so many indexes of the memory. */
+  /** Checks that the module has a memory, and reads this many memory indexes. */
   private memory(indexes: number): void {
     const { reader } = this
     if (this.module.memory === undefined) reader.malformed('there is no memory')
@@ -361,7 +365,7 @@ export class Checker {
     for (let at = types.length - 1; at >= 0; at--) this.pop(types[at] as number)
   }
 
-  /** Takes an operand, and gives the type that it has. */
+  /** Pops an operand and returns its type. */
   private pop(wanted: number): number {
     if (this.operands.length === this.block.height) {
       return this.block.isLeft ? anyType : this.reader.malformed('an operand is missing')

@@ -1,8 +1,8 @@
-/** Writes the binary form of WebAssembly. */
+/** A byte writer for WebAssembly instructions, used to emit the instrumented copy of a deployed module. */
 import { ByteWriter } from '../../base/index.ts'
 import { op, voidBlock } from './opcodes.ts'
 
-/** A blank holds a number below 2^27, whether it is read as signed or not. */
+/** A placeholder holds a LEB128 number below 2^27, whether it is read as signed or unsigned. */
 const blankBytes = 4
 
 /** The methods for instructions can be chained. */
@@ -34,7 +34,7 @@ export class Code extends ByteWriter {
     return this.op(op.globalSet, global)
   }
 
-  /** Begins an `if` that gives nothing. */
+  /** Begins an `if` without a result. */
   when(): this {
     return this.op(op.if, voidBlock)
   }
@@ -49,7 +49,7 @@ export class Code extends ByteWriter {
     return this.op(rest & 0x7f)
   }
 
-  /** Leaves room for a number that is known later, and tells where. */
+  /** Reserves space for a number that is known later, and returns its offset. */
   blank(): number {
     this.u32(0)
     return this.length - blankBytes
@@ -61,12 +61,12 @@ export class Code extends ByteWriter {
     }
   }
 
-  /** Fills a blank with the length of all that was written after it. */
+  /** Fills a placeholder with the length of all that was written after it. */
   fillLength(blank: number): void {
     this.fill(blank, this.length - blank - blankBytes)
   }
 
-  /** Does nothing if so much has been written. */
+  /** Pads the output with `nop` up to this length. */
   nopsUpTo(length: number): this {
     if (length <= this.length) return this
     this.reserve(length - this.length)

@@ -1,6 +1,6 @@
 /**
- * The state as one call of a deployed program has it: the keys that begin with its name and a slash, and the leases that have no other
- * keys. So a module can do nothing that a user with permission for that folder could not.
+ * Confines a deployed WebAssembly program to its folder: the keys with the prefix `name/`, and the leases that have no
+ * other keys. A module can therefore do nothing that a user with permission for that prefix could not.
  */
 import { concatBytes, latin1, prefixEnd, utf8 } from '../../base/index.ts'
 import type { KvEntry } from '../format/kv-codec.ts'
@@ -13,7 +13,7 @@ const readOnly = new Stop('ReadOnly')
 const denied = new Stop('PermissionDenied')
 const zero = Uint8Array.of(0)
 
-/** What is left of a scan. */
+/** The remaining range and limit of a scan. */
 interface Scan {
   start: Uint8Array
   end: Uint8Array
@@ -21,11 +21,11 @@ interface Scan {
   readonly isReverse: boolean
 }
 
-/** What all calls of one program share. */
+/** The key prefix and limits that all calls of one program share. */
 export class Home {
   readonly base: ViewBase
   readonly prefix: Uint8Array
-  /** The first key behind the folder. */
+  /** The first key after the folder. */
   readonly end: Uint8Array
   readonly prefixText: string
 
@@ -39,11 +39,11 @@ export class Home {
   }
 }
 
-/** Methods throw a `Stop`, or what the transaction throws. */
+/** The state as one call sees it. Methods throw a `CallAbort` or the errors of the transaction. */
 export class Folder {
-  /** For reading; changes go through {@link changing}. */
+  /** For reading; changes go through {@link writable}. */
   readonly view: StateTransaction
-  /** Changes so far, of the same key too. */
+  /** The number of changes so far, counting repeated changes of a key. */
   changes = 0
   private readonly home: Home
   private readonly isQuery: boolean
@@ -61,7 +61,7 @@ export class Folder {
     return this.view
   }
 
-  /** The key of the store for the one in `bytes[at, at + length)`. */
+  /** Prepends the program's prefix to the key in `bytes[at, at + length)`. */
   key(bytes: Uint8Array, at: number, length: number): Uint8Array {
     const { prefix } = this.home
     const key = new Uint8Array(prefix.length + length)
@@ -70,19 +70,19 @@ export class Folder {
     return key
   }
 
-  /** How many keys {@link own} has to look at. */
+  /** How many keys {@link requireOwnLease} has to check. */
   keysOf(lease: number): number {
     return this.home.base.state.leaseKeys.count(lease)
   }
 
-  /** Gives the lease back unless it has a key of somebody else, a lock's included. */
+  /** Returns the lease, or throws if it has a key outside the folder, such as a lock's. */
   own(lease: number): number {
     const { base, prefixText } = this.home
     if (!base.state.leaseKeys.every(lease, (key) => key.startsWith(prefixText))) throw denied
     return lease
   }
 
-  /** Begins to go through the keys from `start` to before `end`; without an end, to that of the folder. */
+  /** Starts a scan of [`start`, `end`). Without `end`, it runs to the end of the folder. */
   begin(start: Uint8Array, end: Uint8Array | undefined, limit: number, isReverse: boolean): void {
     this.scan = { start, end: end ?? this.home.end, left: limit === 0 ? Infinity : limit, isReverse }
   }
@@ -92,7 +92,7 @@ export class Folder {
     return this.scan === undefined ? 0 : this.scan.start.length + this.scan.end.length
   }
 
-  /** The next record of the scan as it is at this moment, with the key that the module knows it by. */
+  /** Returns the next record of the scan in its current state, with the program's prefix removed from the key. */
   next(): Pick<KvEntry, 'key' | 'value'> | undefined {
     const { scan } = this
     if (scan === undefined || scan.left === 0 || latin1(scan.start) >= latin1(scan.end)) return undefined

@@ -1,6 +1,7 @@
 /**
- * The functions that a module imports from `nitro`. Each takes its fuel first, checks pointers and lengths, and ends in the folder of
- * the call. They throw a `Stop` or a `NitroError`, either of which ends the call.
+ * The host functions that a deployed WebAssembly module imports from `nitro`: arguments, results, keys, leases and
+ * time. Each charges its fuel first, checks pointers and lengths, and accesses only the program's own keys. They throw
+ * a `CallAbort` or a `NitroError`, either of which ends the call.
  */
 import { decodeValue, fromLatin1, latin1, prefixEnd, strictText, text, utf8 } from '../../base/index.ts'
 import type { Value, ValueMap, WasmFunction } from '../../base/index.ts'
@@ -11,7 +12,7 @@ import type { Folder } from './folder.ts'
 import { Stop } from './instance.ts'
 import type { Instance } from './instance.ts'
 
-/** What each function takes and gives: `i` has 32 bits, `l` has 64. */
+/** The signature of each function as `parameters:results`, where `i` is i32 and `l` is i64. */
 export const hostTypes = {
   arg: 'iiii:i',
   arg_int: 'ii:l',
@@ -42,16 +43,19 @@ export const hostTypes = {
 } as const
 
 const prices = {
-  /** Fuel for any function; for one that makes bytes; that may read a disk or change the state; that makes or ends a lease. */
+  /**
+   * The fuel for, in this order: any function; allocating bytes; a possible disk read or state change; granting or
+   * revoking a lease.
+   */
   call: 100,
   making: 200,
   state: 2000,
   seldom: 80_000,
-  /** For a byte of a value; of a key or a text; of all arguments, once. */
+  /** The fuel per byte of, in this order: a value; a key or a string; the encoded arguments, charged once. */
   byte: 1,
   nameByte: 8,
   argumentByte: 4,
-  /** For each change that a scan has to sort in, and each key of a lease. */
+  /** The fuel per pending change that a scan has to merge, and per key of a lease. */
   change: 400,
   leaseKey: 20,
 } as const
@@ -86,7 +90,7 @@ export class Call {
     return this.fields === undefined ? this.value : Object.fromEntries(this.fields)
   }
 
-  /** The bytes of the arguments until they are decoded. */
+  /** The size of the arguments if they have not been decoded yet, otherwise 0. */
   get unreadBytes(): number {
     return this.args === undefined ? this.encoded.length : 0
   }
@@ -112,11 +116,11 @@ export class Call {
 
 /** The host of one instance. */
 export class Host {
-  /** Set once it is made, before any of its code runs. */
+  /** Set after instantiation, before any of the module's code runs. */
   instance!: Instance
   /** Undefined while the start function runs. */
   current: Call | undefined
-  /** Gets what the module prints. */
+  /** Receives the module's output. */
   print: ((text: string) => void) | undefined
 
   readonly functions: Readonly<Record<keyof typeof hostTypes, WasmFunction>> = {
@@ -266,7 +270,7 @@ export class Host {
     )
   }
 
-  /** Says which argument is not what the module asks for. */
+  /** The error for an argument that is missing or does not fit the module's request. */
   private bad(name: number, length: number, what: string): Stop {
     const is = this.argument(name, length) === undefined ? 'missing' : what
     return new Stop('BadArguments', { argument: text(this.bytes(name, Math.min(length, codeBytesMax))), is })
@@ -287,7 +291,7 @@ export class Host {
   }
 }
 
-/** A result never changes its type with its size. */
+/** Rejects large integers instead of returning a bigint, so that a result's type never depends on its size. */
 function safe(value: bigint): number {
   const number = Number(value)
   if (!Number.isSafeInteger(number)) throw tooLarge
@@ -319,7 +323,10 @@ function isMap(value: Value | undefined): value is ValueMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
 }
 
-/** Takes a grant, or the guard that has it. The caller names it, so that a module can't search for the locks of others. */
+/**
+ * Accepts a grant, or a lock's guard that contains one. It must come from the caller's arguments, so that a module
+ * cannot probe other users' locks.
+ */
 function grantOf(value: Value | undefined): GrantInput | undefined {
   const grant = isMap(value) ? (value['grant'] ?? value) : undefined
   if (!isMap(grant)) return undefined

@@ -1,4 +1,7 @@
-/** What runs deployed programs: `nitrostate/execution/wasm`. A node loads it with the first module. */
+/**
+ * The entry point `nitrostate/execution/wasm`, which validates, instruments and runs deployed WebAssembly programs. A
+ * node loads it when it meets its first module.
+ */
 export { hostFailed } from './instance.ts'
 export { checked, moduleMaker, started } from './preparing.ts'
 export type { CheckedModule } from './preparing.ts'

@@ -1,4 +1,7 @@
-/** A rewritten module that runs. Each call finds memory and globals as the start function has left them. */
+/**
+ * A running instance of an instrumented WebAssembly module. Memory and globals are reset between calls, so every call
+ * begins in the state that the start function left.
+ */
 import { NitroError, emptyBytes, messageOf } from '../../base/index.ts'
 import type { Value, Wasm, WasmFunction } from '../../base/index.ts'
 import { stops, storeBytesMax } from './additions.ts'
@@ -6,7 +9,7 @@ import { bulkShift, i64 } from './opcodes.ts'
 import type { Sliced } from './rewrite.ts'
 import type { Sections } from './sections.ts'
 
-/** Ends a call with a code. It is no `Error`, which would take longer to make than most calls do. */
+/** Thrown to end a call with an error code. It is not an `Error`, because creating one takes longer than most calls. */
 export class Stop {
   readonly code: string
   /** A part of the result. */
@@ -23,20 +26,20 @@ const outOfBounds = new Stop('OutOfBounds')
 const tooDeep = new Stop('TooDeep')
 const trap = new Stop('Trap')
 
-/** What a module imports, by module and name. */
+/** The imports of a module, by module name and function name. */
 export type Imports = Record<string, Record<string, WasmFunction>>
 
 type Exported = (...args: readonly (number | bigint)[]) => unknown
 type Integer = (value?: number) => number
 
-/** The error of a machine that can't run what every other one can. */
+/** The error for a local failure to run a module, which other members may run successfully. */
 export function hostFailed(cause: unknown): NitroError {
   return new NitroError('HostFailed', `this process failed to run a module: ${messageOf(cause)}`, { cause })
 }
 
 export class Instance {
   readonly memory: Uint8Array
-  /** The fuel that the last call has taken, with its wiping. All of it after a trap that left no count. */
+  /** The fuel used by the last call, including the reset of memory. A trap that loses the count uses all fuel. */
   spent = 0
   private readonly wasm: Wasm
   private readonly exports: Readonly<Record<string, unknown>>
@@ -47,7 +50,7 @@ export class Instance {
   private readonly mark: Integer
   private readonly low: Integer
   private readonly high: Integer
-  /** What a call finds in memory from `imageAt` on; all else is zero. */
+  /** The initial memory contents of every call, from `imageAt` on. All other memory is zero. */
   private image: Uint8Array = emptyBytes
   private imageAt = 0
 
@@ -74,8 +77,8 @@ export class Instance {
   }
 
   /**
-   * Enters each function without room, so that it ends at once. Engines compile a function when it is first entered, and a call must
-   * not wait for that. Throws `HostFailed`.
+   * Enters each function with a stack budget of 0, so that it traps at once. Engines compile a function when it is
+   * first entered, and a call must not wait for that. Throws `HostFailed`.
    */
   *warm({ functions, imports }: Sections): Sliced<void> {
     for (const [index, { takes }] of functions.entries()) {
@@ -90,13 +93,16 @@ export class Instance {
     }
   }
 
-  /** Runs the start function, and keeps what it leaves for all calls. Throws as {@link run}. */
+  /** Runs the start function and saves the resulting state for all calls. Throws as {@link run}. */
   start({ data, start }: Sections): void {
     this.run(start === undefined ? () => undefined : this.exported(`~${start}`))
     this.keep(data.from, data.to)
   }
 
-  /** Makes the globals and what the last run has written, and this range, the state that calls begin with. */
+  /**
+   * Saves the globals, the memory written by the last run, and the given memory range as the initial state of every
+   * call.
+   */
   keep(from = Infinity, to = 0): void {
     const [low, high] = this.written()
     const { image, imageAt } = this
@@ -107,7 +113,10 @@ export class Instance {
     this.exported('~save')()
   }
 
-  /** Runs a function, after which {@link wipe} or {@link keep} is due. Throws a `Stop`, `HostFailed`, or what an import has thrown. */
+  /**
+   * Runs a function. {@link restore} or {@link snapshot} must follow. Throws a `CallAbort`, `HostFailed`, or the error
+   * of an import.
+   */
   run<Result>(work: () => Result): Result {
     this.begin(this.fuel, this.stack)
     try {
@@ -123,7 +132,7 @@ export class Instance {
 
   private reasonOf(thrown: unknown): unknown {
     if (thrown instanceof Stop || thrown instanceof NitroError) return thrown
-    // The end of the engine's own stack comes at a depth that differs between members, so it must never be an answer.
+    // The engine's own stack overflows at a depth that differs between members, so that must never become a result.
     if (!(thrown instanceof this.wasm.RuntimeError)) return hostFailed(thrown)
     const stop = this.exported('~stop')()
     if (stop === stops.depth) return tooDeep
@@ -131,7 +140,7 @@ export class Instance {
     return stop === stops.fuel ? outOfFuel : trap
   }
 
-  /** Puts back what the last run has written. */
+  /** Resets the memory that the last run has written. */
   wipe(): void {
     const [from, to] = this.written()
     if (from >= to) return
@@ -147,18 +156,18 @@ export class Instance {
     return [this.low(), Math.min(this.high() + storeBytesMax, this.memory.length)]
   }
 
-  /** For imports: takes fuel. Throws a `Stop`. */
+  /** For host functions: charges fuel. Throws a `CallAbort`. */
   pay(fuel: number): void {
     if (this.payFuel(Math.min(fuel, this.fuel + 1)) < 0) throw outOfFuel
   }
 
-  /** For imports: the address at which a pointer and a length of the module begin. Throws a `Stop`. */
+  /** For host functions: checks that a range is within the memory, and returns its address. Throws a `CallAbort`. */
   within(pointer: number, length: number): number {
     if ((pointer >>> 0) + (length >>> 0) > this.memory.length) throw outOfBounds
     return pointer
   }
 
-  /** For imports: writes as much as there is room for. Throws a `Stop`. */
+  /** For host functions: writes at most `room` bytes to the memory. Throws a `CallAbort`. */
   write(bytes: Uint8Array, pointer: number, room: number): void {
     const at = this.within(pointer, room)
     const length = Math.min(bytes.length, room)

@@ -1,10 +1,13 @@
 /**
- * Copies the code of one function while it is checked, and adds what makes it safe to replicate.
+ * Instruments one WebAssembly function so that it runs deterministically and within limits. The code is copied as it is
+ * validated, with these changes:
  *
- * Fuel is taken at the start of each straight piece. It is kept in a local, goes through a global around calls, and is looked at where
- * code can repeat: in loops, at both ends of functions, and before a copy or a fill. A frame takes its weight from the room of the
- * stack. A store marks its address first. A NaN becomes the canonical one wherever its bits could be seen. Code that is never reached is
- * left out.
+ * - Each basic block starts by subtracting its fuel. Fuel is kept in a local and passed through a global around calls.
+ *   It is checked wherever work can repeat: in loops, at function entry and exit, and before a bulk copy or fill.
+ * - Each function subtracts its frame's weight from the stack budget.
+ * - Each store first adds its address to the written range (a *mark*), so that memory can be reset after the call.
+ * - NaNs are canonicalized wherever their bits could be observed.
+ * - Unreachable code is dropped.
  */
 import { stops } from './additions.ts'
 import type { Additions } from './additions.ts'
@@ -15,15 +18,18 @@ import { accessTypes, bulkShift, f32, f64, far, i32, i64, op, voidBlock } from '
 import type { Reader } from './reader.ts'
 import type { Sections, Signature } from './sections.ts'
 
-/** The locals that are added, by their distance from the function's own. `low` and `span` are a part of the written range. */
+/** The added locals, as offsets after the function's own. `low` and `span` cache a part of the written range. */
 const scratch = { fuel: 0, low: 1, span: 2, address: 3, length: 4, source: 5, value: 6 } as const
 /** From `scratch.value` on, there is one of each. */
 const valueTypes: readonly number[] = [i32, i64, f32, f64]
-/** A call in a loop makes engines keep its values in memory, even if it is rare. Marks without a call are long, so few stores get them. */
+/**
+ * Even a rare call in a loop makes engines spill the loop's values. Inline marks avoid the call but are long, so only a
+ * few stores get them.
+ */
 const inlineMarksMax = 16
 /**
- * V8 inlines functions of up to 500 bytes, whose values then lie in the frames of callers that do not weigh them. Shorter functions are
- * filled up to this length.
+ * V8 inlines functions of up to 500 bytes, which would enlarge the caller's frame beyond its computed weight. Shorter
+ * functions are padded to this length.
  */
 const bodyBytesMin = 512
 const canonicalF32 = Uint8Array.of(op.f32Const, 0, 0, 0xc0, 0x7f)
@@ -39,14 +45,14 @@ export class Instrumenter {
   private readonly fuel: number
   private readonly lengthBlank: number
   private readonly weightBlank: number
-  /** Where the price of the straight piece under way goes; -1 between pieces. */
+  /** The offset of the placeholder for the current basic block's price; -1 between blocks. */
   private priceBlank = -1
   private price = 0
   /** How many more stores mark without a call. */
   private inlineMarks = inlineMarksMax
   private hasLoop = false
 
-  /** Throws a `Flaw`. */
+  /** Throws a `ValidationError`. */
   constructor(module: Sections, added: Additions, reader: Reader, type: Signature, out: Code) {
     const checker = new Checker(module, reader, type)
     this.checker = checker
@@ -83,7 +89,7 @@ export class Instrumenter {
     }
   }
 
-  /** Takes the next instruction; false after the last. Throws a `Flaw`. */
+  /** Processes the next instruction. Returns false after the last one. Throws a `ValidationError`. */
   step(): boolean {
     const { checker, out, reader } = this
     const code = checker.next()
@@ -95,7 +101,7 @@ export class Instrumenter {
     return checker.depth > 0
   }
 
-  /** Writes what comes before an instruction; false if that takes the place of the instruction. */
+  /** Emits the code that precedes an instruction. Returns false if that code replaces the instruction. */
   private before(code: number): boolean {
     const { added, checker, out } = this
     if (code >= op.firstStore && code <= op.lastStore) this.beforeStore(accessTypes[code - op.firstLoad] as number)
@@ -166,7 +172,7 @@ export class Instrumenter {
     this.out.int(0).op(op.ltS).when().int(stop).setGlobal(this.added.globals.stop).op(op.unreachable).op(op.end)
   }
 
-  /** For reading at the address that is the last operand, and stays so. */
+  /** Charges extra for a read from a high address (see `far`). The address is on top of the stack and stays there. */
   private chargeIfFar(offset: number): void {
     const { added, fuel, out } = this
     if (added.pages * wasmPageBytes <= far.address) return
@@ -183,7 +189,7 @@ export class Instrumenter {
     return this.first + scratch.value + valueTypes.indexOf(type)
   }
 
-  /** An address that wraps around with its offset marks a place in vain, since the store traps. */
+  /** If address plus offset wraps around, the wrong address is marked. That is harmless, because the store traps. */
   private beforeStore(type: number): void {
     const { added, checker, first, out } = this
     const address = first + scratch.address
@@ -215,7 +221,7 @@ export class Instrumenter {
     out.get(source).get(length)
   }
 
-  /** Gives the old size, or -1 if the new one would be above the most. */
+  /** Replaces `memory.grow` with a counter. It yields the old size, or -1 if the new size would exceed the maximum. */
   private grow(): void {
     const { added, out } = this
     const { pages } = added.globals

@@ -1,6 +1,7 @@
 /**
- * What a module may be and do. These decide answers, so they belong to the rules of flag 8: other values need another flag. The bounds
- * of the shape keep the time and memory small that an engine takes to compile the worst module, and lie below those of every engine.
+ * The limits on the size, structure and execution of deployed WebAssembly modules. They affect results, so they are
+ * fixed by flag 8, and other values need another flag. The structural limits bound the time and memory for compiling
+ * the worst module, and are below every engine's own limits.
  */
 import { moduleLimits } from '../format/module-codec.ts'
 
@@ -22,23 +23,26 @@ export const wasmLimits = {
   functions: 8192,
   globals: 1000,
   exports: 1000,
-  /** Places of the table, and what all segments put there. */
+  /** The size of the table, and the total number of elements in all segments. */
   elements: 10_000,
   dataSegments: 10_000,
   /** Pages of memory. */
   pages: 256,
   functionBytes: 128 * 1024,
-  /** Of a function, with its parameters. */
+  /** Per function, including its parameters. */
   locals: 1024,
   operands: 1024,
-  /** Blocks within blocks. */
+  /** The nesting depth of blocks. */
   nesting: 1024,
-  /** Of a function: its branches, blocks, calls and stores, each times the locals and operands that a compiler has to follow there. */
+  /**
+   * The complexity of one function: its branches, blocks, calls and stores, each multiplied by the locals and operands
+   * that a compiler must track there.
+   */
   tangle: 1_000_000,
-  /** Of a function: its instructions that branch, call, may trap or get code added, some of them counted several times. */
+  /** Per function, a weighted count of the instructions that branch, call, may trap or are instrumented. */
   forks: 10_000,
   fuel: moduleLimits.fuel as number,
-  /** What the frames of a call may weigh together. A unit is at most 10 bytes of the engine's stack. */
+  /** The total weight of the stack frames of a call. A unit is at most 10 bytes of the engine's stack. */
   stack: 65_536,
 }
 

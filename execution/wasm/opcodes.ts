@@ -1,9 +1,12 @@
-/** The instructions that a module may have: what each takes, gives and costs, and what to say of the others. */
+/**
+ * The WebAssembly instructions that deployed modules may use, with their operand types and fuel prices, and the error
+ * messages for forbidden instructions.
+ */
 
 /** Types of values, as the binary form has them. */
 export const [i32, i64, f32, f64] = [0x7f, 0x7e, 0x7d, 0x7c] as const
 
-/** The type of a block that takes and gives nothing. */
+/** The type of a block without parameters or results. */
 export const voidBlock = 0x40
 
 export const op = {
@@ -54,25 +57,29 @@ export const op = {
   f64Copysign: 0xa6,
   bitsOfF32: 0xbc,
   bitsOfF64: 0xbd,
-  // An instruction behind this prefix is known here by the prefix and its number.
+  // Prefixed instructions are represented here as `prefix * 0x100 + number`.
   prefix: 0xfc,
   memoryCopy: 0xfc0a,
   memoryFill: 0xfc0b,
 } as const
 
-/** Fuel for what is not in a table below. A unit is meant to take 4 ns at worst. */
+/** The fuel for instructions that are not in the table below. A unit is meant to take 4 ns at worst. */
 export const prices = { plain: 1, load: 3, table: 2, call: 4, indirect: 8, grow: 4, bulk: 12, saturate: 4 } as const
 
 /** Copying and filling cost a unit for each 2^3 bytes. */
 export const bulkShift = 3
 
 /**
- * Reading from this address on costs 2^5 more. What lies below fits into the caches of a processor, and holds the stack, the data and
- * some heap of usual programs; a load that misses the caches takes fifty times as long as one that does not.
+ * Reading from this address on costs 2^5 more. The memory below it fits into the caches of a processor, and holds the
+ * stack, the data and some heap of usual programs; a load that misses the caches takes fifty times as long as one that
+ * does not.
  */
 export const far = { address: 1536 * 1024, shift: 5 } as const
 
-/** Where ways meet, and where a function begins, values may have to be moved: a unit for each 2^5 locals and operands. */
+/**
+ * Values may have to be moved at function entry and where control flow merges. That costs a unit per 2^5 locals and
+ * operands.
+ */
 export const meetingShift = 5
 
 /** An instruction without immediates that takes one or two values of a type and gives one. */
@@ -128,7 +135,7 @@ const rows: readonly Row[] = [
   [0xbd, 0xbd, f64, 1, i64, 1],
   [0xbe, 0xbe, i32, 1, f32, 1],
   [0xbf, 0xbf, i64, 1, f64, 1],
-  // extensions of the sign
+  // sign extensions
   [0xc0, 0xc1, i32, 1, i32, 1],
   [0xc2, 0xc4, i64, 1, i64, 1],
 ]
@@ -191,7 +198,7 @@ const refusedCodes: readonly (readonly [reason: string, codes: readonly number[]
   [refusals.collection, [0xfb]],
 ]
 
-/** What to say of an instruction that is not allowed. */
+/** The error message for a forbidden instruction. */
 export function refusalOf(code: number): string {
   const known = refusedCodes.find(([, codes]) => codes.includes(code))
   return known?.[0] ?? `instruction 0x${code.toString(16)} is not known; build for WebAssembly 2.0 without SIMD`

@@ -1,6 +1,7 @@
 /**
- * From the bytes of a module to a program that runs: `checked`, then the engine compiles, then `started`. Whether a module is good is
- * decided here and never by the engine, so that all members decide alike.
+ * Turns the bytes of a WebAssembly module into a runnable program in three steps: `checked` validates and instruments
+ * it, the engine compiles it, and `started` instantiates it. Validity is decided here and never by the engine, so that
+ * all members agree.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Wasm } from '../../base/index.ts'
@@ -17,11 +18,11 @@ import type { Sliced } from './rewrite.ts'
 import { Sections, exportKinds, functionName, shown } from './sections.ts'
 import type { Signature } from './sections.ts'
 
-/** A module that keeps all rules, but for what its start function may do. */
+/** A validated module whose start function has not run yet. */
 export interface CheckedModule {
   readonly module: Sections
   readonly methods: readonly string[]
-  /** What the engine is to compile. */
+  /** The instrumented module, to be compiled by the engine. */
   readonly code: Uint8Array<ArrayBuffer>
 }
 
@@ -57,8 +58,8 @@ export function* started(wasm: Wasm, compiled: object, { module, methods }: Chec
 }
 
 /**
- * Gives what makes programs of modules at once, as the option `modules` of a `Machine` wants it. `wasm` is the global `WebAssembly`.
- * The function that it gives throws `InvalidModule`, `HostFailed`.
+ * Returns a synchronous module compiler for the option `modules` of a `Machine`. `wasm` is the global `WebAssembly`.
+ * The returned function throws `InvalidModule`, `HostFailed`.
  */
 export function moduleMaker(wasm: Wasm): (bytes: Uint8Array) => Runnable {
   return (bytes) => {

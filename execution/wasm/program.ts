@@ -1,4 +1,7 @@
-/** A module as a program: each of its methods runs as a whole or not at all, and ends in a result that is the same on every member. */
+/**
+ * Runs the methods of a deployed WebAssembly module. Each call is one atomic transaction, and has the same result on
+ * every member.
+ */
 import { ByteWriter, NitroError, encodeValueTo, isNitroError } from '../../base/index.ts'
 import type { Wasm } from '../../base/index.ts'
 import { errorResult, okStatus } from '../format/result.ts'
@@ -15,7 +18,7 @@ export class ModuleProgram implements Runnable {
   spent = 0
   failure: string | undefined
   private readonly host = new Host()
-  /** For results that are numbers: with others it would keep the memory of the longest. */
+  /** Reused only for numeric results, since it would otherwise hold on to the memory of the largest result. */
   private readonly numbers = new ByteWriter(16)
   private readonly methods: ReadonlyMap<string, () => unknown>
   private place: RunPlace | undefined

@@ -1,11 +1,14 @@
-/** Reads the binary form of WebAssembly: integers, names and vectors. Whatever is wrong with it is a {@link Flaw}. */
+/**
+ * Reads the integers, names and vectors of the WebAssembly binary format. Invalid input throws a {@link
+ * ValidationError}.
+ */
 import { strictText } from '../../base/index.ts'
 
 /** A rule that a module breaks, and where. */
 export class Flaw extends Error {
-  /** From the start of the module; undefined for the module as a whole. */
+  /** The offset in the module, or undefined if the error concerns the whole module. */
   readonly byte: number | undefined
-  /** The index of the function in whose code it is. */
+  /** The index of the function that contains the error. */
   inFunction: number | undefined
 
   constructor(reason: string, byte?: number) {
@@ -18,7 +21,7 @@ export class Reader {
   readonly bytes: Uint8Array
   readonly end: number
   at: number
-  /** Where the thing that is being read began; flaws name this place. */
+  /** The start of the item being read, which errors report as their offset. */
   mark: number
 
   constructor(bytes: Uint8Array, at = 0, end: number = bytes.length) {
@@ -36,7 +39,7 @@ export class Reader {
     throw new Flaw(reason, this.mark)
   }
 
-  /** Says that the bytes are not what any compiler writes. */
+  /** Throws for bytes that no compiler would produce. */
   malformed(what: string): never {
     return this.refuse(`${what}; the module is damaged, so build it again`)
   }
@@ -83,14 +86,14 @@ export class Reader {
     this.at += length
   }
 
-  /** A reader of the bytes behind their length; this one goes on after them. */
+  /** Returns a reader for a length-prefixed byte range, and skips that range. */
   sized(): Reader {
     const length = this.u32()
     this.skip(length)
     return new Reader(this.bytes, this.at - length, this.at)
   }
 
-  /** What is still unread. */
+  /** The unread bytes. */
   rest(): Uint8Array {
     return this.bytes.subarray(this.at, this.end)
   }
@@ -104,7 +107,7 @@ export class Reader {
     }
   }
 
-  /** A count, which must not be above `most`. */
+  /** A count, which must not be above `max`. */
   count(what: string, most: number): number {
     const count = this.u32()
     if (count > this.end - this.at) this.malformed('it ends too early')

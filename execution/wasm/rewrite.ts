@@ -1,4 +1,7 @@
-/** Makes the module that runs from the module that was deployed, in slices, so that a member can do its other work in between. */
+/**
+ * Builds the instrumented copy of a deployed WebAssembly module, section by section. The work yields regularly, so that
+ * it does not block a member's event loop.
+ */
 import { Additions, addedFunctions } from './additions.ts'
 import { Code } from './code.ts'
 import { Instrumenter } from './instrument.ts'
@@ -9,7 +12,7 @@ import type { Sections, Signature } from './sections.ts'
 /** Work that pauses after each fraction of a millisecond. */
 export type Sliced<Result> = Generator<void, Result, void>
 
-/** Does all of such work at once. */
+/** Runs sliced work without pausing. */
 export function whole<Result>(work: Sliced<Result>): Result {
   for (;;) {
     const step = work.next()
@@ -17,13 +20,14 @@ export function whole<Result>(work: Sliced<Result>): Result {
   }
 }
 
-/** A slice has so many instructions, each counted with a part of the tangle that it adds. */
+/** The number of instructions per slice. An instruction also counts for a fraction of the complexity that it adds. */
 const sliceSteps = 256
 const tanglePerStep = 64
 
 /**
- * Checks the code of a module, and gives the module that runs. Beside its own exports it has `~` and the index for each function, the
- * added functions, and `~memory`. It has no start function: whoever makes an instance calls that, with fuel. Throws a `Flaw`.
+ * Validates the code of a module and returns the instrumented module. In addition to its own exports, that exports each
+ * function as `~INDEX`, the added functions, and `~memory`. It has no start section: the instance calls the start
+ * function itself, with fuel. Throws a `ValidationError`.
  */
 export function* rewritten(module: Sections): Sliced<Uint8Array<ArrayBuffer>> {
   const added = new Additions(module)
@@ -90,7 +94,9 @@ function* writeBodies(module: Sections, added: Additions, out: Code): Sliced<voi
   }
 }
 
-/** Begins a section with the entries that it had, and counts so many more. Gives the blank for its length. */
+/**
+ * Starts a section with its original entries and a count increased by `more`. Returns the placeholder for its length.
+ */
 function extended(out: Code, id: number, content: Uint8Array | undefined, more: number): number {
   const reader = new Reader(content ?? Uint8Array.of(0))
   const blank = out.op(id).blank()

@@ -1,4 +1,7 @@
-/** A module as data. Everything but the code of its functions is checked here, so that no engine can refuse to instantiate it. */
+/**
+ * Parses the sections of a WebAssembly module. Everything except function bodies is validated here, so that no engine
+ * can refuse to instantiate an accepted module.
+ */
 import { concatBytes, hex } from '../../base/index.ts'
 import { wasmPageBytes } from './limits.ts'
 import type { WasmLimits } from './limits.ts'
@@ -40,7 +43,7 @@ export interface Global {
   readonly bytes: Uint8Array
 }
 
-/** An import or an export, and where it stands. */
+/** An import or an export, and its offset in the module. */
 interface Named {
   readonly name: string
   readonly byte: number
@@ -59,13 +62,13 @@ export function valueType(reader: Reader): number {
   return type >= 0x63 && type <= 0x74 ? reader.refuse(refusals.references) : reader.malformed('a type is not known')
 }
 
-/** Throws a `Flaw`. */
+/** The constructor throws a `ValidationError`. */
 export class Sections {
   readonly bytes: Uint8Array
   readonly limits: WasmLimits
   types: readonly Signature[] = []
   imports: readonly (Named & { readonly module: string })[] = []
-  /** Of all functions, the imported ones first. */
+  /** The signatures of all functions, the imported ones first. */
   functions: readonly Signature[] = []
   table: Size | undefined
   memory: Size | undefined
@@ -272,7 +275,7 @@ function global(reader: Reader): Global {
 
 const constantTypes: readonly number[] = [i32, i64, f32, f64]
 
-/** Reads the immediate of a constant, and gives its value if it is an integer. */
+/** Reads the immediate of a constant, and returns its value if it is an integer. */
 export function constantAfter(reader: Reader, code: number): number {
   if (code === op.i32Const || code === op.i64Const) return reader.signed(code === op.i32Const ? 32 : 64)
   reader.skip(code === op.f32Const ? 4 : 8)
@@ -292,13 +295,16 @@ function constant(reader: Reader, type: number): number {
   return reader.u8() === op.end ? value : reader.refuse(reason)
 }
 
-/** A name from a module, short and in plain letters, so that it can stand in a message. */
+/** Quotes a name from a module for an error message, truncated and reduced to printable ASCII. */
 export function shown(name: string): string {
   const plain = name.slice(0, 80).replaceAll(/[^ !#-~]/g, '?')
   return `"${plain}${name.length > 80 ? '...' : ''}"`
 }
 
-/** What the section of names, or else an export, calls a function. It is for messages, so damage only leaves it unknown. */
+/**
+ * Finds a function's name in the name section, or else in the exports. It is only used in messages, so a malformed name
+ * section is ignored.
+ */
 export function functionName({ bytes, exports }: Sections, index: number): string | undefined {
   try {
     for (const reader = new Reader(bytes, headerBytes); !reader.isDone;) {

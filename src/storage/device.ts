@@ -1,2 +1,5 @@
-/** What a device needs of this folder: loaded with the first one, without the storage of nodes. */
+/**
+ * The entry point for a client's offline document storage. It is loaded on first use and excludes the storage code of
+ * nodes.
+ */
 export { openFolder } from './adapters/document-folder.ts'

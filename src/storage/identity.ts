@@ -1,6 +1,6 @@
 /**
- * The identity of a data directory: the file `identity`. If the file exists, the directory was initialised: then a missing
- * log beside it is damage and never a first start.
+ * Reads and writes the `identity` file of a node's data directory: its name, incarnation, cluster id and founders. The
+ * file's existence marks the directory as initialised, so a missing log is then damage and never a first start.
  *
  *   u32 magic, u16 format, body (see `encode`), u32 checksum of all before it (base checksum32)
  */
@@ -18,7 +18,10 @@ import {
   utf8,
 } from '../../base/index.ts'
 
-/** How far the node has come. In order: nothing yet; a founding list is on disk; in the configuration; asking to be admitted. */
+/**
+ * The node's progress towards membership. `new`: nothing yet. `intent`: a founding list is on disk. `member`: in the
+ * configuration. `joining`: asking to be admitted.
+ */
 export type IdentityStage = 'new' | 'intent' | 'member' | 'joining'
 
 export interface IdentityFounder {

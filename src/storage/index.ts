@@ -1,4 +1,7 @@
-/** Disk: write-ahead log, witness, identity, state directory, snapshots; adapters of the disk ports, real and in memory. */
+/**
+ * The entry point of a node's storage: the write-ahead log and its witness (hard-state file), the identity file, the
+ * state database and snapshots, with real and in-memory implementations of the disk ports.
+ */
 export { levelFactory } from './adapters/level.ts'
 export { nodeCrypto } from './adapters/node-crypto.ts'
 export { diskError, nodeFiles } from './adapters/node-files.ts'

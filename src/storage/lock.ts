@@ -1,4 +1,7 @@
-/** Lets only one process use a directory: by an empty database that is held open, because LevelDB takes a file lock on it. */
+/**
+ * An exclusive lock on a directory, across processes. It holds an empty LevelDB database open, because LevelDB takes a
+ * file lock on it.
+ */
 import type { Files, Kv, KvFactory } from '../../base/index.ts'
 import { NitroError, isNitroError } from '../../base/index.ts'
 

@@ -1,4 +1,7 @@
-/** Documents of a device in a folder of this machine. */
+/**
+ * Opens a client's offline storage for documents on the real file system, and identifies the current process for its
+ * locks.
+ */
 import { resolve } from 'node:path'
 import { systemRandom } from '../../../base/index.ts'
 import type { DocumentStorage } from '../../documents/index.ts'
@@ -11,7 +14,7 @@ import { nodeFiles } from './node-files.ts'
 const beganMs = Math.round(Number(process.hrtime.bigint()) / 1e6 - process.uptime() * 1000)
 const toleranceMs = 20
 
-/** The number of a process is used again, in containers at every start; together with its beginning it is unique. */
+/** Process ids are reused, in containers at every start. The id together with the start time is unique. */
 const thisProcess: ThisProcess = {
   name: `${process.pid}-${beganMs}`,
   has(holder) {

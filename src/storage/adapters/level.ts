@@ -1,8 +1,9 @@
 /**
- * The Kv port over classic-level (LevelDB).
+ * Implements the `Kv` port, the database of a node's state, with classic-level (LevelDB).
  *
- * LevelDB, as it is used here, verifies nothing on reads and may drop damaged records silently; callers check every record (see the port).
- * `createIfMissing` is set only for a first start: with it, a lost CURRENT file would silently become an empty database.
+ * LevelDB, as it is used here, verifies nothing on reads and may drop damaged records silently; callers check every
+ * record (see the port). `createIfMissing` is set only for a first start: with it, a lost CURRENT file would silently
+ * become an empty database.
  */
 import { realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
@@ -92,8 +93,8 @@ class LevelKv implements Kv {
 }
 
 /**
- * The databases that this process has open. LevelDB must not be asked for them again: to refuse, it opens and closes the lock file, and
- * with that the system takes the lock away from the first opener, too.
+ * The databases that this process has open. LevelDB must not be asked to open one again: while refusing, it opens and
+ * closes the lock file, which releases the first opener's file lock.
  */
 const inUse = new Set<string>()
 
@@ -101,7 +102,7 @@ const inUse = new Set<string>()
 export function levelFactoryOf(pageRecords: number): KvFactory {
   return {
     async open(path, { create }) {
-      // Not before it is needed: a node in memory saves thirty files and a native library.
+      // Loaded lazily, so that an in-memory node avoids thirty files and a native library.
       const library = await import('classic-level')
       const location = await onePathOf(path)
       if (inUse.has(location)) {
@@ -136,7 +137,10 @@ async function onePathOf(path: string): Promise<string> {
   }
 }
 
-/** Makes a NitroError of LevelDB's error. The innermost cause says what LevelDB met; a system error is there only as words in its text. */
+/**
+ * Converts a LevelDB error to a NitroError. The innermost cause has the details, and system errors appear only in its
+ * message text.
+ */
 function levelError(thrown: unknown, path: string): NitroError {
   if (thrown instanceof NitroError) return thrown
   let cause = thrown

@@ -1,4 +1,7 @@
-/** The Files port over node:fs. Callback functions are used on hot paths: they cost less CPU than fs.promises. */
+/**
+ * Implements the `Files` port, through which all storage code reaches the disk, with node:fs. Callback functions are
+ * used on hot paths: they cost less CPU than fs.promises.
+ */
 import * as fs from 'node:fs'
 import { dirname, resolve as absolute } from 'node:path'
 import type { ErrorCode, FileHandle, Files, OpenFileOptions } from '../../../base/index.ts'

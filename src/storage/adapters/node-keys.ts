@@ -1,4 +1,7 @@
-/** The Keys port over node:crypto. */
+/**
+ * Implements the `Keys` port for members' key pairs with node:crypto: Ed25519 signatures, sealing with X25519, and
+ * AES-256-GCM encryption.
+ */
 import {
   createCipheriv,
   createDecipheriv,
@@ -14,7 +17,7 @@ import { concatBytes, hex, utf8 } from '../../../base/index.ts'
 import type { KeyPair, Keys } from '../../../base/index.ts'
 
 const publicBytes = 32
-/** What stands in front of the 32 bytes of a key in its DER form (RFC 8410), by the last byte of the algorithm. */
+/** The last byte of each algorithm's OID, and below it the DER prefixes of a 32-byte key (RFC 8410). */
 const algorithms = { x25519: '6e', ed25519: '70' } as const
 const privateHead = (last: string): string => `302e020100300506032b65${last}04220420`
 const publicHead = (last: string): string => `302a300506032b65${last}032100`
@@ -53,7 +56,10 @@ export const nodeKeys: Keys = {
   derive,
 }
 
-/** Keys that were read, for as long as their bytes are kept: members verify the same few signers again and again. */
+/**
+ * Caches parsed public keys for as long as their bytes are alive, because members verify the same few signers
+ * repeatedly.
+ */
 const known = new WeakMap<Uint8Array, KeyObject>()
 
 function verifying(publicKeys: Uint8Array): KeyObject {
@@ -92,7 +98,10 @@ function decrypt(secret: Uint8Array, bytes: Uint8Array): Uint8Array | undefined 
   }
 }
 
-/** A secret of two key pairs, for one message. Undefined for a public key that gives none (RFC 7748, section 6.1). */
+/**
+ * Derives the shared secret of two key pairs for one message. Undefined for a public key that yields none (RFC 7748,
+ * section 6.1).
+ */
 function sharedSecret(
   own: KeyObject,
   other: Uint8Array,

@@ -1,4 +1,4 @@
-/** The Secrets port over node:crypto. */
+/** Implements the `Secrets` port with node:crypto: scrypt for password hashing, and HMAC-SHA-256. */
 import { createHmac, scrypt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import type { ScryptCost, Secrets } from '../../../base/index.ts'
@@ -8,7 +8,7 @@ const keyBytes = 32
 /** Threads of the pool that runs key derivations, unless UV_THREADPOOL_SIZE says otherwise. The pool serves files, too, also the log's. */
 const poolThreads = 4
 
-/** The platform's scrypt and HMAC. Key derivations use at most half of the processors, and half of the pool. */
+/** Node's scrypt and HMAC. Key derivations use at most half of the processors, and half of the pool. */
 export const nodeSecrets: Secrets = {
   derive: (password, salt, cost) =>
     new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** The Signatures port over node:crypto. */
+/** Implements the `Signatures` port with node:crypto: ECDSA on the curve P-256 with SHA-256. */
 import { createECDH, createHmac, createPrivateKey, createPublicKey, sign, verify } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { utf8 } from '../../../base/index.ts'

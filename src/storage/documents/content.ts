@@ -1,11 +1,11 @@
 /**
- * The files of documents: a head, then items.
+ * The file format of a client's offline document storage: a head, followed by checksummed items.
  *
  *   head   u32 magic `NSDF`, u8 format 1, blob name of the document
  *   item   u32 length, u32 checksum of the bytes, the bytes
  *
- * Items are appended one by one, each synced before the next. So what a crash has torn is the last one, and what comes from the first bad
- * item on does not count.
+ * Items are appended one at a time, and each is synced before the next. A crash can therefore tear only the last item,
+ * and everything from the first invalid item on is ignored.
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, fromLatin1, latin1 } from '../../../base/index.ts'
 

@@ -1,4 +1,7 @@
-/** A list of changes in a folder that this process holds. */
+/**
+ * A durable, append-only list of a document's pending changes: one file in a client's offline storage, owned by this
+ * process.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList } from '../../documents/index.ts'
 import { decodeContent, encodeItem } from './content.ts'
@@ -9,9 +12,9 @@ export class FolderList implements ChangeList {
   private readonly folder: FolderStorage
   private readonly name: string
   private readonly number: string
-  /** Where the next item goes; 0 if there is no file, undefined if only the file tells. */
+  /** The offset of the next item; 0 if there is no file, undefined if the file must be read to find out. */
   private end: number | undefined
-  /** Whether something may lie behind the end: the rest of an item that was not written whole. */
+  /** Whether a partly written item may follow `end`. */
   private isTorn = true
   private isClosed = false
 

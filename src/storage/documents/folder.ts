@@ -1,11 +1,13 @@
 /**
- * Documents of a device in a folder.
+ * Stores a client's documents and their pending changes in a folder, so that they are available offline and after a
+ * restart. Several processes can share the folder.
  *
- *   documents/NAME                    a record
- *   changes/XX/NAME~NUMBER~HOLDER     a list; XX is a hash of the name, so that one document's lists are found among few
+ *   documents/NAME                    the saved state of a document
+ *   changes/XX/NAME~NUMBER~HOLDER     a list of changes; XX is a hash of the name, which keeps directories small
  *   processes/HOLDER/                 a process that uses the folder
  *
- * A list belongs to the holder in its name. It changes hands by one renaming, which only one process can do.
+ * A list belongs to the holder in its file name. Another process takes it over with a rename, which can succeed for
+ * only one process.
  */
 import { NitroError, checksum32, concatBytes, fromLatin1, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
@@ -16,7 +18,7 @@ import { Holders, nobody } from './holders.ts'
 import type { HolderPorts } from './holders.ts'
 import { fileNameOf, nameOfFile } from './names.ts'
 
-/** Errors that users of a storage know; others are told as one of these. */
+/** The error codes that callers of a `DocumentStorage` expect. Other errors are converted to one of these. */
 const known: ReadonlySet<string> = new Set([
   'Closed',
   'DiskFull',
@@ -55,7 +57,7 @@ export class FolderStorage implements DocumentStorage {
     return this.run(async () => {
       const bytes = await this.files.readFile(this.recordOf(name))
       const content = bytes && decodeContent(bytes)
-      // A damaged record counts as none: the log has what was in it.
+      // A damaged record is treated as missing, because the cluster has its content.
       return content?.name === name ? content.items[0] : undefined
     })
   }
@@ -94,7 +96,7 @@ export class FolderStorage implements DocumentStorage {
         const bytes = await this.files.readFile(`${directory}/${file}`)
         if (bytes === undefined) continue
         const { items = [], end } = decodeContent(bytes) ?? {}
-        // A file without an item was damaged. Without a holder in its name it is left alone from now on.
+        // A file without items is damaged. It is renamed to have no holder, and is ignored from then on.
         const to = `${document}~${number}${items.length === 0 ? '' : `~${this.holders.own}`}`
         const isMine = await this.moved(`${directory}/${file}`, `${directory}/${to}`)
         if (isMine && items.length > 0) taken.push(new FolderList(this, name, number, end))
@@ -128,12 +130,12 @@ export class FolderStorage implements DocumentStorage {
     return `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${this.holders.own}`
   }
 
-  /** Leaves a list to whoever wants it. */
+  /** Releases a list so that any process can take it over. */
   async leave(name: string, number: string): Promise<void> {
     await this.moved(this.fileOf(name, number), `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${nobody}`)
   }
 
-  /** Writes a list whole. */
+  /** Replaces the contents of a list atomically. */
   async replace(name: string, number: string, items: readonly Uint8Array[]): Promise<number> {
     const directory = this.changesOf(name)
     if (!this.made.has(directory)) await this.files.makeDirectory(directory)
@@ -141,7 +143,7 @@ export class FolderStorage implements DocumentStorage {
     return this.place(name, items, directory, `${fileNameOf(name)}~${number}~${this.holders.own}`)
   }
 
-  /** Does a piece of work, unless the storage is closed, which waits for it. */
+  /** Runs an operation unless the storage is closed. `close` waits for running operations. */
   run<T>(work: () => Promise<T>): Promise<T> {
     if (this.isClosed) return Promise.reject(new NitroError('Closed', 'the storage of documents was closed'))
     const done = work().catch((error: unknown) => {
@@ -153,7 +155,7 @@ export class FolderStorage implements DocumentStorage {
     return done
   }
 
-  /** Writes a file beside, and puts it in its place in one step. Returns its size. */
+  /** Writes a temporary file and renames it to its destination. Returns its size. */
   private async place(name: string, items: readonly Uint8Array[], directory: string, to: string): Promise<number> {
     const content = concatBytes([encodeHead(name), ...items.map(encodeItem)])
     const beside = `${this.holders.place}/${this.written++}`
@@ -167,7 +169,7 @@ export class FolderStorage implements DocumentStorage {
       }
       await this.files.rename(beside, `${directory}/${to}`)
     } catch (error) {
-      // On a full disk others need the room.
+      // Free the space, in case the disk is full.
       await this.files.remove(beside).catch(() => undefined)
       throw error
     }

@@ -1,14 +1,15 @@
 /**
- * Which processes use a folder of documents. Each has a directory of its own in `processes/`, with a lock in it that ends with the process,
- * also when it is killed. Whoever can take the lock knows that the process has ended, and removes the directory.
+ * Detects which processes are still using a client's offline document folder. Each has its own directory in
+ * `processes/`, with a file lock that is released when the process exits or is killed. A process that can take
+ * another's lock knows that the owner has ended, and removes its directory.
  */
 import type { Files, Kv, KvFactory, Random } from '../../../base/index.ts'
 import { hex, isNitroError } from '../../../base/index.ts'
 import { lockDirectory } from '../lock.ts'
 
-/** The process that asks. A file lock does not hold within one process, so it must know its own holders by their names. */
+/** The current process. File locks do not exclude within one process, so it must recognize its own holders by name. */
 export interface ThisProcess {
-  /** Begins the names of its holders. No process that ever used the folder has the same one. */
+  /** The prefix of this process's holder names, unique among all processes that ever used the folder. */
   readonly name: string
   has(holder: string): boolean
 }
@@ -20,7 +21,7 @@ export interface HolderPorts {
   readonly process: ThisProcess
 }
 
-/** The holder of what nobody holds. */
+/** The holder name of a list that has been released. */
 export const nobody = 'left'
 const attempts = 5
 
@@ -49,22 +50,22 @@ export class Holders {
         await files.makeDirectory(`${directory}/${own}`)
         return new Holders(directory, ports, own, await kv.open(`${directory}/${own}/lock`, { create: true }))
       } catch (error) {
-        // Another process that tidies up has looked at the new directory.
+        // Retry if another process's cleanup interfered with the new directory.
         if (left === 0 || !(isNitroError(error, 'DirectoryLocked') || isNitroError(error, 'StateDamaged'))) throw error
       }
     }
   }
 
-  /** A directory for what is being written. */
+  /** This holder's directory, which is used for temporary files. */
   get place(): string {
     return `${this.directory}/${this.own}`
   }
 
-  /** Whether a holder that has held something has ended. */
+  /** Whether the holder named in a list's file name has ended. */
   async hasEnded(holder: string): Promise<boolean> {
     if (holder === nobody) return true
     if (holder === this.own) return false
-    // Within a process the second one to ask for a lock would be refused, so all wait for the same answer.
+    // A second concurrent probe from this process would find the lock taken, so callers share one probe.
     const asked = this.asked.get(holder) ?? this.ask(holder).finally(() => this.asked.delete(holder))
     this.asked.set(holder, asked)
     return asked
@@ -77,7 +78,7 @@ export class Holders {
       if (process.has(holder)) return false
       try {
         const lock = await lockDirectory(files, kv, path)
-        // Another process that asks at the same time may put its files there, and removes them in its turn.
+        // Another process that probes at the same time may create files there, and will remove them itself.
         await files.remove(path).catch(() => undefined)
         await lock.close()
         return true
@@ -95,7 +96,10 @@ export class Holders {
   }
 }
 
-/** Removes what a killed process has left. One that is just beginning has no whole lock, and must be left alone. */
+/**
+ * Removes the directory of a killed process. A process that is still starting has no complete lock yet, and must be
+ * left alone.
+ */
 async function tidy(directory: string, holder: string, { files, kv, process }: HolderPorts): Promise<void> {
   if (process.has(holder)) return
   try {
@@ -103,6 +107,6 @@ async function tidy(directory: string, holder: string, { files, kv, process }: H
     await files.remove(`${directory}/${holder}`)
     await lock.close()
   } catch {
-    // It lives, or somebody else is doing the same.
+    // The process is alive, or another process is cleaning up after it.
   }
 }

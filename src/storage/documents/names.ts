@@ -1,11 +1,12 @@
 /**
- * Names of documents as names of files. Capitals are escaped, as some disks take `a` and `A` for one. What gets too long for a file name
- * is told apart by its hash; then the whole name stands in the file.
+ * Maps document names to file names in a client's offline storage. Capital letters are escaped, because some file
+ * systems ignore case. A name that is too long is truncated and made unique with its hash; the full name is stored
+ * inside the file.
  */
 import { sha256 } from '@noble/hashes/sha2.js'
 import { fromLatin1, hex, latin1 } from '../../../base/index.ts'
 
-/** With a list's number and its holder behind it, a name stays below the 255 bytes that disks allow. */
+/** Leaves room for a list's number and holder within the 255 bytes that file systems allow. */
 const charactersMax = 160
 const shownOfLong = 90
 const hashMark = '='
@@ -17,7 +18,7 @@ export function fileNameOf(name: string): string {
   return escaped.slice(0, shownOfLong) + hashMark + hex(sha256(fromLatin1(name)))
 }
 
-/** The document's name; undefined if only the file knows it. */
+/** The inverse of `fileNameOf`. Returns undefined for a hashed name, which must be read from the file. */
 export function nameOfFile(file: string): string | undefined {
   if (file.includes(hashMark)) return undefined
   return file.replace(/%(..)/g, (_, digits: string) => latin1(Uint8Array.of(Number.parseInt(digits, 16))))

@@ -1,4 +1,4 @@
-/** The memory where batches are encoded before they are written: one buffer that all batches use in turn. */
+/** Encodes a batch of write-ahead log records into one reusable buffer, so that the batch needs a single write. */
 import type { Crypto } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import { dataView } from './bytes.ts'
@@ -6,7 +6,7 @@ import type { RecordContext } from './record.ts'
 import { encodeRecord, recordSize } from './record.ts'
 
 const bytesMin = 64 << 10
-/** A buffer larger than this is given up after the batch that needed it. */
+/** A buffer larger than this is released after the batch that needed it. */
 const bytesKept = 4 << 20
 
 const emptyData = new Uint8Array(0)

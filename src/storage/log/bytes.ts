@@ -1,4 +1,7 @@
-/** Fixed-width fields of the log's formats: little endian, integers below 2^53. */
+/**
+ * Byte-level routines for the write-ahead log's formats: little-endian 64-bit integers below 2^53, and tests for zeroed
+ * sectors.
+ */
 
 const two32 = 0x1_0000_0000
 

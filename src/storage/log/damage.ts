@@ -1,4 +1,4 @@
-/** The error that says that the log can't be trusted. */
+/** Creates the error for a damaged write-ahead log. */
 import { NitroError } from '../../../base/index.ts'
 
 /**

@@ -1,10 +1,11 @@
 /**
- * The durable log of one node: entries, term, vote. If anything that the log acknowledged is lost, the next open throws `LogDamaged`,
- * as far as the marks on disk reach (README: damage table).
+ * The write-ahead log of a node, which durably stores its entries, term and vote. If acknowledged data is lost, the
+ * next open throws `LogDamaged`, provided that a durability mark on disk covers it (see the damage table in the
+ * README).
  *
- * One `write` is one gathered pwrite into a pre-zeroed segment and one sync; the witness is synced beside it when term or
- * vote changed. Synced bytes are not written again while they are part of the log: when a suffix is replaced, the new entries simply
- * follow it, with lower indexes.
+ * Each `write` is one gathered pwrite into a pre-zeroed segment, and one sync. If the term or vote changed, the witness
+ * (hard-state file) is synced in parallel. Synced bytes are never overwritten while they are part of the log: when a
+ * suffix is replaced, the new entries are appended after it, with lower indexes.
  */
 import type { Clock, Crypto, FileHandle, Files, Metrics, Scheduler, Timer } from '../../../base/index.ts'
 import { NitroError, assert, messageOf } from '../../../base/index.ts'
@@ -142,7 +143,7 @@ export class DurableLog {
     }
   }
 
-  /** Gives back the memory that is kept for new entries. To be called when no entries come. */
+  /** Releases the memory reserved for new entries. Call it when the log is idle. */
   rest(): void {
     this.window.rest()
   }

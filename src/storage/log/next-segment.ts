@@ -1,6 +1,6 @@
 /**
- * The file in which a log goes on. The file is zeroed before it is needed, so that no write waits for that. If there is a segment that is
- * not needed any more, its file is used again.
+ * Preallocates the next segment file of the write-ahead log. The file is zeroed in advance, so that no write waits for
+ * that. The file of an obsolete segment is recycled if there is one.
  */
 import type { FileHandle, Files } from '../../../base/index.ts'
 import { isNitroError } from '../../../base/index.ts'
@@ -24,7 +24,7 @@ export class NextSegment {
   private readonly options: SegmentPlaceOptions
   private readonly failed: (error: unknown) => void
   private prepared: Promise<Prepared | undefined> | undefined
-  /** The name of a segment whose file can be used again: the witness durably says that it is not part of the log any more. */
+  /** The name of a segment whose file can be recycled, because the synced witness no longer includes it. */
   private used: string | undefined
 
   constructor(options: SegmentPlaceOptions, failed: (error: unknown) => void) {
@@ -60,7 +60,7 @@ export class NextSegment {
     return { file: await this.make(capacity), capacity }
   }
 
-  /** Removes segments that, as the witness durably says, are not part of the log. One may stay, so that its file is used again. */
+  /** Removes segments that the synced witness no longer includes. One file may be kept for recycling. */
   async discard(sequences: readonly number[]): Promise<void> {
     const { files, directory } = this.options
     for (const sequence of sequences) {

@@ -1,4 +1,7 @@
-/** Opening a log: makes a new one, or reads an old one and makes everything that was read durable before it is relied on. */
+/**
+ * Creates a new write-ahead log or recovers an existing one. Everything recovered is made durable before it is relied
+ * on.
+ */
 import type { Clock, Crypto, Files, Metrics, Scheduler } from '../../../base/index.ts'
 import { assert, silentMetrics } from '../../../base/index.ts'
 import { isZero, sectorBytes } from './bytes.ts'

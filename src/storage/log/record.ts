@@ -1,5 +1,5 @@
 /**
- * One record of a segment: header, data, zero padding to eight bytes, trailer.
+ * The format of a write-ahead log record: header, data, zero padding to eight bytes, trailer.
  *
  *   0 u32 magic            16 u64 index             48 u64 commit
  *   4 u8  type             24 u64 term              56 u32 lag: number - durable
@@ -8,12 +8,13 @@
  *  12 u32 data checksum                             68 u32 checksum of bytes 0..68
  *  72 data, padding        then u32 trailer magic, u32 low half of number
  *
- * `number` counts records, not indexes. It never goes back when a leader replaces a suffix, so the check "the log ends before the last
- * record that was known to be synced" stays exact. `durable` is the highest number that was synced when the record was written.
+ * `number` counts records, not indexes. It never goes back when a leader replaces a suffix, so the check "the log ends
+ * before the last record that was known to be synced" stays exact. `durable` is the highest number that was synced when
+ * the record was written.
  *
- * Segments are pre-zeroed, so a sector of a record that was never written is all zero. Magic and trailer are
- * not zero, and `zeros` says how many sectors of the data are all zero by themselves. So a record that was torn by a crash can be told
- * from a record that was damaged later, without guessing.
+ * Segments are pre-zeroed, so a sector of a record that was never written is all zero. Magic and trailer are not zero,
+ * and `zeros` says how many sectors of the data are all zero by themselves. So a record that was torn by a crash can be
+ * told from a record that was damaged later, without guessing.
  */
 import type { Crypto } from '../../../base/index.ts'
 import type { Entry, EntryType } from '../../../consensus/index.ts'
@@ -47,7 +48,7 @@ export interface RecordHeader {
   readonly checksum: number
 }
 
-/** What a new record carries besides its entry. */
+/** The header fields of a new record that do not come from its entry. */
 export interface RecordContext {
   number: number
   durable: number

@@ -1,12 +1,16 @@
 /**
- * Reading a log back: the result is everything that was acknowledged, or `LogDamaged`, and never anything in between.
+ * Reads the write-ahead log at startup. The result is either everything that was acknowledged or `LogDamaged`, never
+ * something in between.
  *
- * Records are read in order; each record holds the checksum of the one before. At the first record that is not valid:
- *  - if only zeros follow, the log ends here;
- *  - if a whole sector of the record was never written, the machine died while writing it. So the record was never acknowledged, and it
- *    is cut off with everything after it, provided that no mark anywhere says that it was synced;
- *  - otherwise the record was damaged later.
- * The marks are the witness and the `durable` field of every readable record, also of the records after the invalid one.
+ * Records are read in order, and each holds the checksum of its predecessor. At the first invalid record:
+ *
+ * - If only zeros follow, the log ends here.
+ * - If a whole sector of the record was never written, the host crashed while writing it. The record was then never
+ *   acknowledged, and it is discarded with everything after it, unless a durability mark shows that it was synced.
+ * - Otherwise the record was damaged later.
+ *
+ * The durability marks are the witness (hard-state file) and the `durable` field of every readable record, including
+ * records after the invalid one.
  */
 import { emptyBytes } from '../../../base/index.ts'
 import type { Crypto, Files } from '../../../base/index.ts'
@@ -46,7 +50,7 @@ export interface Recovered {
   readonly obsolete: readonly string[]
 }
 
-/** Says that of the entries up to `index` only about `bytes` bytes, the newest, are needed. */
+/** Of the entries up to `index`, only about the newest `bytes` bytes need to be kept in memory. */
 export interface Retain {
   readonly index: number
   readonly bytes: number
@@ -102,7 +106,7 @@ class Replay {
     this.checkPosition(where)
   }
 
-  /** Takes one valid record. Its data may be overwritten later, unless {@link EntryWindow.own} is called before. */
+  /** Applies one valid record. Its data may be overwritten later, unless {@link EntryWindow.own} is called before. */
   take(header: RecordHeader, data: Uint8Array, where: string): void {
     const { index, term, kind } = header
     const { window, retain } = this
@@ -245,7 +249,7 @@ export async function recover(
   }
 }
 
-/** The bytes of a file, read into `room` (the memory of the file before) if that is large enough. */
+/** Reads a whole file, reusing `buffer` if it is large enough. */
 async function readWhole(files: Files, path: string, room: Uint8Array): Promise<Uint8Array> {
   const file = await files.open(path)
   try {
@@ -261,8 +265,9 @@ interface RecordStart {
 }
 
 /**
- * The offset in the newest segment after which no mark says that the records were synced; 0, to include the header, if that is true of
- * the first record. Older segments are certain to be synced: a log goes on in the next segment only after a successful sync.
+ * The offset in the newest segment from which no mark proves that the records were synced. It is 0, to include the
+ * header, if that applies to the first record. Older segments are always synced, because the log moves to a new segment
+ * only after a successful sync.
  */
 function unsureFrom(starts: readonly RecordStart[], durable: number, position: number): number {
   const first = starts[0]

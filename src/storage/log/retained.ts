@@ -1,7 +1,8 @@
 /**
- * Memory for entries that are kept because peers may ask for them. A log keeps many megabytes of entries for a second or so. That is just
- * long enough for V8 to move each to its old memory, and V8 makes a full collection for every 64 MiB of that. So the entries lie in memory
- * that is used again and again. No other code may have a view of this memory.
+ * A buffer pool for the data of log entries that stay in memory because peers may request them. The log keeps many
+ * megabytes of entries for about a second. That is long enough for V8 to promote them to the old generation, where
+ * every 64 MiB triggers a full collection. The data is therefore copied into reusable buffers, and no other code may
+ * hold a view of them.
  */
 
 /** The most pieces that are kept to be used again. */
@@ -57,7 +58,7 @@ export class RetainedBytes {
     for (const piece of this.places.splice(this.places.length - count)) this.free(piece)
   }
 
-  /** Gives up the pieces that are kept to be used again. */
+  /** Releases the spare pieces. */
   rest(): void {
     this.spare.length = 0
   }

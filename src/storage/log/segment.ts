@@ -1,5 +1,6 @@
 /**
- * Segment files: `wal-<sequence>`, pre-zeroed to their full size before they get that name.
+ * The segment files of the write-ahead log and their header. A segment is zeroed to its full size before it is named
+ * `wal-<sequence>`.
  *
  *   0 u32 magic              40 u64 last index before it     72 u64 compacted term
  *   4 u32 format             48 u64 last term before it      80 u64 capacity: bytes in the file
@@ -7,8 +8,8 @@
  *  24 u64 sequence           64 u64 compacted index          92 zero bytes
  *  32 u64 witness sequence                                  508 u32 checksum of bytes 0..508
  *
- * The header fills one sector. It is synced, with the first records, before the file gets its name, so a named segment always has
- * a valid header.
+ * The header fills one sector. It is synced, with the first records, before the file gets its name, so a named segment
+ * always has a valid header.
  */
 import type { Crypto, FileHandle, Files } from '../../../base/index.ts'
 import { equalBytes } from '../../../base/index.ts'

@@ -1,4 +1,4 @@
-/** The retained entries, in memory, where consensus reads them synchronously. */
+/** The in-memory copy of the write-ahead log's uncompacted entries, which the consensus core reads synchronously. */
 import { assert } from '../../../base/index.ts'
 import type { Entry, StorageFault } from '../../../consensus/index.ts'
 import { entrySize } from '../../../consensus/index.ts'
@@ -110,7 +110,7 @@ export class EntryWindow {
     this.aged = keep
   }
 
-  /** Gives up the memory that is kept for new entries. */
+  /** Releases the memory reserved for new entries. */
   rest(): void {
     this.retained.rest()
   }

@@ -1,5 +1,7 @@
 /**
- * The witness: a file of exactly two 512-byte slots, written in turn, that says what the log must at least contain.
+ * The witness (hard-state file) of the write-ahead log. It stores the term and vote, and the position that the log must
+ * at least reach, so that recovery can detect lost data. The file has two 512-byte slots, which are written
+ * alternately.
  *
  *   0 u32 magic              32 u64 term                64 u64 durable index      96 u64 compacted index
  *   4 u32 format             40 u64 vote                72 u64 durable term      104 u64 compacted term
@@ -7,10 +9,10 @@
  *  16 16 bytes incarnation   56 u64 durable number      88 u64 last segment      508 u32 checksum of bytes 0..508
  *
  * Term and vote are stored only here. Slot `sequence % 2` holds `sequence`; both slots are valid from creation on, and
- * their sequences differ by one. A slot is one sector, and a sector is written as a whole or not at all. So an invalid slot is
- * never the trace of a crash: it is damage, and the vote in it may be lost. That holds for the older slot too, since
- * nobody can tell which slot was newer. If a write was lost completely, both slots are valid; then the log's records show the loss,
- * because they carry the newest witness sequence known to be synced.
+ * their sequences differ by one. A slot is one sector, and a sector is written as a whole or not at all. So an invalid
+ * slot is never the trace of a crash: it is damage, and the vote in it may be lost. That holds for the older slot too,
+ * since nobody can tell which slot was newer. If a write was lost completely, both slots are valid; then the log's
+ * records show the loss, because they carry the newest witness sequence known to be synced.
  */
 import type { Crypto, FileHandle, Files } from '../../../base/index.ts'
 import { equalBytes, replaceFile } from '../../../base/index.ts'
@@ -39,7 +41,7 @@ export interface WitnessFacts {
   readonly compactedTerm: number
 }
 
-/** The facts of a log without records. */
+/** The state of a log without records. */
 export const emptyFacts: WitnessFacts = {
   term: 0,
   vote: 0,
@@ -151,7 +153,7 @@ export function readWitness(bytes: Uint8Array | undefined, crypto: Crypto, incar
 
 /** Writes slots, one at a time. */
 export class Witness {
-  /** The facts for the next write. Change them before calling {@link save}. */
+  /** The state for the next write. Change it before calling {@link save}. */
   facts: WitnessFacts
   /** Sequence of the newest slot that is synced. */
   sequence: number
@@ -179,17 +181,19 @@ export class Witness {
     this.facts = facts
   }
 
-  /** Whether a write is under way. */
+  /** Whether a write is in flight. */
   get busy(): boolean {
     return this.running !== undefined
   }
 
-  /** Changes some facts for the next write. */
+  /** Changes some fields for the next write. */
   update(facts: Partial<WitnessFacts>): void {
     this.facts = { ...this.facts, ...facts }
   }
 
-  /** Resolves when facts at least as new as those at the call are synced. Callers during a write share the next write. */
+  /**
+   * Resolves when a state at least as new as the current one is synced. Callers during a write share the next write.
+   */
   save(): Promise<void> {
     if (this.running === undefined) return this.start()
     this.queued ??= this.running.then(() => {

@@ -1,4 +1,4 @@
-/** The Crypto port in plain JavaScript: the same everywhere, for simulators and browsers. */
+/** Implements the `Crypto` port (SHA-256 and CRC-32) in plain JavaScript, for simulators and browsers. */
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Crypto } from '../../../base/index.ts'
 

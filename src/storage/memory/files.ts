@@ -1,10 +1,12 @@
 /**
- * A disk in memory that forgets what was not synced.
+ * An in-memory implementation of the `Files` port for tests and in-memory nodes. A simulated crash loses data that was
+ * not synced.
  *
- * Content: a write changes the current image at once and marks 512-byte sectors as dirty; `sync` makes them durable. Names:
- * creations, renames and removals in a directory are kept as a list until `syncDirectory`. A crash without randomness loses
- * everything that was not synced. With randomness, each dirty sector is kept or lost on its own, and a prefix of each directory's name
- * changes survives. A sector is never half written, and directories themselves are durable when made.
+ * Content: a write changes the current image at once and marks 512-byte sectors as dirty; `sync` makes them durable.
+ * Names: creations, renames and removals in a directory are kept as a list until `syncDirectory`. A crash without
+ * randomness loses everything that was not synced. With randomness, each dirty sector is kept or lost on its own, and a
+ * prefix of each directory's name changes survives. A sector is never half written, and directories themselves are
+ * durable when made.
  */
 import type { FileHandle, Files, OpenFileOptions, Random } from '../../../base/index.ts'
 import { NitroError, assert, below, compareBytes, emptyBytes, utf8 } from '../../../base/index.ts'

@@ -1,4 +1,4 @@
-/** Bytes whose length can change. */
+/** A resizable byte array that holds the contents of an in-memory file. */
 import { emptyBytes } from '../../../base/index.ts'
 
 /** The memory grows by doubling, so that a file that is appended to piece by piece is not copied for each piece. */

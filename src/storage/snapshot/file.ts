@@ -1,6 +1,7 @@
 /**
- * Snapshots as files: the chunks, each after its length (u32). A file that a client of etcd has saved has more after the chunks: a length
- * of 0, zeros up to a multiple of 512 bytes, and the SHA-256 of all bytes before it.
+ * Saves, reads and verifies snapshot files (backups). A file consists of the snapshot's chunks, each preceded by its
+ * u32 length. A file saved by an etcd client continues after the chunks with a length of 0, zeros up to a multiple of
+ * 512 bytes, and the SHA-256 of all preceding bytes.
  */
 import type { Crypto, Files } from '../../../base/index.ts'
 import { ByteReader, ByteWriter } from '../../../base/index.ts'
@@ -9,7 +10,7 @@ import { chunkBytesMax, invalid } from './format.ts'
 import type { SnapshotHead } from './format.ts'
 import { SnapshotReceiver } from './receiver.ts'
 
-/** The facts about a verified snapshot. */
+/** A summary of a verified snapshot. */
 export interface SnapshotFileInfo {
   readonly clusterId: Uint8Array
   readonly index: number

@@ -1,5 +1,5 @@
 /**
- * Snapshots as numbered, checksummed chunks of at most 64 KiB.
+ * The format in which snapshots of the state are transferred and saved: numbered, checksummed chunks of at most 64 KiB.
  *
  *   chunk:  u32 magic, u8 kind, 3 zero bytes, u32 number, u32 payload length, payload, u32 CRC-32 of all before it
  *   kinds:  1 head (first chunks), 2 records, 3 trailer (last chunk)
@@ -25,7 +25,7 @@ export const recordBytesMax: number = 256 << 20
 export type ChunkKind = 'head' | 'records' | 'trailer'
 const kinds: readonly (ChunkKind | undefined)[] = [undefined, 'head', 'records', 'trailer']
 
-/** Says which state a snapshot holds. */
+/** Identifies the state that a snapshot contains. */
 export interface SnapshotHead {
   /** 32 bytes. */
   readonly clusterId: Uint8Array
@@ -36,7 +36,7 @@ export interface SnapshotHead {
   readonly configuration: Uint8Array
 }
 
-/** The trailer's facts about everything before it. */
+/** The counts and hash of everything before the trailer. */
 export interface SnapshotTrailer {
   readonly records: number
   readonly bytes: number

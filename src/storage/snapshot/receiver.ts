@@ -1,4 +1,4 @@
-/** Joins the chunks of a snapshot again, and trusts none of them. */
+/** Reassembles a snapshot from its chunks, and verifies each chunk, the order of records and the final hash. */
 import type { Crypto, KvChange, Sha256 } from '../../../base/index.ts'
 import { ByteReader, ByteWriter, compareBytes, concatBytes, equalBytes } from '../../../base/index.ts'
 import type { SnapshotHead } from './format.ts'
@@ -6,7 +6,7 @@ import { decodeChunk, decodeHead, decodeTrailer, invalid, recordBytesMax } from 
 
 const recordHeaderBytes = 8
 
-/** Takes the parts of a snapshot from a receiver. */
+/** Consumes the head and records that a receiver decodes. */
 export interface SnapshotTarget {
   /** The head is known; a rejection ends the transfer. */
   head?(head: SnapshotHead): Promise<void> | void
@@ -19,7 +19,7 @@ export interface SnapshotTarget {
  * the receiver can't go on: begin again with a new one.
  */
 export class SnapshotReceiver {
-  /** Number of the chunk that the receiver needs next: there a broken transfer goes on. */
+  /** The number of the next chunk needed. An interrupted transfer resumes there. */
   wanted = 0
   /** The head of the snapshot; undefined until it has arrived. */
   head: SnapshotHead | undefined

@@ -1,4 +1,6 @@
-/** Cuts an open snapshot of the state into chunks, on demand. */
+/**
+ * Splits a snapshot of the state database into numbered chunks on demand, for sending to a peer or saving as a backup.
+ */
 import type { Crypto, KvRecord, KvSnapshot } from '../../../base/index.ts'
 import { ByteWriter, NitroError } from '../../../base/index.ts'
 import type { ChunkKind, SnapshotHead } from './format.ts'

@@ -1,14 +1,16 @@
 /**
- * The directory of the state: it holds numbered databases, and a small checksummed file that names the current one.
+ * Opens and replaces a node's state database. The `state/` directory holds numbered databases and a small checksummed
+ * file that names the current one, so that installing a snapshot is one atomic switch.
  *
  *   current      u32 magic, u32 format, u64 number, u32 checksum of all before it
  *   opening      a marker: exists while the current database is opened and verified, and counts the starts that died meanwhile
  *   db-000001/   the databases, with their long values (../values); all but the current one are leftovers and are removed at open
  *   lock/        an empty database that is open as long as the state is: LevelDB's file lock, one process at a time
  *
- * LevelDB can end the process when it meets a damaged table. The marker turns that into an error, but only after several starts in a row
- * have died: most die for another reason, and a loss of power must not make all nodes give up their state at once. For the same
- * reason a database is removed only after another one has taken its place, however damaged it seems.
+ * LevelDB can crash the process when it reads a damaged table. The marker turns that into an error, but only after
+ * several consecutive starts have crashed: most crashes have other causes, and a power loss must not make all nodes
+ * discard their state at once. For the same reason a database is removed only after another has replaced it, however
+ * damaged it seems.
  */
 import type {
   Crypto,
@@ -38,10 +40,10 @@ import type { SeparatedKv } from '../values/separated.ts'
 const pointerName = 'current'
 const markerName = 'opening'
 const magic = 0x3144534e
-/** The format of the state. In format 2, long values lie in files of their own. */
+/** The format of the state. In format 2, long values are stored in separate files. */
 const format = 2
 
-/** After this many starts in a row that died while they opened a database, the database is taken for damaged. */
+/** The database is considered damaged after this many consecutive starts have crashed while opening it. */
 const deathsMax = 3
 
 function databaseName(number: number): string {
@@ -86,7 +88,10 @@ export interface StateOptions {
   readonly kv: KvFactory
   readonly crypto: Crypto
   readonly logger?: Logger | undefined
-  /** Stored values of at least this length lie in files of their own. A file gets no more values when it has `valueFileBytes`. */
+  /**
+   * Stored values of at least this length go to separate files. A file gets no more values when it has
+   * `valueFileBytes`.
+   */
   readonly longValueBytes: number
   readonly valueFileBytes: number
   /** The data directory; the state lives in `state/` in it. */
@@ -142,7 +147,7 @@ async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirecto
   const { files, crypto, directory, expected, logger = silentLogger, hooks: hook = nothing } = options
   const names = await files.list(directory)
   const marker = await files.readFile(`${directory}/${markerName}`)
-  // A marker that can't be read counts as one death: it exists, so a start has died.
+  // An unreadable marker counts as one crashed start.
   const deaths = marker === undefined ? 0 : (decodePointer(crypto, marker) ?? 1)
   if (deaths >= deathsMax && options.ignoreMarker !== true) {
     // If no peer has another state, the next start tries this database again.
@@ -245,7 +250,10 @@ export class StateDirectory {
     return this.current.pages(range)
   }
 
-  /** To be called when the machine has accepted every record: removes the marker, and the value files that no record names. */
+  /**
+   * To be called when the machine has accepted every record: removes the marker, and the value files that no record
+   * refers to.
+   */
   async verified(): Promise<void> {
     if (!this.marked) return
     await this.unmark()

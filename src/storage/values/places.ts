@@ -1,10 +1,13 @@
-/** Where long values lie, and which of them should move so that their files can go. */
+/**
+ * Garbage collection for the files that hold the state database's long values: selects the live values to rewrite so
+ * that sparse files can be deleted.
+ */
 import type { FileHandle } from '../../../base/index.ts'
 
 export interface ValueFile {
   readonly number: number
   readonly handle: FileHandle
-  /** Offset of the next value; no record ever named bytes after it. */
+  /** The offset of the next value. No record has ever referred to bytes after it. */
   end: number
   /** The length of the values in the file that are in use. No long value is empty. */
   usedBytes: number
@@ -18,9 +21,9 @@ export interface ValueLocation {
 }
 
 /**
- * The keys of values of about `bytesMax` together that lie in the emptiest files; none as long as those files waste no more than they hold,
- * and `slackBytes`. Values that go in the order in which they came never waste that much. But a block of a slow stream may stay for days
- * among values that were gone in seconds.
+ * Returns the keys of about `bytesMax` bytes of values from the sparsest files. Returns none while the garbage in all
+ * files is at most their live bytes plus `slackBytes`. Values that are deleted in the order of writing never cause that
+ * much garbage, but a block of a slow stream may live for days among values that were deleted within seconds.
  */
 export function valuesToMove(
   files: readonly ValueFile[],

@@ -1,5 +1,5 @@
 /**
- * What the database stores for a value: a byte 0 and the value itself, or a byte 1 and the place of the value in a file:
+ * The encoding of a value in the state database: either the value itself, or a pointer to its location in a value file.
  *
  *    0  u8   0, then the value; or 1
  *    1  u32  number of the file
@@ -13,7 +13,7 @@ const isInline = 0
 const isPointer = 1
 const pointerBytes = 21
 
-/** The place of a value in a file. */
+/** The location of a value in a file. */
 export interface Pointer {
   readonly file: number
   readonly offset: number
@@ -40,13 +40,13 @@ export function encodePointer({ file, offset, length, checksum }: Pointer): Uint
   return writer.take()
 }
 
-/** Reads stored bytes: returns a view of the value, or the place of the value; undefined for bytes that are neither. */
+/** Reads stored bytes: returns a view of the value, or a pointer to it; undefined for bytes that are neither. */
 export function decodeStored(stored: Uint8Array): Uint8Array | Pointer | undefined {
   if (stored[0] === isInline) return stored.subarray(1)
   if (stored[0] !== isPointer || stored.length !== pointerBytes) return undefined
   const reader = new ByteReader(stored, 1)
   const file = reader.u32()
-  // an offset that is no safe integer is damage, which the reader would call bad input
+  // Not `u64()`, which would report an unsafe integer as malformed input instead of damage.
   const offset = reader.u32() + reader.u32() * 0x1_0000_0000
   return { file, offset, length: reader.u32(), checksum: reader.u32() }
 }

@@ -1,15 +1,16 @@
 /**
- * A store that keeps long values out of its database: it appends them to files, and the database holds their places (WiscKey, Lu et
- * al., FAST 2016, section 3). A database rewrites its content again and again. A block of events is written once, read
- * rarely, and given up in the order in which the blocks came.
+ * Key-value separation for the state database: long values are appended to files, and the database stores only pointers
+ * to them (WiscKey, Lu et al., FAST 2016, section 3). LevelDB's compactions rewrite its contents repeatedly, whereas
+ * blocks of events are written once, read rarely, and deleted in the order of writing.
  *
  *   values-000001   long values, one after the other, until the file is long enough
  *   values-000002   ...
  *
- * The order of steps makes this safe. A value is durable before the database names it, and a file is removed only after the database has
- * durably forgotten all values in it. So bytes in a file that no record names do not matter, and after an open no old file is written to.
- * The store learns from the records, as they are read, which values a file holds. A file that no record names is removed only when all
- * records were read and accepted ({@link SeparatedKv.tidy}), because a database may lose records silently.
+ * The order of steps makes this crash-safe. A value is durable before the database refers to it, and a file is removed
+ * only after the database has durably dropped all pointers into it. Unreferenced bytes in a file are therefore
+ * harmless, and files from before an open are never written again. The store learns which values a file holds as the
+ * records are read. An unreferenced file is removed only after all records were read and accepted ({@link
+ * SeparatedKv.removeOrphanFiles}), because a database may lose records silently.
  */
 import type {
   Crypto,
@@ -28,7 +29,7 @@ import type { ValueFile, ValueLocation } from './places.ts'
 import { decodeStored, encodeInline, encodePointer } from './pointer.ts'
 import type { Pointer } from './pointer.ts'
 
-/** So many files' worth may be wasted before values are moved. */
+/** The garbage that is tolerated before values are moved, in multiples of the file size. */
 const slackFiles = 4
 
 export interface SeparatedPorts {
@@ -72,11 +73,11 @@ export class SeparatedKv implements Kv {
   private readonly path: string
   private readonly kv: Kv
   private readonly files = new Map<number, ValueFile>()
-  /** The places of all known values that lie in files, by key. */
+  /** By key, the locations of all known values that are stored in files. */
   private readonly places = new Map<string, ValueLocation>()
   /** The file to which values are appended. */
   private current: ValueFile | undefined
-  /** Values that have their place at the end of the current file, but are not written yet. */
+  /** Values that have been assigned offsets at the end of the current file but are not written yet. */
   private gathered: Uint8Array[] = []
   private gatheredBytes = 0
   private nextNumber: number
@@ -142,7 +143,7 @@ export class SeparatedKv implements Kv {
     }
   }
 
-  /** Removes the files that no record named. To be called only when all records were read and accepted. */
+  /** Removes the files that no record refers to. To be called only when all records were read and accepted. */
   tidy(): Promise<void> {
     return this.inTurn(async () => {
       for (const name of await this.ports.files.list(this.path)) {
@@ -195,7 +196,10 @@ export class SeparatedKv implements Kv {
     await this.removeUnused()
   }
 
-  /** Values to write again before the changes of a batch, and about as long as those, so that their files can go. */
+  /**
+   * Returns the live values to rewrite with this batch, about as many bytes as the batch has, so that their files can
+   * be deleted.
+   */
   private moves(changes: readonly KvChange[]): KvChange[] {
     const full = [...this.files.values()].filter((file) => file !== this.current)
     const bytes = changes.reduce((sum, { value }) => sum + (value?.length ?? 0), this.pieceBytes)
@@ -247,7 +251,7 @@ export class SeparatedKv implements Kv {
     file.isSynced = true
   }
 
-  /** Notes the new place of a key's value; undefined if the value is not in a file. */
+  /** Records the new location of a key's value; undefined if the value is not in a file. */
   private place(key: string, place: ValueLocation | undefined): void {
     const before = this.places.get(key)
     if (before !== undefined) before.file.usedBytes -= before.length
@@ -290,7 +294,7 @@ export class SeparatedKv implements Kv {
     }
   }
 
-  /** Reads values that are side by side in a file at once. `room`, memory for them, is given only for current records, not for a view. */
+  /** Reads adjacent values of a file with one call. `buffer` is passed only for current records, not for a snapshot. */
   private async readPiece(
     records: readonly KvRecord[],
     found: readonly (Uint8Array | Pointer)[],
@@ -373,7 +377,7 @@ export class SeparatedKv implements Kv {
   }
 }
 
-/** The places, from `at` on, that follow each other without a gap in one file. */
+/** Returns the pointers from `at` on that are contiguous in one file. */
 function runOf(found: readonly (Uint8Array | Pointer)[], at: number): Pointer[] {
   const run: Pointer[] = []
   const { file, offset: from } = found[at] as Pointer
