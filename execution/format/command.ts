@@ -160,7 +160,7 @@ export interface SessionHeader {
 export interface Command extends Partial<SessionHeader> {
   /** The caller on whose behalf the command runs. Default: anonymous. */
   readonly caller?: Caller | undefined
-  /** A built-in's {@link builtinWireName}, or the name of a user's program. */
+  /** A built-in's {@link calledName}, or the name of a user's program. */
   readonly program: string
   readonly method: string
   /** The program's own encoding; for user programs a canonical value. */

@@ -26,7 +26,7 @@ interface Step {
 }
 
 /**
- * Returns the truncated reads of a transaction that `isTruncated` selects. A read whose range was changed both before
+ * Returns the truncated reads of a transaction that `isCut` selects. A read whose range was changed both before
  * and after it is omitted, because no revision shows the state that it saw. Reads of one key can always be repeated.
  */
 export function cutReads(

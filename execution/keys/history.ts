@@ -46,7 +46,7 @@ export class History {
   private readonly sliceEvents: number
 
   /**
-   * `deleted` indexes the deleted keys. One slice frees `sliceEvents` events, or twice as many as were added since the
+   * `gone` indexes the deleted keys. One slice frees `sliceEvents` events, or twice as many as were added since the
    * last slice if that is more; `chunkEvents` as in {@link EventLog}.
    */
   constructor(records: Records, gone: KeyIndex, release: ReleaseHistory, sliceEvents = 4096, chunkEvents?: number) {

@@ -17,7 +17,7 @@
  *
  * Records are laid out in log order, because cache misses are the largest cost of a put. New records take consecutive
  * rows, a page at a time, and a page is reused when all its records are freed. A record that is still current after its
- * event was compacted would pin its page for a long time. Such a record is tenured: it moves to pages whose rows are
+ * event was compacted would pin its page for a long time. Such a record is settled: it moves to pages whose rows are
  * reused individually.
  */
 import { assert } from '../../base/index.ts'
@@ -63,12 +63,12 @@ export class Records {
   private readonly ints: readonly Int32Array[]
   private readonly floats: readonly Float64Array[]
   private readonly entries: readonly (KeyEntry | undefined)[][]
-  /** For each page the number of its records; -1 for a page of tenured records. */
+  /** For each page the number of its records; -1 for a page of settled records. */
   private readonly counts: number[] = []
   /** The number of the next new record, and the end of the page that it goes to. */
   private next = 1
   private end: number
-  /** The head of the free list of rows for tenured records, linked through `older`. */
+  /** The head of the free list of rows for settled records, linked through `older`. */
   private free = 0
   private readonly pageRows: number
 
@@ -362,7 +362,7 @@ export class Records {
     this.end = this.next + this.pageRows
   }
 
-  /** Allocates a row for a tenured record. */
+  /** Allocates a row for a settled record. */
   private settledRow(): RecordId {
     if (this.free === 0) {
       const page = this.page(true)
