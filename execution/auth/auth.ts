@@ -73,7 +73,7 @@ export class Auth {
 
   /** Adds a user; an empty credential means without a password. Throws `UserEmpty`, `UserExists`, `LimitExceeded`. */
   addUser(name: string, credential: Uint8Array): void {
-    if (name === '') throw new NitroError('UserEmpty', 'a user has a name')
+    if (name === '') throw new NitroError('UserEmpty', 'the user name is empty')
     checkLength(name)
     if (this.users.has(name)) throw new NitroError('UserExists', 'there is such a user', named(name))
     checkCount('authUsers', this.users.size + 1, authLimits.users)
@@ -83,7 +83,7 @@ export class Auth {
 
   /** Throws `InvalidAuthManagement`, `UserNotFound`. */
   deleteUser(name: string): void {
-    if (this.enabled && name === root) throw lockout('the user root stays while permissions are in force')
+    if (this.enabled && name === root) throw lockout('the user root cannot be deleted while authentication is enabled')
     this.user(name)
     this.users.delete(name)
     this.store('user', name, undefined)
@@ -125,7 +125,7 @@ export class Auth {
   /** Throws `InvalidAuthManagement`, `UserNotFound`, `RoleNotGranted`. */
   revokeRole(name: string, role: string): void {
     if (this.enabled && name === root && role === root)
-      throw lockout('root keeps its role while permissions are in force')
+      throw lockout('root cannot lose the role root while authentication is enabled')
     const user = this.user(name)
     if (!user.roles.includes(role)) throw new NitroError('RoleNotGranted', 'the user does not have it', named(role))
     this.putUser({ ...user, roles: user.roles.filter((one) => one !== role) })
@@ -134,7 +134,7 @@ export class Auth {
 
   /** Throws `RoleEmpty`, `RoleExists`, `LimitExceeded`. */
   addRole(name: string): void {
-    if (name === '') throw new NitroError('RoleEmpty', 'a role has a name')
+    if (name === '') throw new NitroError('RoleEmpty', 'the role name is empty')
     checkLength(name)
     if (this.roles.has(name)) throw new NitroError('RoleExists', 'there is such a role', named(name))
     checkCount('authRoles', this.roles.size + 1, authLimits.roles)
@@ -144,7 +144,7 @@ export class Auth {
 
   /** Deletes a role and takes it from every user who has it. Throws `InvalidAuthManagement`, `RoleNotFound`. */
   deleteRole(name: string): void {
-    if (this.enabled && name === root) throw lockout('the role root stays while permissions are in force')
+    if (this.enabled && name === root) throw lockout('the role root cannot be deleted while authentication is enabled')
     this.role(name)
     this.roles.delete(name)
     this.store('role', name, undefined)
@@ -156,7 +156,7 @@ export class Auth {
 
   /** Replaces the role's permission for exactly this range. Throws `InvalidAuthManagement`, `RoleNotFound`, `LimitExceeded`. */
   grantPermission(name: string, permission: StoredPermission): void {
-    if (!isRange(permission)) throw new NitroError('InvalidAuthManagement', 'the permission is of no keys')
+    if (!isRange(permission)) throw new NitroError('InvalidAuthManagement', 'the key range of the permission is empty')
     const role = this.role(name)
     const others = role.permissions.filter((one) => !isSameRange(one, permission))
     checkCount('authPermissionsOfRole', others.length + 1, authLimits.permissionsOfRole)

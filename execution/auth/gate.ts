@@ -156,7 +156,7 @@ function denied(caller: KnownCaller, access: Wish, key: string, target: string):
 }
 
 function userEmpty(): NitroError {
-  return new NitroError('UserEmpty', 'permissions are in force, and the request names no user')
+  return new NitroError('UserEmpty', 'authentication is enabled, and the request names no user')
 }
 
 function oldRevision(revision: number): NitroError {

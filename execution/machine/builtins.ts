@@ -25,7 +25,8 @@ export class Builtins {
     const row = builtinCommand(header)
     this.requireFlag(row)
     const isFromOwner = header.callerAt >= 0 && header.callerAt === header.callerEnd
-    if (row.membersOnly === true && !isFromOwner) throw new NitroError('PermissionDenied', 'only members do this')
+    if (row.membersOnly === true && !isFromOwner)
+      throw new NitroError('PermissionDenied', 'only members may send this command')
     return row.handler(this.context, new ByteReader(entry, header.argsAt, header.argsEnd), isFromOwner)
   }
 

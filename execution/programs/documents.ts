@@ -247,11 +247,11 @@ function gone(head: DocumentHead | undefined): NitroError {
 }
 
 function conflict(reason: 'replica' | 'changed'): NitroError {
-  return new NitroError('Conflict', reason === 'replica' ? 'its replica id is in use' : 'others were first', {
+  return new NitroError('Conflict', reason === 'replica' ? 'its replica id is in use' : 'the document has changed', {
     details: { reason },
   })
 }
 
 function overloaded(reason: 'folding' | 'tail'): NitroError {
-  return new NitroError('Overloaded', 'the document waits for being folded', { details: { reason } })
+  return new NitroError('Overloaded', 'the document must be compacted first', { details: { reason } })
 }

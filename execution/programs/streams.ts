@@ -67,11 +67,13 @@ export class StreamCommands {
   operation({ method, args }: StreamOperation): Checked {
     if (method === 'append') return this.append(new ByteReader(args))
     const move = decodeMoveArgs(new ByteReader(args))
-    if ('begin' in move) throw new NitroError('InvalidArgument', 'a group is not made in a transaction')
+    if ('begin' in move) throw new NitroError('InvalidArgument', 'a group cannot be created in a transaction')
     const { stream, group } = this.groupOf(move, move.moves)
     const behind = move.moves.find((one) => !isAhead(stream.groups.get(group) ?? [], one))
     if (behind === undefined) return () => changed(this.streams.move(stream, group, move.moves))
-    throw new NitroError('NotHeld', 'the group is there already', { details: { partition: behind.partition } })
+    throw new NitroError('NotHeld', 'the group has already reached this offset', {
+      details: { partition: behind.partition },
+    })
   }
 
   append(reader: ByteReader): Checked {

@@ -128,7 +128,7 @@ function timesOf({ leases, sync }: TxnContext): Times {
 /** Throws what {@link prepareUser} would throw, before anything has changed. */
 function checkInvite(auth: Auth, { kind, name, role }: InviteArgs): void {
   if (kind === 'member') return
-  if (name === '') throw new NitroError('UserEmpty', 'the invite names nobody')
+  if (name === '') throw new NitroError('UserEmpty', 'the invite needs the name of a user or service')
   // Service names contain a slash, and the names of people do not.
   const isWrong = kind === 'service' ? !isServiceName(name) || isRoleOfMany(name) : name.includes('/')
   if (isWrong) {

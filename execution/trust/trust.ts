@@ -124,7 +124,7 @@ export class Trust {
   }
 
   private addDevice({ kind, name: user }: Invite, id: string, key: Uint8Array, logTime: number): void {
-    if (kind !== 'user') throw new NitroError('InvalidArgument', 'only people have devices')
+    if (kind !== 'user') throw new NitroError('InvalidArgument', 'only the invite of a user can register a device')
     if (!this.devices.has(id)) checkCount('devices', this.devices.size + 1)
     this.put({ kind: 'device', device: { id, user, key: key.slice(), usedMs: dayOf(logTime) } })
   }

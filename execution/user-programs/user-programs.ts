@@ -212,9 +212,9 @@ function kindOf(thrown: unknown): 'assertion' | 'nitro' | 'program' | 'other' {
 /** Throws `InvalidArgument` unless names and version are as `Program` demands. */
 export function checkProgram(program: Program): void {
   const { name, version } = program
-  if (!latin1Name.test(name)) throw invalid(name, 'no name of 1 to 64 latin1 chars')
+  if (!latin1Name.test(name)) throw invalid(name, 'the name must have 1 to 64 latin1 characters')
   if (callsBuiltin(name)) throw invalid(name, 'the name of a built-in')
-  if (reservedNames.has(name)) throw invalid(name, 'a name of the interface itself')
+  if (reservedNames.has(name)) throw invalid(name, 'the name is reserved')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)

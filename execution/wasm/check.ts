@@ -196,8 +196,7 @@ export class Checker {
     if (code === op.if) this.pop(i32)
     this.popAll(takes)
     const { nesting } = this.module.limits
-    if (this.blocks.length > nesting)
-      this.reader.refuse(`more than ${nesting} blocks in each other; split the function`)
+    if (this.blocks.length > nesting) this.reader.refuse(`more than ${nesting} nested blocks; split the function`)
     this.enter({ code, takes, gives, height: this.operands.length, isEntered: this.isLive, isLeft: false })
     if (code !== op.if) this.price = 0
   }

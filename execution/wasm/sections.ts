@@ -194,9 +194,7 @@ export class Sections {
     if ((size.most ?? size.least) > 65_536) reader.malformed('the memory has more than 4 GiB')
     if (size.least <= pages) return size
     const most = `${pages} (${(pages * wasmPageBytes) / 2 ** 20} MiB)`
-    return reader.refuse(
-      `the memory begins with ${size.least} pages, where ${most} are allowed; make stack and data less`,
-    )
+    return reader.refuse(`the memory begins with ${size.least} pages, where ${most} are allowed; reduce stack and data`)
   }
 
   private readExports(reader: Reader): void {

@@ -314,7 +314,7 @@ export class StateDirectory {
       await (await this.replacement)?.settle()
     } catch (error) {
       const { logger = silentLogger } = this.options
-      logger.warn({ reason: messageOf(error) }, 'a replacement of the state did not end well')
+      logger.warn({ reason: messageOf(error) }, 'a replacement of the state database failed')
     }
     await this.current.close()
     await this.unmark()
