@@ -1,4 +1,7 @@
-/** Runs the commands and queries of the built-in programs as their tables say. Permissions have been checked before. */
+/**
+ * Dispatches the commands and queries of built-in programs to the handlers listed in `../tables/`. Permissions must
+ * already have been checked.
+ */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { CommandHeader } from '../format/command.ts'
@@ -22,7 +25,8 @@ export class Builtins {
     const row = builtinCommand(header)
     this.requireFlag(row)
     const isFromOwner = header.callerAt >= 0 && header.callerAt === header.callerEnd
-    if (row.membersOnly === true && !isFromOwner) throw new NitroError('PermissionDenied', 'only members do this')
+    if (row.membersOnly === true && !isFromOwner)
+      throw new NitroError('PermissionDenied', 'only members may send this command')
     return row.handler(this.context, new ByteReader(entry, header.argsAt, header.argsEnd), isFromOwner)
   }
 

@@ -1,4 +1,7 @@
-/** The programs that are registered in code. Runs their methods, each as a whole or not at all. */
+/**
+ * Runs user programs that are defined in JavaScript. Each method call is atomic, and its return value or exception
+ * becomes a deterministic result.
+ */
 import {
   AssertionError,
   ByteWriter,
@@ -22,7 +25,7 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
 
-/** How the methods of user programs are watched. */
+/** The determinism checks for the methods of user programs. */
 export interface ProgramChecks {
   readonly guard?: MethodGuard | undefined
   /** Run every command twice, and refuse it when the two runs differ. */
@@ -180,7 +183,7 @@ interface Execution {
   readonly outcome: Uint8Array
 }
 
-/** Tells in what two runs of the same command differ; undefined when they don't. */
+/** Describes how two runs of the same command differ, or returns undefined if they are equal. */
 function difference(first: Execution, second: Execution): string | undefined {
   if (!equalBytes(first.outcome, second.outcome)) return 'the result of a second run'
   if (first.outcome[0] !== okStatus) return undefined
@@ -209,9 +212,9 @@ function kindOf(thrown: unknown): 'assertion' | 'nitro' | 'program' | 'other' {
 /** Throws `InvalidArgument` unless names and version are as `Program` demands. */
 export function checkProgram(program: Program): void {
   const { name, version } = program
-  if (!latin1Name.test(name)) throw invalid(name, 'no name of 1 to 64 latin1 chars')
+  if (!latin1Name.test(name)) throw invalid(name, 'the name must have 1 to 64 latin1 characters')
   if (callsBuiltin(name)) throw invalid(name, 'the name of a built-in')
-  if (reservedNames.has(name)) throw invalid(name, 'a name of the interface itself')
+  if (reservedNames.has(name)) throw invalid(name, 'the name is reserved')
   if (!Number.isSafeInteger(version) || version < 1) throw invalid(name, `version ${version}`)
   for (const query of Object.keys(program.queries ?? {})) {
     if (Object.hasOwn(program.methods, query)) throw invalid(name, `${query} is a method and a query`)
