@@ -4,7 +4,6 @@ import type { DocumentChanges, ReadOptions, RequestOptions } from '../api/index.
 import { pause } from '../waiting/index.ts'
 import type { Anchoring } from './anchoring.ts'
 import { checkFunction, runChange } from './checks.ts'
-import type { OpeningParts } from './live.ts'
 import { correctsClock, readAnew } from './renewal.ts'
 import type { DocumentPorts } from './sender.ts'
 
@@ -24,13 +23,11 @@ export interface ExclusiveOwner {
 }
 
 export class Exclusive {
-  private readonly parts: OpeningParts
   private readonly anchoring: Anchoring
   private readonly owner: ExclusiveOwner
   private readonly turns = new Turns()
 
-  constructor(parts: OpeningParts, anchoring: Anchoring, owner: ExclusiveOwner) {
-    this.parts = parts
+  constructor(anchoring: Anchoring, owner: ExclusiveOwner) {
     this.anchoring = anchoring
     this.owner = owner
   }
@@ -44,7 +41,7 @@ export class Exclusive {
 
   private async changeAlone(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number> {
     const { anchoring } = this
-    const { ports } = this.parts
+    const { ports } = anchoring.parts
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
       this.owner.checkOpen()
       await this.owner.inTime(anchoring.drained(), options)
@@ -58,7 +55,7 @@ export class Exclusive {
   /** Undefined if somebody came first. */
   private async tryAlone(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number | undefined> {
     const { anchoring } = this
-    const { log, name, lease, ports } = this.parts
+    const { log, name, lease, ports } = anchoring.parts
     if (anchoring.changes.size > 0) return undefined
     await this.owner.readOn(options)
     this.owner.checkOpen()

@@ -25,7 +25,7 @@ import { Events } from './events.ts'
 import { Exclusive } from './exclusive.ts'
 import { Follower } from './follower.ts'
 import type { Initial } from './initial.ts'
-import type { Keeping } from './device/keeping.ts'
+import { Keeping } from './device/keeping.ts'
 import { openState } from './log.ts'
 import type { Beginning, DocumentLog } from './log.ts'
 import { openBytesMax } from './open-changes.ts'
@@ -108,7 +108,7 @@ export class Opening extends FollowedValues implements LiveDocument {
       open,
     )
     const lost = (copy: Doc): void => this.tellGone(copy, goneError())
-    this.keeping = shelf?.keep(this.anchoring, ports, parts.isQuiet, lost)
+    this.keeping = shelf && new Keeping(this.anchoring, shelf, ports, parts.isQuiet, lost)
     this.follower = new Follower(log.engine, name, {
       merged: (updates, at) => this.merged(updates, at),
       created: (at) => this.anchoring.cameInto(at, () => undefined),
@@ -193,7 +193,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     options: RequestOptions = {},
   ): Promise<{ readonly revision: number }> {
     requestRules.check(options, 'exclusive')
-    this.alone ??= new Exclusive(this.parts, this.anchoring, {
+    this.alone ??= new Exclusive(this.anchoring, {
       revision: () => this.reached,
       reached: (at) => this.hasReached(at),
       checkOpen: () => this.checkOpen(),

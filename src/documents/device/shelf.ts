@@ -8,13 +8,9 @@
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import type { Doc } from '../../../crdt/index.ts'
-import type { Anchoring } from '../anchoring.ts'
 import type { Initial } from '../initial.ts'
 import { Journal, encodeItem, readJournal } from './journal.ts'
 import type { Journaled } from './journal.ts'
-import { Keeping } from './keeping.ts'
-import type { DocumentPorts } from '../sender.ts'
 import type { DocumentStorage } from './storage.ts'
 
 const recordFormat = 1
@@ -129,11 +125,6 @@ export class Shelf {
     this.kept = kept
     this.journal = journal
     this.failed = failed
-  }
-
-  /** Begins to keep what an opening has. */
-  keep(anchoring: Anchoring, ports: DocumentPorts, isQuiet: boolean, lost: (copy: Doc) => void): Keeping {
-    return new Keeping(anchoring, this, ports, isQuiet, lost)
   }
 
   /** Takes over what openings have left that are over. */
