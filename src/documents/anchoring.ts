@@ -12,8 +12,6 @@ import type { DocumentLog } from './log.ts'
 import { OpenChanges, newWriter } from './open-changes.ts'
 import type { Parcel, Writer } from './open-changes.ts'
 import type { ChangeReceipt } from './receipt.ts'
-import { refused } from './renewal.ts'
-import type { Sharing } from './rooms/sharing.ts'
 import { Sender } from './sender.ts'
 import type { DocumentPorts, Sending } from './sender.ts'
 import { WorkingCopy } from './working-copy.ts'
@@ -23,6 +21,8 @@ import type { Made } from './working-copy.ts'
 export interface AnchoringOwner {
   /** Whether no program is there that could be told of refused changes. Then they stay on the device until one is. */
   readonly isQuiet: boolean
+  /** Recovers after the log has refused a request. If this rejects, the request is retried after a pause. */
+  recover(parcel: Parcel, error: Error): Promise<void>
   refused(refused: RefusedChange): void
   /** The document is not in the log any more. */
   gone(): void
@@ -33,6 +33,17 @@ export interface AnchoringOwner {
   change(run: (doc: Doc) => void): Receipt
   /** Up to where others' changes are here. */
   revision(): number
+}
+
+/** The part of `rooms/sharing.ts` that sending and recovery depend on. */
+export interface PeerSharing {
+  readonly hasMesh: boolean
+  readonly floor: { newWriter(revision: number): void }
+  /** Called when a local change has become pending. */
+  changed(): void
+  /** Called with committed updates, before the working copy applies them. */
+  heard(updates: readonly Uint8Array[], revision: number): void
+  close(): void
 }
 
 export interface AnchoringParts {
@@ -57,7 +68,7 @@ export class Anchoring {
   readonly parts: AnchoringParts
   writer: Writer
   /** Undefined until the document has been started. */
-  sharing: Sharing | undefined
+  sharing: PeerSharing | undefined
   /** By writer: the event that the log has refused, which is taken from nobody else again. */
   readonly barred = new Map<number, number>()
   /** By how much this clock is ahead of the cluster's, as far as the log has complained. */
@@ -241,7 +252,7 @@ export class Anchoring {
 
   private async refused(parcel: Parcel, error: Error): Promise<void> {
     if (isNitroError(error, 'DocumentGone')) this.parts.owner.gone()
-    else await refused(this, parcel, error)
+    else await this.parts.owner.recover(parcel, error)
   }
 
   /** Why nothing can be sent any more, if that is so. */

@@ -33,8 +33,9 @@ import { Persistence, within } from './patience.ts'
 import { DocumentPresence } from './presence.ts'
 import { Reading } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
-import { readAnew } from './renewal.ts'
+import { readAnew, recover } from './renewal.ts'
 import type { Rooms } from './rooms/rooms.ts'
+import type { Sharing } from './rooms/sharing.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Shelf } from './device/shelf.ts'
 import { FollowedValues } from './values.ts'
@@ -69,6 +70,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private closing: Promise<void> | undefined
   /** Undefined before the start and after closing. */
   private rooms: Rooms | undefined
+  private sharing: Sharing | undefined
   private shown: DocumentPresence | undefined
   private alone: Exclusive | undefined
   private readonly keeping: Keeping | undefined
@@ -91,6 +93,7 @@ export class Opening extends FollowedValues implements LiveDocument {
         owner: {
           isQuiet: parts.isQuiet,
           revision: () => this.reached,
+          recover: (parcel, error) => recover(this.anchoring, parcel, error),
           refused: (refused) => this.events.emit('refused', refused),
           gone: () => this.gone(),
           advanced: () => this.keeping?.saveLater(),
@@ -131,7 +134,8 @@ export class Opening extends FollowedValues implements LiveDocument {
     else this.follower.follow(this.reached)
     if (this.anchoring.ended !== undefined) return
     this.rooms = this.parts.rooms()
-    this.anchoring.sharing = this.rooms.share(this.anchoring)
+    this.sharing = this.rooms.share(this.anchoring)
+    this.anchoring.sharing = this.sharing
   }
 
   /** The presence joins the document's room when it is first used. */
@@ -206,7 +210,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   // --- changes of others ---
 
   private merged(updates: readonly Uint8Array[], revision: number): void {
-    if (this.anchoring.sharing?.holdsBack(updates) === true) return this.catchUp()
+    if (this.sharing?.holdsBack(updates) === true) return this.catchUp()
     try {
       this.anchoring.hear(updates, revision)
     } catch {
@@ -243,7 +247,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private async readOn(options: ReadOptions): Promise<void> {
     const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
-    if ((await this.anchoring.sharing?.clear(state.revision)) === false) return
+    if ((await this.sharing?.clear(state.revision)) === false) return
     // Our first change has overtaken the answer, which may know of no document yet.
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)
@@ -265,7 +269,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     } else {
       try {
         const log = openState(state, { replica: 0 })
-        anchoring.sharing?.read(log.version(), state.revision)
+        this.sharing?.read(log.version(), state.revision)
         anchoring.hear([log.since(copy.doc.version())], state.revision)
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted')) throw error

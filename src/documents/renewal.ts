@@ -27,7 +27,7 @@ interface Exceptions {
 }
 
 /** What is open afterwards is sent again: at once, or after a pause if this rejects. */
-export async function refused(anchoring: Anchoring, parcel: Parcel, error: Error): Promise<void> {
+export async function recover(anchoring: Anchoring, parcel: Parcel, error: Error): Promise<void> {
   const { parts, changes, copy } = anchoring
   const { code } = error as NitroError
   const [first] = parcel.changes as readonly [OpenChange]

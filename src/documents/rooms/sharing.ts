@@ -3,7 +3,7 @@ import { fraction, hex } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import { spansIn } from '../../../crdt/internal.ts'
-import type { Anchoring } from '../anchoring.ts'
+import type { Anchoring, PeerSharing } from '../anchoring.ts'
 import { countOf, markShared } from '../shared.ts'
 import { Exchange, lateMs } from './exchange.ts'
 import { LogFloor } from './floor.ts'
@@ -12,7 +12,7 @@ import type { Lobby } from './lobby.ts'
 /** Others' changes are left to their writers for at least so long, or all readers would send them. */
 const carryMs = 1_000
 
-export class Sharing {
+export class Sharing implements PeerSharing {
   readonly floor: LogFloor
   readonly hasMesh: boolean
   private readonly anchoring: Anchoring
