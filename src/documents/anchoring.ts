@@ -1,6 +1,7 @@
 /**
- * How changes of a document come into the log: they are noted on the device, sent, and taken in or refused. `renewal.ts` goes on
- * from a refusal, and `rooms/sharing.ts` when the log is late.
+ * Gets the changes of an open document anchored (committed to the cluster's log): it writes them to the device's
+ * journal, sends them, and processes the response. `renewal.ts` recovers from a refusal, and `rooms/sharing.ts` passes
+ * changes to peers while the log is slow.
  */
 import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { Doc, DocOptions } from '../../crdt/index.ts'
@@ -17,21 +18,24 @@ import type { DocumentPorts, Sending } from './sender.ts'
 import { WorkingCopy } from './working-copy.ts'
 import type { Made } from './working-copy.ts'
 
-/** The whole that this is a part of. */
+/** Callbacks into the document handle that owns the pipeline. */
 export interface AnchoringOwner {
-  /** Whether no program is there that could be told of refused changes. Then they stay on the device until one is. */
+  /**
+   * Whether background sync opened the document. Refused changes then stay on the device until an application opens it
+   * and can be notified.
+   */
   readonly isQuiet: boolean
   /** Recovers after the log has refused a request. If this rejects, the request is retried after a pause. */
   recover(parcel: Parcel, error: Error): Promise<void>
   refused(refused: RefusedChange): void
-  /** The document is not in the log any more. */
+  /** The document has been deleted from the log. */
   gone(): void
-  /** The log has something that the device's record lacks. */
+  /** A commit has made the device's record out of date. */
   advanced(): void
-  /** The copy was replaced by what the log has at this revision, and the open changes on top. */
+  /** The working copy was rebuilt from the log's state at this revision, with the pending changes on top. */
   renewed(revision: number): void
   change(run: (doc: Doc) => void): Receipt
-  /** Up to where others' changes are here. */
+  /** The revision up to which the working copy has all committed changes. */
   revision(): number
 }
 
@@ -50,32 +54,32 @@ export interface AnchoringParts {
   readonly name: string
   readonly log: DocumentLog
   readonly ports: DocumentPorts
-  /** The lease with which a new document ends; 0 for none. */
+  /** The lease to attach if the document has to be created; 0 for none. */
   readonly lease: number
   readonly journal: Journal | undefined
   readonly owner: AnchoringOwner
 }
 
-/** The log may tell of a sending only after others have left. */
+/** How many sent updates are remembered. The watch may echo one only after later ones have been sent. */
 const echoesMax = 4
 
 export class Anchoring {
   readonly copy: WorkingCopy
   readonly changes: OpenChanges = new OpenChanges()
   readonly sender: Sender
-  /** The identity of the document; 0 while the log has none. */
+  /** The create revision, which identifies the document; 0 while it does not exist in the log. */
   created: number
   readonly parts: AnchoringParts
   writer: Writer
   /** Undefined until the document has been started. */
   sharing: PeerSharing | undefined
-  /** By writer: the event that the log has refused, which is taken from nobody else again. */
+  /** By writer, the sequence number of an event that the log refused. It is no longer accepted from peers. */
   readonly barred = new Map<number, number>()
-  /** By how much this clock is ahead of the cluster's, as far as the log has complained. */
+  /** How far the local clock is ahead of the cluster's, as learned from the last refusal for that reason. */
   aheadMs = 0
-  /** Where others' changes stood when something was first sent that has no answer yet. */
+  /** The revision that had been reached when the oldest request with an unknown outcome was first sent. */
   private doubtedAt: number | undefined
-  /** What was sent last, until the log tells of it: the copy has it. */
+  /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
   private readonly echoes: Uint8Array[] = []
   private waiting: (() => void)[] = []
   private over: Error | undefined
@@ -95,13 +99,13 @@ export class Anchoring {
     })
   }
 
-  /** For a new writer. */
+  /** Returns the options for a new writer: a random id and the corrected clock. */
   optionsOf(): DocOptions {
     const { clock, random } = this.parts.ports
     return { replica: random.u32(), wallMs: () => clock.wallMs() - this.aheadMs }
   }
 
-  /** Takes in what the log has. Throws as `Doc.apply`. */
+  /** Applies committed updates to the working copy. Throws as `Doc.apply`. */
   hear(updates: readonly Uint8Array[], revision: number, origin: 'local' | 'remote' = 'remote'): void {
     this.sharing?.heard(updates, revision)
     if (updates.length === 1 && this.isEcho(updates[0] as Uint8Array)) return
@@ -115,14 +119,14 @@ export class Anchoring {
     return at >= 0
   }
 
-  /** Adds a change of this writer. */
+  /** Journals and queues a change of the current writer. */
   add({ update, upTo, from }: Made, receipt: ChangeReceipt): void {
     const { writer } = this
     writer.journal?.add(update)
     this.put(writer, from, upTo, update, [receipt])
   }
 
-  /** What is too long for one update goes in parts of about the same length. */
+  /** Queues a change. One that is too large for a single update is split into parts with about equally many events. */
   private put(
     writer: Writer,
     from: number,
@@ -146,13 +150,13 @@ export class Anchoring {
     this.sharing?.changed()
   }
 
-  /** Adds what fills the document if it is missing. */
+  /** Applies and queues the initial content, which is committed only if the document does not exist. */
   fill({ writer: replica, update, events }: Initial): void {
     this.copy.take([update], 'local')
     this.addOf(newWriter(replica), events, update, true)
   }
 
-  /** Adds what another writer of this device has left, which is in the copy already. */
+  /** Queues the changes of an earlier writer on this device. The working copy must already contain them. */
   addOf(writer: Writer, upTo: number, update: Uint8Array, isInitial = false): void {
     if (writer.sent > writer.anchored) this.doubtedAt ??= this.parts.owner.revision()
     const from = writer.anchored
@@ -161,7 +165,7 @@ export class Anchoring {
     this.sender.wake()
   }
 
-  /** Resolves when nothing is open; rejects when nothing can be sent any more. */
+  /** Resolves when no change is pending; rejects if the pipeline has ended. */
   async drained(): Promise<void> {
     this.sender.wake()
     while (this.over === undefined && this.changes.size > 0) {
@@ -177,7 +181,10 @@ export class Anchoring {
     for (const tell of waiting) tell()
   }
 
-  /** Nothing can be sent any more. The log does not have what is open, and may get it from a device later. */
+  /**
+   * Stops sending for good and fails the pending receipts. A device may still send those changes from its journal
+   * later.
+   */
   end(error: Error): void {
     if (this.over !== undefined) return
     this.over = error
@@ -212,7 +219,7 @@ export class Anchoring {
         this.settleDoubt()
       })
     } catch (error) {
-      // It certainly did not arrive, so it counts as never sent.
+      // The request was certainly not executed, so it counts as never sent.
       if (isNitroError(error) && error.executed === 'no') {
         for (const { writer, sentBefore } of ends) {
           writer.sent = Math.max(sentBefore, writer.shared)
@@ -227,8 +234,9 @@ export class Anchoring {
   }
 
   /**
-   * The log has taken a change into the document of this revision. If there was none when it left, others' changes may be from another
-   * document meanwhile. Then this opening is over, and the change counts only if its document is the later one.
+   * Handles a commit into the document with the create revision `created`. If no document existed when the change was
+   * sent, the working copy may since have followed a different document of the same key. The handle then ends, and
+   * `count` runs only if the change went into the newer of the two.
    */
   cameInto(created: number, count: () => void): void {
     const isOther = this.created !== 0 && this.created !== created
@@ -244,7 +252,8 @@ export class Anchoring {
   }
 
   /**
-   * Up to which revision everything in the log is certainly here without counting open changes: one without an answer may be in the log.
+   * The revision up to which the working copy, without its pending changes, certainly has everything in the log. It
+   * does not advance past a request with an unknown outcome, which may have been committed.
    */
   get certain(): number {
     return this.doubtedAt ?? this.parts.owner.revision()
@@ -255,18 +264,18 @@ export class Anchoring {
     else await this.parts.owner.recover(parcel, error)
   }
 
-  /** Why nothing can be sent any more, if that is so. */
+  /** The error that ended the pipeline, if any. */
   get ended(): Error | undefined {
     return this.over
   }
 
-  /** Fewer changes may be open, although no sending was answered. */
+  /** Call this when pending changes may have been removed other than by a response. */
   settled(): void {
     this.settleDoubt()
     this.tellWaiting()
   }
 
-  /** Forgets what is open, and goes on as another writer in the document of this identity. */
+  /** Drops all pending changes and continues as a new writer in the document with this create revision. */
   beginAnew(created: number, replica: number): Writer {
     this.changes.clear()
     this.doubtedAt = undefined

@@ -1,4 +1,7 @@
-/** What programs give: options, and functions that change a document. Web pages load this, so it says little. */
+/**
+ * Validates the arguments of the documents API: options and change functions. Messages are short because browsers
+ * download this code.
+ */
 import { NitroError } from '../../base/index.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
 import { requestRules } from '../api/codec.ts'
@@ -21,7 +24,7 @@ export function checkListOptions(options: unknown): void {
   check(isSound, "docs takes options, as in { prefix: 'notes/' }")
 }
 
-/** Throws `InvalidArgument` unless `value` is a whole number from 0 on. */
+/** Throws `InvalidArgument` unless `value` is a non-negative integer. */
 export function checkCount(value: number, what: string): void {
   check(Number.isSafeInteger(value) && value >= 0, `${what} must be a whole number from 0 on, not ${value}`)
 }
@@ -31,21 +34,23 @@ export function checkFunction(value: unknown, what: string): void {
   check(typeof value === 'function', `${what} must be a function`)
 }
 
-/** The longest single value of a change, in bytes: with what an update needs beside it, it has to fit into one. */
+/**
+ * The size limit for a single value, in bytes. The value must fit into one update together with the update's overhead.
+ */
 export const valueBytesMax: number = documentLimits.updateBytes - 8192
 
-/** Throws `LimitExceeded` for what is too long for one update, and can't come in parts. */
+/** Throws `LimitExceeded` if data that cannot be split is too large for one update. */
 export function checkLength(bytes: number): void {
   const most = documentLimits.updateBytes
   if (bytes > most) throw new NitroError('LimitExceeded', `${bytes} bytes in one piece; the limit is ${most}`)
 }
 
-/** Runs the function of a change. Throws what it throws, and `InvalidArgument` if it goes on later. */
+/** Runs a change function and passes its errors on. Throws `InvalidArgument` if it returns a promise. */
 export function runChange<T>(run: (doc: T) => unknown, doc: T): void {
   checkFunction(run, 'a change')
   const given = run(doc) as PromiseLike<unknown> | undefined
   if (typeof given?.then !== 'function') return
-  // What it fails with has no meaning any more.
+  // Avoid an unhandled rejection: the caller gets the error below.
   given.then(undefined, () => undefined)
   check(false, 'the function of a change must not be async: read first, then change at once')
 }

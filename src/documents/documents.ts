@@ -1,4 +1,7 @@
-/** The documents of a store, over any engine. */
+/**
+ * Implements the store's API for collaborative documents (open, list, delete, presence) on any engine, client or
+ * embedded node.
+ */
 import { NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { Line } from '../../net/gossip/codec.ts'
@@ -24,14 +27,14 @@ import { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Upkeep, UpkeepHost } from './device/upkeep.ts'
 
-/** Documents in one answer of a list. */
+/** The page size for listing documents. */
 const pageDocuments = 1_000
 export interface DocumentsParts {
   readonly engine: Engine
   readonly ports: DocumentPorts
-  /** The ways to relays, where others are met that have the same documents open. */
+  /** Connections to relays, through which peers with the same documents open reach each other. */
   readonly lines?: readonly (Line | undefined)[] | undefined
-  /** Makes what a device does for its documents. */
+  /** Creates the link to local storage; absent if the client has none. */
   readonly upkeep?: ((host: UpkeepHost) => Upkeep) | undefined
 }
 
@@ -39,7 +42,7 @@ export class Documents implements DocumentStore {
   private readonly log: DocumentLog
   private readonly ports: DocumentPorts
   private readonly openings = new Set<Opening>()
-  /** The names of documents that programs are about to have open, once for each. */
+  /** The names of documents that applications are opening, one entry for each call. */
   private readonly wanted: string[] = []
   private readonly upkeep: Upkeep | undefined
   private readonly lines: NonNullable<DocumentsParts['lines']>
@@ -140,7 +143,10 @@ export class Documents implements DocumentStore {
     return this.upkeep.keep(latin1(toBytes(prefix)))
   }
 
-  /** The log can be reached again, or for the first time: what is open leaves, also what nobody has opened here. */
+  /**
+   * Called when the log becomes reachable. Sends all pending changes, including those of stored documents that are not
+   * open.
+   */
   retryNow(): void {
     for (const opening of this.openings) opening.retryNow()
     void this.upkeep?.sweep()

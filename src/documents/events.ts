@@ -1,4 +1,4 @@
-/** The listeners of a document. */
+/** The event emitter of an open document, for `change`, `refused` and `deleted`. */
 import { NitroError } from '../../base/index.ts'
 import type { DocumentEvents } from '../api/index.ts'
 import { checkFunction } from './checks.ts'
@@ -7,7 +7,7 @@ type Listeners = { readonly [Name in keyof DocumentEvents]: Set<DocumentEvents[N
 
 export class Events {
   private readonly listeners: Listeners = { change: new Set(), refused: new Set(), deleted: new Set() }
-  /** What nobody has listened to yet: a document may tell of a refusal before its program has had a chance to listen. */
+  /** Events that had no listener yet. A refusal may be emitted before the application has had a chance to subscribe. */
   private unheard: (() => void)[] = []
 
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
@@ -32,8 +32,8 @@ export class Events {
 }
 
 /**
- * Tells all listeners. What one throws is no concern of the document or of other listeners: it becomes an unhandled rejection, which the
- * platform reports.
+ * Calls all listeners. An error in one affects neither the document nor the others: it becomes an unhandled rejection,
+ * which the runtime reports.
  */
 export function tellAll<Given extends unknown[]>(
   listeners: Iterable<(...given: Given) => void>,

@@ -1,4 +1,7 @@
-/** Changes of a document that are made only if nobody else changes it in between. */
+/**
+ * Implements a document's `exclusive`: an optimistic read-modify-write that commits only if the document has not
+ * changed since it was read, and is retried otherwise.
+ */
 import { NitroError, fraction, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, ReadOptions, RequestOptions } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
@@ -9,15 +12,15 @@ import type { DocumentPorts } from './sender.ts'
 
 const attemptsMax = 100
 
-/** The open document. */
+/** Callbacks into the document handle. */
 export interface ExclusiveOwner {
-  /** Up to where others' changes are here. */
+  /** The revision up to which the working copy has all committed changes. */
   revision(): number
-  /** Everything up to this revision is here. */
+  /** Reports that the working copy is complete up to this revision. */
   reached(revision: number): void
   /** Throws if the document takes no more changes. */
   checkOpen(): void
-  /** Reads what others have changed. */
+  /** Fetches and applies the latest committed changes. */
   readOn(options: ReadOptions): Promise<void>
   inTime<T>(work: Promise<T>, options: RequestOptions): Promise<T>
 }
@@ -34,7 +37,7 @@ export class Exclusive {
 
   async change(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<{ readonly revision: number }> {
     checkFunction(run, 'a change')
-    // Two of this opening would only be in each other's way.
+    // Concurrent calls on one handle would only conflict with each other, so they are queued.
     const wait = (before: Promise<void>): Promise<void> => this.owner.inTime(before, options)
     return { revision: await this.turns.take(wait, () => this.changeAlone(run, options)) }
   }
@@ -52,7 +55,7 @@ export class Exclusive {
     throw new NitroError('Conflict', `the document was changed by others in between, ${attemptsMax} times`)
   }
 
-  /** Undefined if somebody came first. */
+  /** Makes one attempt. Returns the revision, or undefined if it has to be retried. */
   private async tryAlone(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number | undefined> {
     const { anchoring } = this
     const { log, name, lease, ports } = anchoring.parts
@@ -72,7 +75,8 @@ export class Exclusive {
         const merged = await log.merge({ ...args, fresh }, options)
         anchoring.cameInto(merged.created, () => anchoring.hear([update], merged.revision, 'local'))
         if (merged.created !== anchoring.created) this.owner.checkOpen()
-        // Nobody came in between. After a second sending that is not certain: the answer then tells of others' changes, too.
+        // No other change came in between. After a resend that is not certain: the returned revision may then cover
+        // other changes, too.
         if (fresh > 0) this.owner.reached(merged.revision)
         return merged.revision
       } catch (error) {
@@ -82,19 +86,19 @@ export class Exclusive {
           await readAnew(anchoring, options)
           return undefined
         }
-        // The answer is lost, but the log knows a change that it has: ask once more.
+        // The response was lost. Resending is safe, because the log recognizes events that it already has.
         if (error.code !== 'SessionEvicted' && error.code !== 'Superseded') throw error
       }
     }
   }
 }
 
-/** After so many lost attempts: whoever lost more often leaves the others more time. */
+/** Backs off for a random time that grows with the number of failed attempts. */
 async function pauseAmongMany(ports: DocumentPorts, attempts: number): Promise<void> {
   if (attempts > 2) await pause(ports.scheduler, fraction(ports.random) * Math.min(500, 25 * attempts))
 }
 
-/** Works that are done one after the other. */
+/** Runs tasks one at a time, in order. */
 class Turns {
   private last: Promise<void> = Promise.resolve()
 

@@ -1,20 +1,23 @@
-/** What is asked of whoever folds documents, as plain data that can go to a thread and back. */
+/**
+ * Tasks for the worker that folds (compacts) documents and verifies folds. Tasks and results are plain data, so they
+ * can pass between threads.
+ */
 import { messageOf } from '../../base/index.ts'
 import { compareFold, foldDocument } from './fold.ts'
 import type { Folded } from './fold.ts'
 
 /** A document to fold, or to be compared with a folded one. */
 export interface FoldTask {
-  /** As it was folded last; empty for none. */
+  /** The result of the previous fold; empty for none. */
   readonly base: Uint8Array
   readonly updates: readonly Uint8Array[]
-  /** Whether no history is to stay. */
+  /** Whether to discard all history. */
   readonly all: boolean
   /** The folded document to compare with; undefined for a task to fold. */
   readonly folded: Uint8Array | undefined
 }
 
-/** What came of a task. */
+/** The result of a task. */
 export type FoldOutcome =
   | { readonly folded: Folded }
   | { readonly difference: string | undefined }

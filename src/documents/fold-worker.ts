@@ -1,4 +1,7 @@
-/** The thread that folds and compares documents: it says that it is there, and then answers one task after the other. */
+/**
+ * The worker thread that folds (compacts) documents and verifies folds. It posts `ready`, then handles one task at a
+ * time.
+ */
 import { parentPort } from 'node:worker_threads'
 import { carryOut } from './fold-task.ts'
 import type { FoldTask } from './fold-task.ts'

@@ -1,15 +1,26 @@
 /**
- * Folding a document: its base and the updates since become one new base. Pure functions over bytes, which run in a thread of their
- * own.
+ * Folds (compacts) a document: merges its base and the later updates into a new base. These are pure functions over
+ * bytes, which run in a worker thread.
  *
- * History that late changes of others may need is kept, up to a length. Then the floor rises: what lies before it is forgotten, and
- * only what can be seen stays, with its names. The floor has to be a version that every later event has seen, a quiet moment.
+ * History is kept up to a size limit, because late concurrent changes need it to merge. Beyond the limit the compaction
+ * frontier advances. The events before it are discarded, and only the visible content remains, with its ids. The
+ * frontier must be a critical version: one that every later event has seen.
+ *
+ *               +-- a2 --+
+ *     a0 -- a1 -+        +-- b1 -- b2        a0 is event 0 of writer a; time runs to the right
+ *               +-- b0 --+
+ *
+ * The history can be cut after a1, after a2 and b0 together, or after b1. It cannot be cut after a2 alone: b0 was made
+ * without a2, so its positions refer to a text that could no longer be reconstructed. After a cut behind b1, a late
+ * event whose parent is b1 still merges. One whose parent is a1 is refused, and its client rebases it (`remake.ts`).
  */
 import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
 import { Doc, differenceOf, quietMoment } from '../../crdt/index.ts'
 import type { Version } from '../../crdt/index.ts'
 
-/** `all`: nothing of the history stays. Otherwise, beyond `keepBytes` of it, about half as much stays. */
+/**
+ * `all` discards the whole history. Otherwise a history larger than `keepBytes` is cut to about half of `keepBytes`.
+ */
 export type HowToFold = 'all' | { readonly keepBytes: number }
 
 export interface Folded {
@@ -19,7 +30,7 @@ export interface Folded {
   readonly historyBytes: number
 }
 
-/** So many writers are still known when their history is forgotten. */
+/** How many writers' event counts must survive compaction. */
 const writersKept = 1_000
 
 /** Folds a document; an empty base is that of a new one. Throws what `Doc.decode` and `Doc.apply` throw. */
@@ -31,9 +42,9 @@ export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], h
 }
 
 /**
- * Compares a folded document with what it was made of: values, names, marks, which events are there, and the history that is kept.
- * Returns what differs; undefined for nothing. It does not fold, so that a mistake there is none here. Throws as {@link foldDocument}
- * for a damaged base or update.
+ * Compares a folded document with its inputs: values, ids, marks, event counts and the retained history. Returns a
+ * description of the first difference, or undefined. It does not fold, so it cannot repeat a bug of folding. Throws as
+ * {@link foldDocument} for a damaged base or update.
  */
 export function compareFold(base: Uint8Array, updates: readonly Uint8Array[], folded: Uint8Array): string | undefined {
   const before = open(base, updates)
@@ -57,19 +68,19 @@ function open(base: Uint8Array, updates: readonly Uint8Array[]): Doc {
   return doc
 }
 
-/** The bytes of the events that a version lacks. */
+/** The encoded size of the events after a version, in bytes. */
 function historyOf(doc: Doc, version: Version): number {
   return doc.since(version).length
 }
 
-/** The version below which history is to be forgotten; undefined if there is not too much, or no quiet moment. */
+/** Chooses the new compaction frontier; undefined if the history is small enough or has no critical version. */
 function floorFor(doc: Doc, keepBytes: number): Version | undefined {
   if (historyOf(doc, doc.settledAt) <= keepBytes) return undefined
   const leaves = (events: number): number => {
     const moment = quietMoment(doc, events)
     return moment === undefined ? Infinity : historyOf(doc, moment.version)
   }
-  // The most events that can be forgotten if at least half of the length is to stay.
+  // Binary search for the most events that can be discarded while at least half of `keepBytes` remains.
   let low = 0
   let high = doc.events
   while (low < high) {
@@ -77,7 +88,7 @@ function floorFor(doc: Doc, keepBytes: number): Version | undefined {
     if (leaves(middle) >= keepBytes / 2) low = middle
     else high = middle - 1
   }
-  // If that is long before, because many wrote at once, the next quiet moment is the better one.
+  // After a long stretch of concurrent edits that may leave too much. The next critical version is then the better one.
   const moment = (leaves(low) <= keepBytes ? undefined : quietMoment(doc, low + 1)) ?? quietMoment(doc, low)
   return moment?.version
 }

@@ -1,26 +1,31 @@
-/** Follows a document by a watch from a revision on. When too much has come since, it is for its owner to read the document instead. */
+/**
+ * Watches one document in the log from a given revision and reports its updates. If the backlog is large, it asks its
+ * listener to read the document instead.
+ */
 import { fromLatin1, isNitroError } from '../../base/index.ts'
 import { documentBounds, documentEventOf } from '../../execution/format/document-codec.ts'
 import type { Engine, WatchDelivery, WatchHandle } from '../api/index.ts'
 
-/** The owner of a follower. */
+/** Receives the events of a {@link DocumentWatcher}. */
 export interface Followed {
-  /** Others, or this process, have merged these updates, in this order; everything up to the revision is told. */
+  /**
+   * These updates, possibly our own, were committed in this order. Everything up to `revision` has now been reported.
+   */
   merged(updates: readonly Uint8Array[], revision: number): void
-  /** A document began at this revision. */
+  /** The document was created at this revision. */
   created(revision: number): void
   deleted(revision: number): void
-  /** The document takes changes again. */
+  /** A hold has ended, and the document accepts changes again. */
   released(revision: number): void
   /** Nothing up to this revision is missing. */
   reached(revision: number): void
-  /** Much is missing, or history does not go back so far: read the document, then follow it from there. */
+  /** The backlog is too large or has been compacted. Read the document, then watch from that revision. */
   behind(): void
-  /** The log can't be followed. */
+  /** The watch has failed. */
   ended(error: Error): void
 }
 
-/** What may come without an end before the document is read instead. */
+/** The largest backlog that is replayed. Beyond it, the document is read instead. */
 const catchUpBytes = 64 * 1024
 const creditBytes = 1 << 20
 
@@ -29,7 +34,7 @@ export class Follower {
   private readonly name: string
   private readonly owner: Followed
   private handle: WatchHandle | undefined
-  /** What has come before the watch was at the end of the log; undefined once it was there. */
+  /** Bytes received while catching up; undefined once the watch has reached the end of the log. */
   private backlog: number | undefined = 0
 
   constructor(engine: Engine, name: string, owner: Followed) {
@@ -38,7 +43,7 @@ export class Follower {
     this.owner = owner
   }
 
-  /** Follows from behind this revision on. Never throws. */
+  /** Starts watching after this revision. Never throws. */
   follow(revision: number): void {
     this.close()
     this.backlog = 0

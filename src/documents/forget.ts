@@ -1,4 +1,4 @@
-/** Has the history of a document cut off at once. */
+/** Implements `forgetDoc`: asks the cluster to discard a document's whole edit history now, and waits until it has. */
 import { ByteReader, NitroError, fromLatin1 } from '../../base/index.ts'
 import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { RequestOptions } from '../api/index.ts'

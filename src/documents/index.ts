@@ -1,4 +1,7 @@
-/** Documents that many change at once, over any engine. Web pages load this with the first one. */
+/**
+ * Entry point for collaborative documents, on clients and nodes alike. Web pages load it when they open their first
+ * document.
+ */
 export { Documents } from './documents.ts'
 export type { DocumentsParts } from './documents.ts'
 export { DocumentLog } from './log.ts'

@@ -1,19 +1,25 @@
-/** What fills a document that is missing. Its writer is named by the content, so whoever does it does the same. */
+/**
+ * Builds the initial content of a document that does not exist yet. The writer id is a hash of the content, so clients
+ * that create the same content concurrently produce identical events, and it appears only once.
+ */
 import { Doc } from '../../crdt/index.ts'
 import type { DocumentChanges } from '../api/index.ts'
 import { checkLength, runChange } from './checks.ts'
 
-/** Changes of a writer that nobody is. */
+/** Initial content, as the changes of a synthetic writer. */
 export interface Initial {
   readonly writer: number
   readonly update: Uint8Array
   readonly events: number
 }
 
-/** A replica id takes up to 5 bytes, and that of the first try takes 1. */
+/** Room for the real writer id: it takes up to 5 bytes, while the placeholder 0 takes 1. */
 const idBytes = 4
 
-/** Undefined if `fill` changes nothing. Throws `LimitExceeded` for more than one update holds, as it can't come in parts. */
+/**
+ * Returns undefined if `fill` changes nothing. Throws `LimitExceeded` if the content exceeds one update, since it
+ * cannot be split.
+ */
 export function initialOf(fill: (doc: DocumentChanges) => void): Initial | undefined {
   const made = (writer: number): Initial | undefined => {
     const doc = new Doc({ replica: writer })

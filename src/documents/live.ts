@@ -1,6 +1,7 @@
 /**
- * An open document: the copy that a program reads and changes, its way into the log (`anchoring.ts`), and others' changes, which come from
- * there (`follower.ts`).
+ * The handle that `store.doc()` returns for a collaborative document. It connects the working copy that the application
+ * reads and edits to the pipeline that commits local changes (`anchoring.ts`), the watch for remote changes
+ * (`follower.ts`), local storage and presence.
  */
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -45,11 +46,11 @@ export interface OpeningParts {
   readonly key: string
   readonly log: DocumentLog
   readonly ports: DocumentPorts
-  /** The lease with which a new document ends; 0 for none. */
+  /** The lease to attach if the document has to be created; 0 for none. */
   readonly lease: number
-  /** Where a device keeps the document. */
+  /** The document in local storage, if the client has any. */
   readonly shelf: Shelf | undefined
-  /** Whether a device has opened it by itself, to bring it up to date. */
+  /** Whether background sync opened the document, and not an application. */
   readonly isQuiet: boolean
   readonly closed: () => void
   readonly rooms: () => Rooms
@@ -62,7 +63,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private readonly events = new Events()
   private readonly anchoring: Anchoring
   private readonly follower: Follower
-  /** Up to where others' changes are here. */
+  /** The revision up to which the working copy has all committed changes. */
   private reached: number
   private readonly reading: Persistence
   private catchingUp: Promise<void> | undefined
@@ -98,7 +99,7 @@ export class Opening extends FollowedValues implements LiveDocument {
           gone: () => this.gone(),
           advanced: () => this.keeping?.saveLater(),
           renewed: (at) => {
-            // What came after that moment was in the copy that is gone.
+            // Changes after that revision were only in the discarded copy, so fetch them again.
             if (at < this.reached) this.follower.follow(at)
             this.reached = at
             this.keeping?.rewritten()
@@ -126,7 +127,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     })
   }
 
-  /** Begins to follow and to send. Not before this is called anything leaves. */
+  /** Starts watching and sending. Nothing is sent before this call. */
   start(initial: Initial | undefined): void {
     this.keeping?.start()
     if (initial !== undefined) this.anchoring.fill(initial)
@@ -161,7 +162,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     return this.anchoring.changes.size
   }
 
-  // --- changes of this program ---
+  // --- local changes ---
 
   change(run: (doc: DocumentChanges) => void): Receipt {
     const { copy, changes } = this.anchoring
@@ -207,26 +208,26 @@ export class Opening extends FollowedValues implements LiveDocument {
     return this.alone.change(run, options)
   }
 
-  // --- changes of others ---
+  // --- remote changes ---
 
   private merged(updates: readonly Uint8Array[], revision: number): void {
     if (this.sharing?.holdsBack(updates) === true) return this.catchUp()
     try {
       this.anchoring.hear(updates, revision)
     } catch {
-      // The copy lacks what they build on: an older state of the device.
+      // The copy lacks their dependencies, because it came from an older state of the device.
       return this.catchUp()
     }
     this.hasReached(revision)
     this.keeping?.saveLater()
   }
 
-  /** Everything up to this revision is here. */
+  /** Records that the working copy is complete up to this revision. */
   hasReached(revision: number): void {
     this.reached = Math.max(this.reached, revision)
   }
 
-  /** Reads what is missing, then follows from there. */
+  /** Reads the missing changes, then resumes the watch. */
   private catchUp(): void {
     this.follower.close()
     this.catchingUp ??= this.reading
@@ -248,7 +249,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
     if ((await this.sharing?.clear(state.revision)) === false) return
-    // Our first change has overtaken the answer, which may know of no document yet.
+    // Our first commit has overtaken this response, which may predate the document.
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)
     this.hasReached(state.revision)
@@ -273,7 +274,7 @@ export class Opening extends FollowedValues implements LiveDocument {
         anchoring.hear([log.since(copy.doc.version())], state.revision)
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted')) throw error
-        // The log has forgotten what would lead from here to there.
+        // The log has compacted the events between our version and its own.
         await anchoring.sender.alone(() => readAnew(anchoring))
       }
     }
@@ -289,7 +290,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     const lost = changes.all.flatMap(({ receipts }) => receipts)
     const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.keeping?.untaken() ?? [])]
     if (copies.length > 0 && this.parts.isQuiet) {
-      // Somebody who opens the document is to get the copy.
+      // Leave the changes on the device, so that the next application to open the document gets them.
       this.anchoring.end(error)
       return this.follower.close()
     }
@@ -299,13 +300,14 @@ export class Opening extends FollowedValues implements LiveDocument {
     this.follower.close()
     const forgotten = this.keeping?.forget()
     for (const one of copies) this.tellGone(one, error)
-    // A page may reload when it hears of it. What the device had then would count as refused.
+    // Clean the device first. A page may reload on this event, and anything still stored would then be reported as
+    // refused.
     const tell = (): void => this.events.emit('deleted')
     if (forgotten === undefined) tell()
     else void forgotten.then(tell)
   }
 
-  /** Tells of changes that were made in a document that was deleted. */
+  /** Reports changes that were lost because their document was deleted. */
   private tellGone(copy: Doc, error: NitroError): void {
     const retry = (): never => {
       throw error
@@ -318,7 +320,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private readonly tellChange = (change: DocumentChange): void => this.events.emit('change', change)
 
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
-    // What a change has done to the values is only worked out when somebody listens.
+    // Patches are computed only once there is a listener.
     if (name === 'change') this.anchoring.copy.onChange = this.tellChange
     return this.events.on(name, listener)
   }
@@ -347,28 +349,28 @@ export class Opening extends FollowedValues implements LiveDocument {
     return within(ports, timeoutMs ?? ports.defaultTimeoutMs ?? 10_000, signal, work)
   }
 
-  // --- the end, and the device ---
+  // --- background sync and closing ---
 
-  /** Resolves when everything that is here is in the log, and what the log had is here and on the device. */
+  /** Resolves when the copy has reached `revision`, all pending changes are committed, and the record is saved. */
   async refresh(revision: number): Promise<void> {
     await this.reach(revision, { timeoutMs: timerMsMax })
     await this.anchoring.drained()
     await this.keeping?.save()
   }
 
-  /** The log can be reached again. */
+  /** Retries at once, because the log is reachable again. */
   retryNow(): void {
     this.reading.hurry()
     this.anchoring.sender.hurry()
     this.anchoring.sender.wake()
   }
 
-  /** Another opening of this device has ended, and has left changes. */
+  /** Adopts the changes that another handle on this device left behind when it ended. */
   async takeMore(): Promise<void> {
     if (this.end === undefined && this.closing === undefined) await this.keeping?.takeMore()
   }
 
-  /** Nothing more is sent. What is open stays on the device. */
+  /** Stops sending. Pending changes stay on the device. */
   stop(): void {
     this.anchoring.end(new NitroError('Closed', 'the document was closed'))
   }

@@ -1,4 +1,7 @@
-/** The documents of a log: the requests of its program, over any engine. */
+/**
+ * A typed client for the state machine's documents program: merges, reads, lists and deletes documents through any
+ * engine.
+ */
 import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { DocOptions } from '../../crdt/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -46,7 +49,7 @@ export class DocumentLog {
     return decodeDocumentDeleted(await this.engine.command('nitro documents', 'delete', args, options))
   }
 
-  /** A document, or what was merged after a revision, with all of its pages. */
+  /** Reads a whole document, or the updates after a revision, fetching all pages. */
   async read(name: string, after: number, options?: ReadOptions): Promise<DocumentState> {
     const page = async (from: number): Promise<DocumentState> => {
       const args = encodeDocumentRead(fromLatin1(name), from)
@@ -58,7 +61,7 @@ export class DocumentLog {
     let updates: DocumentUpdate[] = [...state.updates]
     while (state.more) {
       const next = await page(updates.at(-1)?.revision ?? after)
-      // It was folded or replaced between two pages, and the answer began anew.
+      // The document was folded or replaced between two pages, so the response started over.
       if (next.base !== undefined || next.created !== state.created) {
         base = next.base
         updates = []
@@ -89,7 +92,7 @@ function tooLarge({ details }: NitroError): NitroError {
   return new NitroError('LimitExceeded', message, { details })
 }
 
-/** Members of older releases are in the cluster. Commands are answered with the same code. */
+/** The error for a cluster that still has members of older releases. Commands fail with the same code. */
 function notInForce(): NitroError {
   const message =
     'documents are not in force yet: every member must run a release that has them, without --flags-up-to; ' +
@@ -97,7 +100,9 @@ function notInForce(): NitroError {
   return new NitroError('Unavailable', message, { executed: 'no' })
 }
 
-/** Opens what {@link DocumentLog.read} gave from the beginning. Throws `UnsupportedFormat` for a document of another kind. */
+/**
+ * Builds a `Doc` from a complete {@link DocumentLog.read}. Throws `UnsupportedFormat` for a document of another kind.
+ */
 export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updates'>, options: DocOptions): Doc {
   if (base !== undefined && base.kind !== documentKinds.nitro) {
     throw new NitroError(
@@ -112,14 +117,14 @@ export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updat
   return doc
 }
 
-/** What an opening begins with. */
+/** The state from which a document handle starts. */
 export interface Beginning {
   readonly created: number
   readonly revision: number
   readonly open: (options: DocOptions) => Doc
 }
 
-/** Opens a document from all that the log has of it. */
+/** Returns the start state for a document that was read completely from the log. */
 export function beginningOf(state: DocumentState): Beginning {
   return { created: state.created, revision: state.revision, open: (writer) => openState(state, writer) }
 }

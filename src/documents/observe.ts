@@ -1,4 +1,7 @@
-/** Tells what happens to documents as the log has it: who changed what. For people who look on; programs open a document. */
+/**
+ * A feed of committed changes to documents, with their writers and patches. It is meant for monitoring tools;
+ * applications open the document instead.
+ */
 import { fromLatin1, isNitroError, latin1, text, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import type { Patch } from '../../crdt/index.ts'
@@ -13,25 +16,27 @@ export type DocumentNews =
       readonly type: 'changed'
       readonly revision: number
       readonly key: string
-      /** Whose changes these are. A writer is one opening of the document in one process. */
+      /** The ids of the writers. A writer is one document handle in one process. */
       readonly writers: readonly number[]
       readonly patches: readonly Patch[]
     }
 
-/** Documents that stay open to compare them with what comes. Another one is read again when it changes. */
+/** How many documents are cached for computing patches. An evicted one is read again when it changes. */
 const openMax = 32
-/** The document is one of Yjs, or has been folded over this change since. Then nothing is known but that it changed. */
+/**
+ * Errors for a Yjs document, or one that has been folded past the change. The change is then reported without details.
+ */
 const unreadable: ReadonlySet<string> = new Set(['UnsupportedFormat', 'HistoryCompacted'])
 
 export interface ObserveOptions extends RequestOptions {
   readonly key?: string | undefined
-  /** All documents whose keys begin with this; of no effect beside `key`. */
+  /** Selects all documents whose keys have this prefix. Ignored if `key` is set. */
   readonly prefix?: string | undefined
-  /** Gets the revision after which changes are told. */
+  /** Called with the revision after which changes are reported. */
   readonly opened: (revision: number) => Promise<void>
 }
 
-/** Yields what happens to a document, or to those of a prefix, until the signal is aborted, which it throws. */
+/** Yields the events of one document, or of all under a prefix. Throws when the signal is aborted. */
 export async function* observeDocuments(
   { engine, store }: { readonly engine: Engine; readonly store: Pick<Store, 'watch'> },
   { key, prefix = '', opened, ...options }: ObserveOptions,
@@ -56,11 +61,11 @@ export async function* observeDocuments(
   }
 }
 
-/** The documents of which something was told, as they were then. */
+/** A cache of the observed documents, each as of its last reported change. */
 class Observed {
   private readonly log: DocumentLog
   private readonly options: RequestOptions
-  /** The one that changed last is the last. */
+  /** Least recently changed first. */
   private readonly open = new Map<string, Doc>()
 
   constructor(engine: Engine, options: RequestOptions) {
@@ -92,7 +97,10 @@ class Observed {
     }
   }
 
-  /** The document as it was before this revision; or later, if it has been folded since: then nothing can be told of the change. */
+  /**
+   * Reads the document as it was before this revision. If it has been folded since, the result is newer and the change
+   * yields no patches.
+   */
   private async before(name: string, revision: number): Promise<Doc> {
     const { base, updates } = await this.log.read(name, 0, this.options)
     return openState({ base, updates: updates.filter((one) => one.revision < revision) }, { replica: 0 })

@@ -1,7 +1,9 @@
 /**
- * What the log does not have yet. Changes are events of a few writers: of this opening, of earlier ones that a device has kept, and of
- * others that have shared theirs. Each writer's events are numbered, so a change is the events up to a number, and what is open is what
- * follows the writer's last anchored event. A change stands after those that it builds on.
+ * The queue of a document's pending (uncommitted) changes, which it batches into merge requests.
+ *
+ * The changes come from this handle, from earlier handles on the device, and from peers that shared theirs. Each writer
+ * numbers its events, so a change is a range of sequence numbers, and everything after a writer's last anchored
+ * (committed) event is pending. The queue is in causal order.
  */
 import type { Doc } from '../../crdt/index.ts'
 import { updateOfLast } from '../../crdt/internal.ts'
@@ -9,18 +11,18 @@ import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { Journal } from './device/journal.ts'
 import type { ChangeReceipt } from './receipt.ts'
 
-/** Somebody whose events may be open. */
+/** The progress of a writer that may have pending events. */
 export interface Writer {
   readonly replica: number
   /** The log has the events below this number. */
   anchored: number
-  /** The events below this number have left at least once, for the log or for others. */
+  /** The events below this number have been sent at least once, to the log or to peers. */
   sent: number
-  /** Other processes may have the events below this number, and may bring them into the log. */
+  /** Peers may have the events below this number, and may commit them. */
   shared: number
-  /** Whether it is of another device, which alone may make its changes again. */
+  /** Whether the writer belongs to another device. Only that device may rebase its changes. */
   isForeign: boolean
-  /** Where a device keeps its events. */
+  /** The journal that stores its events on this device. */
   journal: Journal | undefined
 }
 
@@ -28,34 +30,34 @@ export function newWriter(replica: number, journal?: Journal): Writer {
   return { replica, anchored: 0, sent: 0, shared: 0, isForeign: false, journal }
 }
 
-/** Beyond, a document takes no more changes. */
+/** With this many bytes pending, a document refuses further changes. */
 export const openBytesMax: number = 64 * 1024 * 1024
 
 /** One change, or several that count as one. */
 export interface OpenChange {
   readonly writer: Writer
-  /** Its events are those of the writer from this one on, */
+  /** The sequence number of its first event. */
   readonly from: number
-  /** and before this one. */
+  /** One past its last event. */
   readonly upTo: number
   readonly bytes: number
-  /** The change as `commit` gave it; undefined if it is more than one bundle. */
+  /** The encoded change; undefined if it has to be encoded from the document when it is sent. */
   readonly update: Uint8Array | undefined
   readonly receipts: readonly ChangeReceipt[]
-  /** It only fills a document that is missing. */
+  /** Whether it is initial content, which applies only if the document does not exist. */
   isInitial: boolean
 }
 
-/** Up to where the changes of a parcel go, for one writer. */
+/** Where one writer's events end in a request. */
 export interface End {
   readonly writer: Writer
   readonly upTo: number
-  /** What the writer had sent and shared before. */
+  /** The writer's `sent` and `shared` before the request. */
   readonly sentBefore: number
   readonly sharedBefore: number
 }
 
-/** What leaves as one command. */
+/** The changes that are sent as one command. */
 export interface Parcel {
   readonly changes: readonly OpenChange[]
   /** One for each of their writers. */
@@ -64,16 +66,16 @@ export interface Parcel {
   readonly fresh: number
 }
 
-/** A parcel is made of changes of this size, so that with what an update needs beside them it stays below the limit. */
+/** The size of the changes in one request. It leaves room for the update's overhead below the limit. */
 const parcelBytes = documentLimits.updateBytes * 0.75
-/** And of so many at most, since the log takes only so many writers and spans in one update; a change names a few of them. */
+/** The most changes in one request. The log limits the writers and spans of an update, and each change adds a few. */
 const parcelChanges = documentLimits.updateSpans / 4
 
 export class OpenChanges {
   private changes: OpenChange[] = []
   private open: Writer[] = []
   bytes = 0
-  /** After a refusal of several changes at once they leave one by one, until the one that was meant is found. */
+  /** How many changes are still to be sent singly. After a batch is refused, this finds the change at fault. */
   private alone = 0
 
   get size(): number {
@@ -84,12 +86,12 @@ export class OpenChanges {
     return this.changes
   }
 
-  /** Whether something that is open may have come into the log. */
+  /** Whether a pending change may already be committed. */
   get isDoubtful(): boolean {
     return this.open.some(({ sent, anchored }) => sent > anchored)
   }
 
-  /** Whether other processes have something that is open. */
+  /** Whether peers may have a pending change. */
   get isShared(): boolean {
     return this.open.some(({ shared, anchored }) => shared > anchored)
   }
@@ -98,7 +100,7 @@ export class OpenChanges {
     return this.open.some(({ isForeign }) => !isForeign)
   }
 
-  /** Whose changes are open. */
+  /** The writers with pending changes. */
   writers(): readonly Writer[] {
     return this.open
   }
@@ -116,22 +118,22 @@ export class OpenChanges {
     this.alone = 0
   }
 
-  /** Which events of a document the log has. */
+  /** The version of `doc` that is known to be committed. */
   anchoredVersion(doc: Doc): Map<number, number> {
     return this.versionAfter(doc, [])
   }
 
-  /** Which events there are without those of open changes, but with those of the given ones, which must be the first. */
+  /** The committed version plus the changes `first`, which must be a prefix of the queue. */
   versionAfter(doc: Doc, first: readonly OpenChange[]): Map<number, number> {
     const version = new Map(doc.version())
     for (const writer of this.open) version.set(writer.replica, writer.anchored)
     for (const { writer, upTo } of first) version.set(writer.replica, upTo)
-    // What others have built on came into the log, even if no answer has told so yet.
+    // An event on which committed events depend is committed too, even if its response has not arrived.
     const { graph } = doc.core.state
     return new Map(graph.versionVector(graph.frontierOf(version)))
   }
 
-  /** What leaves next; undefined if nothing is open. */
+  /** Builds the next request; undefined if nothing is pending. */
   next(doc: Doc): Parcel | undefined {
     const [first] = this.changes
     if (first === undefined) return undefined
@@ -144,7 +146,7 @@ export class OpenChanges {
     return { changes, ends, fresh, update }
   }
 
-  /** Makes less of what is too long for one update; false if it can't be less. */
+  /** Splits a batch or a change that is too large for one update. Returns false if it cannot be split. */
   private divide(changes: readonly OpenChange[]): boolean {
     const [first] = changes as readonly [OpenChange]
     const { from, upTo, isInitial } = first
@@ -177,14 +179,14 @@ export class OpenChanges {
     return last ?? (isAll ? doc : doc.at(this.versionAfter(doc, changes))).since(this.anchoredVersion(doc))
   }
 
-  /** The log has a parcel. */
+  /** Records that a request was committed. */
   anchored({ ends }: Parcel, revision: number): void {
     for (const { writer, upTo } of ends) writer.anchored = Math.max(writer.anchored, upTo)
     if (this.alone > 0) this.alone--
     this.settle(revision)
   }
 
-  /** Takes out the changes that their writers have anchored. */
+  /** Removes the committed changes and resolves their receipts. */
   settle(revision: number): void {
     const { changes, alone } = this
     this.clear()
@@ -195,7 +197,7 @@ export class OpenChanges {
     this.alone = Math.min(alone, this.size)
   }
 
-  /** Several changes were refused together. */
+  /** Arranges for the changes of a refused batch to be sent singly. */
   separate({ changes }: Parcel): void {
     this.alone = changes.length
   }

@@ -1,4 +1,4 @@
-/** Waiting, by the ports of whoever owns the time. */
+/** Retries with backoff, and timeouts, for document requests. Both use the injected scheduler. */
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { inTime } from '../waiting/index.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -6,19 +6,19 @@ import type { DocumentPorts } from './sender.ts'
 const pauseMinMs = 50
 const pauseMaxMs = 10_000
 
-/** Repeats something until it succeeds, with growing pauses. */
+/** Retries an operation with exponential backoff until it succeeds. */
 export class Persistence {
   private readonly ports: DocumentPorts
   private readonly isOver: () => boolean
   private wake: () => void = () => undefined
 
-  /** `isOver` says that nobody needs it any more. */
+  /** Retrying stops once `isOver` returns true. */
   constructor(ports: DocumentPorts, isOver: () => boolean) {
     this.ports = ports
     this.isOver = isOver
   }
 
-  /** Rejects only with `Closed`, and with what is no NitroError. */
+  /** Rejects only with `Closed` or with an error that is not a NitroError. */
   async run(work: () => Promise<void>): Promise<void> {
     for (let ms = pauseMinMs; !this.isOver(); ms = Math.min(2 * ms, pauseMaxMs)) {
       try {
@@ -37,7 +37,7 @@ export class Persistence {
     }
   }
 
-  /** Ends a pause: there is reason to hope. */
+  /** Skips the rest of the current delay. */
   hurry(): void {
     this.wake()
   }

@@ -1,11 +1,14 @@
-/** The presence that a program holds. The rooms of its store pass it on to others. */
+/**
+ * A document's presence as the application sees it: an ephemeral value, such as a cursor, and the values of its peers.
+ * `rooms/seated.ts` exchanges them through relays.
+ */
 import { hex } from '../../base/index.ts'
 import type { Random, Value } from '../../base/index.ts'
 import { encodeWithin } from '../../net/gossip/values.ts'
 import type { OpenPresence, PresenceChange } from '../api/index.ts'
 import { checkFunction } from './checks.ts'
 
-/** Its seats in rooms. */
+/** Carries a presence to and from the document's rooms. */
 export interface Seated {
   changed(): void
   others(): ReadonlyMap<string, Value>

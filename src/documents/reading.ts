@@ -1,4 +1,4 @@
-/** A document as the log had it. */
+/** A read-only view of a document's committed state at one revision, as `read()` returns it. */
 import type { Doc } from '../../crdt/index.ts'
 import type { DocumentReading } from '../api/index.ts'
 import { FollowedValues } from './values.ts'

@@ -1,4 +1,7 @@
-/** What a program holds for a change. */
+/**
+ * The receipt that a document's `change()` returns. It reports whether the change is still local, anchored (committed)
+ * or refused.
+ */
 import type { Scheduler } from '../../base/index.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Receipt, ReceiptState, WaitOptions } from '../api/index.ts'
@@ -12,7 +15,7 @@ export class ChangeReceipt implements Receipt {
   private readonly scheduler: Scheduler
   private readonly awaited: (() => void) | undefined
 
-  /** `awaited` is told when somebody waits for the log. */
+  /** `awaited` is called when a caller starts waiting for the commit. */
   constructor(scheduler: Scheduler, awaited?: () => void) {
     this.scheduler = scheduler
     this.awaited = awaited

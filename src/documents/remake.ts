@@ -1,4 +1,21 @@
-/** Makes open changes again on what the log has, when they can't come into the log as they are. */
+/**
+ * Rebases a document's pending changes: when the log cannot accept their events, a new writer repeats their effect on
+ * the log's current state.
+ *
+ * For example, writer a edits offline while the cluster commits an edit of b and then compacts the history:
+ *
+ *     common state   "cat"
+ *     old copy       "cats"       pending event a0: insert "s" at 3
+ *     log            "the cat"    refuses a0, since position 3 refers to a version that it has discarded
+ *     new copy       "the cats"   pending event c0: insert "s" at 7
+ *
+ * Characters keep their ids through compaction, so `Redoer` finds the "t" that the "s" followed. The receipt of a0
+ * moves to c0.
+ *
+ * The log cannot recognize c0 as a duplicate of a0, so the log's event count for a is checked first. If it covers a0,
+ * only the response was lost, and nothing is rebased. If a0 was sent and the log may have dropped that count, the
+ * outcome is unknown, and the application is notified.
+ */
 import { equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
 import { Redoer } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -8,12 +25,15 @@ import { openState } from './log.ts'
 import type { DocumentLog } from './log.ts'
 import type { OpenChange, Writer } from './open-changes.ts'
 
-/** A document knows the event counts of at least so many writers. Only beyond that it forgets some, so that it can't tell what it has. */
+/**
+ * A document keeps the event counts of at least this many writers. Beyond that, a missing count does not prove that a
+ * writer has no events.
+ */
 const knownWriters = 1_000
 
 export interface RemadeChange {
   readonly change: OpenChange
-  /** Undefined if nothing was left to do, because others have done the same or more. */
+  /** Undefined if the change has no effect any more, because other changes have done the same. */
   readonly update: Uint8Array | undefined
   /** One past its last event. */
   readonly upTo: number
@@ -22,15 +42,19 @@ export interface RemadeChange {
 export interface Remade {
   /** The log has these already. */
   readonly anchored: readonly OpenChange[]
-  /** These were made again by the new document's writer. */
+  /** These were rebased, as events of the new document's writer. */
   readonly remade: readonly RemadeChange[]
-  /** Nobody can say whether the log has these, because they were sent without an answer and have been forgotten since. */
+  /**
+   * These have an unknown outcome: they were sent without a response, and the log may have dropped their writer's event
+   * count since.
+   */
   readonly doubtful: readonly OpenChange[]
 }
 
 /**
- * Makes `changes`, which are in `old`, again in `log`, a document as the log has it. Of each writer the changes are in order. Events in
- * the log under the names of `changes` are those changes, unless they are in `taken`: then another process uses the same names.
+ * Rebases `changes` from `old` onto `log`, the committed document. Each writer's changes must be in order. An event in
+ * `log` with the id of a change is taken to be that change, unless its writer is in `taken`: another process uses the
+ * same writer id.
  */
 export function remake(old: Doc, changes: readonly OpenChange[], log: Doc, taken: ReadonlySet<Writer>): Remade {
   const known = log.version()
@@ -60,8 +84,8 @@ export function remake(old: Doc, changes: readonly OpenChange[], log: Doc, taken
 }
 
 /**
- * What `here` has of the version `had`, which was in the log once, and `log` lacks; undefined if that is nothing, or can't be told, because
- * the log has forgotten events, or takes more than one update.
+ * Returns the events of the once committed version `had` that `here` has and `log` lacks. Returns undefined if there
+ * are none, if compaction makes it impossible to know, or if they exceed one update.
  */
 function lostBy(log: Doc, here: Doc, had: ReadonlyMap<number, number>): Uint8Array | undefined {
   const there = log.version()
@@ -71,12 +95,15 @@ function lostBy(log: Doc, here: Doc, had: ReadonlyMap<number, number>): Uint8Arr
     const update = here.at(had).since(there)
     return update.length > documentLimits.updateBytes ? undefined : update
   } catch {
-    // The history was cut off here.
+    // The local copy has compacted those events.
     return undefined
   }
 }
 
-/** A cluster that was restored from a backup gets back what came after it; false if that is not what is wrong. */
+/**
+ * Resends committed events that the cluster lost when it was restored from a backup. Returns false if that does not
+ * apply or is refused.
+ */
 export async function giveBack(
   { name, log }: { readonly name: string; readonly log: DocumentLog },
   state: DocumentState,
@@ -95,7 +122,7 @@ export async function giveBack(
   }
 }
 
-/** Whether two documents have the same events of a writer from one number on, as far as both have them. */
+/** Whether two documents agree on a writer's events, starting at `from` and as far as both have them. */
 export function sameEvents(a: Doc, b: Doc, replica: number, from: number): boolean {
   const count = (doc: Doc): number => doc.version().get(replica) ?? 0
   const upTo = Math.min(count(a), count(b))
@@ -106,7 +133,7 @@ export function sameEvents(a: Doc, b: Doc, replica: number, from: number): boole
   try {
     return equalBytes(eventsOf(a), eventsOf(b))
   } catch {
-    // They build on others, or on what is forgotten.
+    // The events have different or compacted dependencies.
     return false
   }
 }

@@ -1,4 +1,7 @@
-/** What follows when the log refuses a sending: the copy is replaced by what the log has, and open changes are put on it again. */
+/**
+ * Recovers after the log has refused a document's changes. Usually it rebuilds the working copy from the committed
+ * state, rebases the pending changes onto it, and reports the ones that are lost.
+ */
 import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
 import { patchesBetween, redo } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -11,34 +14,40 @@ import type { OpenChange, Parcel, Writer } from './open-changes.ts'
 import { giveBack, remake, sameEvents } from './remake.ts'
 import { countOf, isShared, keepShared, reopen } from './shared.ts'
 
-/** A mesh may have worked together for long, and would lose by making changes again: it waits for times that are at most so far ahead. */
+/**
+ * Changes shared in a mesh whose timestamps are at most this far ahead wait for the cluster's clock. Rebasing could
+ * lose parts of a long collaboration.
+ */
 const waitedAheadMs = 24 * 3_600_000
 
-/** What is not put on the new copy as it was. */
+/** Changes that need special treatment when the working copy is rebuilt. */
 interface Exceptions {
-  /** This change is left out, */
+  /** A change to drop. */
   readonly without?: OpenChange
-  /** and the program is told that this is why. */
+  /** The reason for dropping it, which is reported to the application. */
   readonly error?: Error
-  /** This change can never come in under its name. */
+  /** A change that can never be committed under its event ids. */
   readonly outdated?: OpenChange
-  /** Other processes use the names of these writers. */
+  /** Writers whose ids another process also uses. */
   readonly taken?: ReadonlySet<Writer>
 }
 
-/** What is open afterwards is sent again: at once, or after a pause if this rejects. */
+/**
+ * Handles a refused request. Changes that are still pending afterwards are sent again: at once, or after a pause if
+ * this rejects.
+ */
 export async function recover(anchoring: Anchoring, parcel: Parcel, error: Error): Promise<void> {
   const { parts, changes, copy } = anchoring
   const { code } = error as NitroError
   const [first] = parcel.changes as readonly [OpenChange]
   const isAhead = correctsClock(anchoring, error)
   const state = await readFor(anchoring).catch((second: unknown) => {
-    // Who may neither write nor read any more can't go on with it.
+    // Without permission to read, the handle cannot recover.
     if (!isNitroError(second, 'PermissionDenied')) throw second
     anchoring.end(second)
     return undefined
   })
-  // Somebody else may have brought it into the log meanwhile.
+  // A peer may have committed the change meanwhile.
   if (state === undefined || changes.all[0] !== first) return
   if (code === 'PastMissing' && (await giveBack(parts, state, copy.doc, changes.anchoredVersion(copy.doc)))) return
   const isOutdated = code === 'HistoryCompacted' || code === 'PastMissing'
@@ -59,8 +68,9 @@ export async function recover(anchoring: Anchoring, parcel: Parcel, error: Error
 }
 
 /**
- * Changes that are ahead would be taken later, from whoever has them. Before they can be made again, the log must refuse them for ever: it
- * gets an event without an effect, which they lack, and forgets its history.
+ * Makes the log refuse the shared changes for ever. Changes with future timestamps would become acceptable later, and
+ * any peer could commit them in addition to their rebased form. So this commits a no-op edit that they have not seen,
+ * and then discards the history.
  */
 async function outdate(anchoring: Anchoring, state: DocumentState): Promise<void> {
   const { log, name, lease, ports } = anchoring.parts
@@ -77,14 +87,17 @@ function leadOf({ details }: NitroError): number {
   return Number(details['latestMs']) - Number(details['wallMs'])
 }
 
-/** Whether a change was refused because a clock is ahead. From then on times are those of the cluster. */
+/** Returns whether the refusal was for a timestamp in the future. If so, later changes use the cluster's time. */
 export function correctsClock(anchoring: Anchoring, error: Error): boolean {
   if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'ahead') return false
   anchoring.aheadMs = anchoring.parts.ports.clock.wallMs() - Number(error.details['wallMs'])
   return true
 }
 
-/** All that the log has; undefined if the opening is over, as when the log has no document or another one of this name. */
+/**
+ * Reads the whole committed document. Returns undefined if the handle has ended, as it does when the document was
+ * deleted or recreated.
+ */
 async function readFor(anchoring: Anchoring, options?: ReadOptions): Promise<DocumentState | undefined> {
   const { log, name, owner } = anchoring.parts
   const state = await log.read(name, 0, options)
@@ -95,13 +108,16 @@ async function readFor(anchoring: Anchoring, options?: ReadOptions): Promise<Doc
   return undefined
 }
 
-/** Reads what the log has, puts it in the place of the copy, and the open changes on it. */
+/** Reads the committed document and rebuilds the working copy from it. */
 export async function readAnew(anchoring: Anchoring, options?: ReadOptions): Promise<void> {
   const state = await readFor(anchoring, options)
   if (state !== undefined) renew(anchoring, state)
 }
 
-/** The log has events under our names. They may be ours after all: sent by a copy of this device, or without an answer. */
+/**
+ * Handles a collision of writer ids. The log's events may be ours after all, sent by a clone of this device or by a
+ * request whose response was lost.
+ */
 function renameWriters(anchoring: Anchoring, state: DocumentState, { ends }: Parcel): void {
   const log = openState(state, { replica: 0 })
   const isTaken = ({ replica, anchored, shared }: Writer): boolean =>
@@ -111,8 +127,8 @@ function renameWriters(anchoring: Anchoring, state: DocumentState, { ends }: Par
 }
 
 /**
- * Puts what the log has in the place of the copy. Shared changes that fit stay as they are; of the rest, own ones are made again by a new
- * writer, and foreign ones are left to theirs.
+ * Replaces the working copy with the committed state. Shared changes that still apply keep their event ids. Of the
+ * rest, this device's changes are rebased under a new writer, and foreign ones are left to their own devices.
  */
 export function renew(
   anchoring: Anchoring,
@@ -122,12 +138,12 @@ export function renew(
   const { copy, changes, parts, writer: former } = anchoring
   const old = copy.doc
   const doc = openState(state, anchoring.optionsOf())
-  // What fills a missing document has no place in one that is there.
+  // Initial content is dropped if the document exists.
   const open = changes.all.filter((change) => change !== without && !(change.isInitial && state.created !== 0))
   const fitting = open.filter((change) => isShared(change) && change !== outdated && !taken.has(change.writer))
   const kept = keepShared(old, fitting, doc)
   const own = open.filter((change) => !kept.has(change) && !change.writer.isForeign)
-  // They build on the refused change, which another process may yet get into the log, and them with it.
+  // These shared changes depend on the refused one. A peer may still commit them all, so they must not be rebased.
   const isBound = (change: OpenChange): boolean =>
     error !== undefined && isShared(change) && change.upTo > countOf(doc, change.writer.replica)
   const bound = [...(without?.writer.isForeign === false ? [without] : []), ...own.filter(isBound)]
@@ -144,7 +160,8 @@ export function renew(
     ...doubtful.map((change) => ({ change, why: inDoubt() })),
   ]
   if (parts.owner.isQuiet && lost[0] !== undefined) return anchoring.end(lost[0].why)
-  // What is below the floor the copy refuses by itself, and tells its sender so.
+  // A change that predates the compaction frontier need not be barred: the copy refuses it anyway, and notifies its
+  // sender.
   const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
   const barred = (wouldFit ? outdated : without)?.writer.replica
   if (barred !== undefined) anchoring.barred.set(barred, countOf(doc, barred))
@@ -169,7 +186,7 @@ export function renew(
   anchoring.settled()
 }
 
-/** The list of this opening gets all that is open; then those of the `replaced` writers can go. */
+/** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
 function restartJournal({ parts: { journal }, changes, writer }: Anchoring, replaced: readonly Writer[]): void {
   const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
   const instead = replaced.map(({ replica }) => replica)

@@ -1,10 +1,10 @@
 /**
- * When open changes leave for the log. The first one leaves at once. Later ones leave together, 100 ms after the last sending, or at once
- * if somebody waits for them, but never before the last sending is answered. Without an answer the sending is repeated with growing pauses,
- * for as long as it takes.
+ * Schedules the requests that send a document's pending changes to the log. The first change is sent at once. Later
+ * ones are batched and sent 100 ms after the previous request, or at once if a caller awaits them. At most one request
+ * is in flight. After a transient failure it is retried with backoff, indefinitely.
  *
- * "At once" is when the code that runs has come to its end: nothing reaches the network earlier, and what that code changes besides is in
- * the same command.
+ * "At once" means in a microtask. Nothing could reach the network earlier, and all changes that the running code makes
+ * go into the same command.
  */
 import { fraction, isNitroError } from '../../base/index.ts'
 import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
@@ -15,7 +15,7 @@ export interface DocumentPorts {
   readonly random: Random
   /** Deadline of requests without `timeoutMs`, in milliseconds. Default 10,000. */
   readonly defaultTimeoutMs?: number | undefined
-  /** What is known of the way to the log. Without it one tries. */
+  /** Reports whether the log is reachable. If absent, requests are always attempted. */
   readonly network?: Network | undefined
 }
 
@@ -25,19 +25,22 @@ export interface Network {
   known(): Promise<void>
 }
 
-/** One sending. */
+/** One attempt to send a request. */
 export interface Sending {
-  /** Sends, and takes the answer in. */
+  /** Sends the request and processes the response. */
   run(): Promise<void>
-  /** The log refused it for good. What is open afterwards is sent again. May reject as `run` does: then all of it is tried again. */
+  /**
+   * Handles a permanent refusal. Changes that are still pending afterwards are sent again. If this rejects as `run`
+   * does, the whole attempt is retried.
+   */
   refused(error: Error): Promise<void>
 }
 
-/** What there is to send. */
+/** The source of requests. */
 export interface Sendable {
-  /** Whether anything is open. */
+  /** Whether any change is pending. */
   hasAny(): boolean
-  /** What is to be sent; undefined if nothing is open. */
+  /** Returns the next attempt; undefined if nothing is pending. */
   next(): Sending | undefined
   /** Nothing can ever be sent again. */
   ended(error: Error): void
@@ -48,8 +51,8 @@ const pauseMinMs = 50
 const pauseMaxMs = 5_000
 
 /**
- * Errors that say something about the change. Whatever else goes wrong passes: lost connections, full queues, an expired login, a cluster
- * that is being upgraded.
+ * Errors that refuse the change itself. All others are transient: lost connections, full queues, an expired login, a
+ * cluster that is being upgraded.
  */
 const refusals: ReadonlySet<string> = new Set([
   'Conflict',
@@ -74,7 +77,7 @@ export class Sender {
   private timer: Timer | undefined
   private sentMs = -Infinity
   private pauseMs = 0
-  /** Since when sendings have had no answer of the log. */
+  /** When the oldest unanswered request was sent. */
   private askedMs: number | undefined
   private underWay: Promise<void> | undefined
   private held = 0
@@ -87,14 +90,14 @@ export class Sender {
     this.open = open
   }
 
-  /** For how long the log has not answered; for ever if it can't be reached. */
+  /** How long the log has not responded; infinite while it is unreachable. */
   get waitedMs(): number {
     const { network, clock } = this.ports
     if (network?.isUp() === false) return Infinity
     return this.askedMs === undefined ? 0 : clock.monotonicMs() - this.askedMs
   }
 
-  /** Something may be open. */
+  /** Sends or schedules a request if changes are pending. */
   wake(): void {
     if (this.isBusy || this.isLeaving) return
     if (!this.open.hasAny()) {
@@ -112,13 +115,13 @@ export class Sender {
     })
   }
 
-  /** Somebody waits until the log has what is open. */
+  /** Skips the batching delay, because a caller awaits the commit. */
   hasten(): void {
     this.isAwaited = true
     this.wake()
   }
 
-  /** The log can be reached again, or takes changes again: there is no reason to wait any longer. */
+  /** Skips the backoff, because the log is reachable or accepts changes again. */
   hurry(): void {
     if (this.pauseMs === 0) return
     this.pauseMs = 0
@@ -172,7 +175,7 @@ export class Sender {
     })
   }
 
-  /** Whether the sending is settled, and need not be repeated after a pause. */
+  /** Runs an attempt. Returns false if it has to be retried after a pause. */
   private async settle(sending: Sending): Promise<boolean> {
     try {
       await sending.run()
@@ -180,9 +183,9 @@ export class Sender {
       return true
     } catch (error) {
       if (isNitroError(error, 'Closed')) return this.stop(error)
-      // The log works, and is about to forget what these changes build on.
+      // The log is not late, and is about to compact the history that these changes build on. Do not share them.
       if (isNitroError(error, 'Overloaded') && error.details['reason'] === 'folding') this.askedMs = undefined
-      // Anything but a NitroError is a mistake of this program, which no repetition mends.
+      // Anything but a NitroError is a bug, which a retry would not fix.
       if (isNitroError(error) && !refusals.has(error.code)) return false
       this.askedMs = undefined
       try {

@@ -1,6 +1,7 @@
 /**
- * Changes that several processes have before the log does. Each of them may bring such a change into the log, which takes an event once. So
- * it must keep its name: it is made again only if it can never come in as it is, and only by its own device.
+ * Tracks shared changes: document changes that reached peers before they were committed. Any of those peers may commit
+ * them, and the log deduplicates by event id. So a shared change must keep its ids. It is rebased only if it can never
+ * be committed as it is, and only by its own device.
  */
 import { isNitroError } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -18,15 +19,16 @@ export function countOf(doc: Doc, writer: number): number {
   return doc.core.state.graph.nextSeq(writer)
 }
 
-/** Others may have the writer's events below this number from now on. */
+/** Records that peers may have the writer's events below this number. */
 export function markShared(writer: Writer, upTo: number): void {
   writer.shared = upTo
   writer.sent = Math.max(writer.sent, upTo)
 }
 
 /**
- * Takes in updates that the log may lack. Their new events are open, and foreign unless their writer is known as an own one. `taken` runs
- * before the program hears of them, and so before it builds on them. Throws as `Doc.apply`.
+ * Applies updates that may be uncommitted. Their new events become pending, and count as foreign unless the writer is
+ * known to be local. `taken` runs before the application is notified, and so before it can build on them. Throws as
+ * `Doc.apply`.
  */
 export function takeShared(
   { copy, changes }: Anchoring,
@@ -50,7 +52,10 @@ export function takeShared(
   })
 }
 
-/** Tries a refused change of `old` once more under its name; undefined if the copy has it, or can't take it. */
+/**
+ * Retries a refused change of `old` under its original event ids. Returns undefined if the working copy already has it
+ * or cannot apply it.
+ */
 export function reopen(anchoring: Anchoring, old: Doc, change: OpenChange): ChangeReceipt | undefined {
   const { copy, changes, parts, sender, ended } = anchoring
   const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
@@ -67,10 +72,13 @@ export function reopen(anchoring: Anchoring, old: Doc, change: OpenChange): Chan
   return receipt
 }
 
-/** A change that stays as it is in another copy. */
+/** A change that keeps its event ids in a rebuilt copy. */
 export type KeptChange = OpenChange & { readonly update: Uint8Array }
 
-/** Puts into `log` those of the changes of `old` that it lacks, and can take as they are. Returns what has become of each. */
+/**
+ * Applies to `log` the changes of `old` that it lacks and can accept unmodified. Returns a map from each of them to its
+ * new queue entry.
+ */
 export function keepShared(old: Doc, changes: readonly OpenChange[], log: Doc): Map<OpenChange, KeptChange> {
   const kept = new Map<OpenChange, KeptChange>()
   const writers = new Map<Writer, Writer>()

@@ -1,6 +1,7 @@
 /**
- * The values of a document whose bytes may be replaced while it is open. A program keeps `const body = note.text('body')` for hours. So the
- * values that it gets look up the present document at every use.
+ * Proxies for the values of an open document, which stay valid when a rebase replaces the underlying `Doc`. An
+ * application may hold `const body = note.text('body')` for hours, so the proxy looks up the current `Doc` on every
+ * use.
  */
 import type { Value } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -28,7 +29,7 @@ const nested: ReadonlySet<PropertyKey> = new Set<Kind>([
   'tree',
 ])
 
-/** Reads through `find` at every use. */
+/** Returns a proxy that resolves its target through `find` on every access. */
 function follow<T extends object>(find: () => T): T {
   const parts = new Map<PropertyKey, unknown>()
   return new Proxy(find(), {
@@ -49,7 +50,7 @@ function follow<T extends object>(find: () => T): T {
   })
 }
 
-/** See the header. */
+/** Provides the value accessors of a document whose `Doc` may be replaced. */
 export abstract class FollowedValues implements DocumentValues {
   private readonly known = new Map<string, object>()
 
@@ -66,7 +67,7 @@ export abstract class FollowedValues implements DocumentValues {
     return found as ValueOf<Name>
   }
 
-  /** A value stays the same for as long as the document does. */
+  /** Caches a value's handle until the `Doc` is replaced. */
   private finder(kind: Exclude<keyof DocumentValues, 'epoch' | 'value'>, name: string): () => object {
     let doc: Doc | undefined
     let value: object | undefined

@@ -1,13 +1,14 @@
 /**
- * The document as this process has it. It takes changes only within {@link WorkingCopy.change}, and may be replaced by another document
- * while programs read it, undo in it and listen to it.
+ * The local copy of an open document, including uncommitted changes. It can be edited only inside {@link
+ * WorkingCopy.change}. The underlying `Doc` can be replaced while the application holds values, undo stacks and
+ * listeners.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Doc, UndoStack, patchesBetween } from '../../crdt/index.ts'
 import type { DocumentChange, DocumentUndo } from '../api/index.ts'
 import { checkLength, runChange, valueBytesMax } from './checks.ts'
 
-/** What a change has made. */
+/** The events that a local change has produced. */
 export interface Made {
   readonly update: Uint8Array
   /** Its first event. */
@@ -21,12 +22,15 @@ export class WorkingCopy {
   /** How many events this writer has made. */
   private made = 0
   private isChanging = false
-  /** How the document was before a change that has fenced something, whose content `Doc.at` does not bring back. */
+  /**
+   * The state before the current change, saved for rollback if the change fences a root: `Doc.at` cannot restore fenced
+   * content.
+   */
   private beforeFence: Doc | undefined
   private readonly undos = new Set<FollowedUndo>()
   private listener: ((change: DocumentChange) => void) | undefined
   private unlisten: () => void = () => undefined
-  /** Changes that the listener is told of when the document is at rest again. */
+  /** Notifications that are deferred until the current operation is complete. */
   private news: DocumentChange[] = []
   private origin: DocumentChange['origin'] | undefined
 
@@ -55,8 +59,8 @@ export class WorkingCopy {
   }
 
   /**
-   * Runs a change; undefined if it has changed nothing. If `run` throws, nothing has changed either. Afterwards the owner calls {@link
-   * tell}.
+   * Runs a change function; returns undefined if it changed nothing. If `run` throws, the change is rolled back. The
+   * caller must call {@link notify} afterwards.
    */
   change(run: (doc: Doc) => unknown): Made | undefined {
     const doc = this.present
@@ -89,7 +93,7 @@ export class WorkingCopy {
     if (doc.events > before) this.put(this.beforeFence ?? this.before(doc))
   }
 
-  /** Takes in updates; `taken` runs before the listener is told. Throws as `Doc.apply`. */
+  /** Applies updates; `taken` runs before the listener is notified. Throws as `Doc.apply`. */
   take(updates: readonly Uint8Array[], origin: DocumentChange['origin'] = 'remote', taken?: () => void): void {
     this.origin = origin
     this.present.core.frozen = false
@@ -104,8 +108,8 @@ export class WorkingCopy {
   }
 
   /**
-   * Puts another document in the place of this one, in which its writer has made so many events. `compare` says what has changed.
-   * Afterwards the owner calls {@link tell}.
+   * Replaces the `Doc` with one whose writer has `made` events. `compare` computes the patches between the two. The
+   * caller must call {@link notify} afterwards.
    */
   replace(doc: Doc, made: number, compare: typeof patchesBetween): void {
     const before = this.present
@@ -124,7 +128,7 @@ export class WorkingCopy {
     for (const undo of this.undos) undo.follow(doc)
   }
 
-  /** Sets who is told of changes, when they are complete. */
+  /** Sets the listener for completed changes. */
   set onChange(listener: (change: DocumentChange) => void) {
     if (listener === this.listener) return
     this.unlisten()
@@ -140,7 +144,7 @@ export class WorkingCopy {
     })
   }
 
-  /** Tells the listener of changes. */
+  /** Delivers the deferred notifications. */
   tell(): void {
     const { news } = this
     if (news.length === 0) return
@@ -148,7 +152,7 @@ export class WorkingCopy {
     for (const change of news) this.listener?.(change)
   }
 
-  /** To undo is to change the document, which `change` does. */
+  /** Undo and redo edit the document, so they run inside `change`. */
   undoStack(stepsMax: number | undefined, change: (run: () => void) => void): DocumentUndo {
     const undo = new FollowedUndo(this.present, stepsMax, change, () => this.undos.delete(undo))
     this.undos.add(undo)
@@ -156,7 +160,7 @@ export class WorkingCopy {
   }
 }
 
-/** An undo stack that begins anew when the document is replaced: what was undone by events has no meaning in another document. */
+/** An undo stack that is reset when the `Doc` is replaced, since its steps refer to events of the old one. */
 class FollowedUndo implements DocumentUndo {
   private stack: UndoStack
   private readonly stepsMax: number | undefined

@@ -1,12 +1,14 @@
 /**
- * Documents in IndexedDB.
+ * Offline storage for documents in browsers: implements `DocumentStorage` on three IndexedDB object stores.
  *
- *   records   name                a record
- *   lists     [name, list]        { name, list, holder }: the tab that holds it, or nobody
- *   items     [list, number]      the changes of a list
+ *   store     key                 value
+ *   records   name                the document's record
+ *   lists     [name, list]        { name, list, holder }: the tab that owns the change list, or nobody
+ *   items     [list, number]      one item of a change list
  *
- * A list changes hands within one transaction, which only one tab can do. Each transaction of a holder checks that it still is the holder:
- * the browser may have stopped its tab, and others have taken the list over. Then it goes on in a list of its own.
+ * A list changes owner within one transaction, so only one tab can win it. Every write checks that the tab is still the
+ * owner, because another tab may have taken the list over while the browser had this one suspended. The former owner
+ * then continues in a new list.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../device/storage.ts'
@@ -28,14 +30,17 @@ interface Range {
 }
 declare const IDBKeyRange: { bound(from: unknown, to: unknown): Range }
 
-/** The keys that begin with this part. Lists come after all numbers and texts in the order of keys. */
+/** The range of keys whose first element is `part`. IndexedDB sorts arrays after all numbers and strings. */
 const under = (part: string): Range => IDBKeyRange.bound([part], [part, []])
 
-/** Browsers store the whole memory that bytes are a part of. */
+/** Copies a partial view, because browsers would store its whole underlying buffer. */
 const alone = (bytes: Uint8Array): Uint8Array => (bytes.length === bytes.buffer.byteLength ? bytes : bytes.slice())
 
 const read = ['readonly', 'relaxed'] as const
-/** What the log has, too. A later strict write takes it to the disk, and before that nothing that stands in its place is removed. */
+/**
+ * For data that the log also has. A later strict write flushes it, and the journal items that it supersedes are removed
+ * only by such a write.
+ */
 const copy = ['readwrite', 'relaxed'] as const
 const change = ['readwrite', 'strict'] as const
 
@@ -60,7 +65,7 @@ export class DatabaseStorage implements DocumentStorage {
       this.end(new NitroError('DirectoryUnusable', message))
     }
     database.addEventListener('close', lost)
-    // Whoever deletes the database waits until all have closed it.
+    // Deleting the database blocks until every tab has closed it.
     database.addEventListener('versionchange', lost)
   }
 
@@ -77,7 +82,7 @@ export class DatabaseStorage implements DocumentStorage {
   }
 
   names(prefix: string): Promise<readonly string[]> {
-    // Names are latin1, so all with the prefix come before this end.
+    // Names are latin1, so every name with the prefix sorts before this bound.
     const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`)
     return this.run(['records'], read, (records) => answerOf(records.getAllKeys(range)) as Promise<string[]>)
   }
@@ -115,7 +120,7 @@ export class DatabaseStorage implements DocumentStorage {
     return `${this.own}-${this.begun++}`
   }
 
-  /** Does one transaction. */
+  /** Runs one transaction. */
   run<T>(
     names: readonly string[],
     how: readonly [Mode, Durability],
@@ -135,7 +140,7 @@ export class DatabaseStorage implements DocumentStorage {
     return done
   }
 
-  /** The lists that no living tab holds. */
+  /** Returns the lists that no live tab owns. */
   private async free(range?: Range): Promise<Row[]> {
     const rows = (await this.run(['lists'], read, (lists) => answerOf(lists.getAll(range)))) as Row[]
     const holders = new Set(rows.map(({ holder }) => holder))
@@ -149,7 +154,7 @@ export class DatabaseStorage implements DocumentStorage {
   private end(why: NitroError): void {
     if (this.over !== undefined) return
     this.over = why
-    // What is under way still ends.
+    // Transactions in flight still complete.
     this.database.close()
     void Promise.allSettled(this.running).then(() => this.tabs.leave())
   }

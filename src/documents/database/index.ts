@@ -1,4 +1,7 @@
-/** Documents of a device in a browser's database. Web pages load this with the first device. */
+/**
+ * Opens the IndexedDB storage in which a browser keeps documents for offline use. Web pages load this module when they
+ * first use `storage`.
+ */
 import { NitroError, hex, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Random, Scheduler } from '../../../base/index.ts'
 import type { DocumentStorage } from '../device/storage.ts'
@@ -11,7 +14,7 @@ import type { Channel, Locks } from './tabs.ts'
 
 export { keyOfDevice } from './keys.ts'
 
-/** What a browser gives to pages, and the ports. */
+/** The browser globals that the storage needs. */
 export interface DatabasePlace {
   readonly indexedDB?: IndexedDatabases | undefined
   readonly navigator?: { readonly locks?: Locks | undefined } | undefined
@@ -24,8 +27,8 @@ export interface DatabasePorts {
 }
 
 /**
- * Opens a database in which a device keeps documents, and makes it if it is missing. Throws `DirectoryUnusable` if the browser keeps
- * nothing for this page or something else uses the database, `DiskFull`, `DiskFailed`.
+ * Opens a device's document database, creating it if needed. Throws `DirectoryUnusable` if the browser denies this page
+ * storage or the database belongs to something else, `DiskFull`, `DiskFailed`.
  */
 export async function openDatabase(
   name: string,
@@ -58,7 +61,7 @@ function databasesOf(place: DatabasePlace, name: string): IndexedDatabases {
   try {
     if (place.indexedDB !== undefined && place.indexedDB !== null) return place.indexedDB
   } catch (error) {
-    // Pages in a closed frame may not even ask.
+    // In a sandboxed frame, even reading the property can throw.
     cause = error
   }
   const message = `this browser keeps no database ${name} for this page, as in some private windows and frames`

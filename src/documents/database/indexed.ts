@@ -1,4 +1,7 @@
-/** What documents use of IndexedDB (https://w3c.github.io/IndexedDB), as promises. */
+/**
+ * A small promise wrapper around IndexedDB (https://w3c.github.io/IndexedDB), for storing documents and device keys in
+ * browsers.
+ */
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 
@@ -43,7 +46,7 @@ export type Durability = 'strict' | 'relaxed'
 const version = 1
 const openMs = 10_000
 
-/** Opens a database with these stores. It ends in an error, not in waiting, whatever other tabs and the browser do. */
+/** Opens a database with these object stores. Rejects instead of hanging if another tab or the browser blocks it. */
 export function open(
   databases: IndexedDatabases,
   name: string,
@@ -81,7 +84,7 @@ export function open(
   })
 }
 
-/** Does a piece of work as one step: all of it is stored, or nothing. The work may wait for answers of the stores alone. */
+/** Runs `work` in one atomic transaction. `work` may await only requests on these stores. */
 export function transact<T>(
   database: Database,
   stores: readonly string[],
@@ -99,7 +102,7 @@ export function transact<T>(
       try {
         transaction.abort()
       } catch {
-        // It has ended already, with the same error.
+        // The transaction has already aborted with the same error.
       }
     })
   })
@@ -112,7 +115,7 @@ export function answerOf<Result>(asked: Asked<Result>): Promise<Result> {
   })
 }
 
-/** An error of the browser as `DiskFull`, `DirectoryUnusable`, or `DiskFailed` for all others. */
+/** Maps a browser error to `DiskFull`, `DirectoryUnusable` or, by default, `DiskFailed`. */
 export function databaseError(error: unknown, name: string): NitroError {
   if (error instanceof NitroError) return error
   const kind = error instanceof Object && 'name' in error ? String(error.name) : ''

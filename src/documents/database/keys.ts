@@ -1,6 +1,6 @@
 /**
- * The key of a device, made by Web Cryptography and kept in a database of the browser. The browser signs with it and shows it to nobody,
- * not even to the page that has made it.
+ * The signing key of a device in a browser, generated with Web Crypto and stored in IndexedDB. It is not extractable:
+ * the page can sign with the private key but cannot read it.
  */
 import { NitroError, messageOf, systemScheduler } from '../../../base/index.ts'
 import type { DeviceKey } from '../../../base/index.ts'
@@ -12,14 +12,14 @@ interface Pair {
   readonly publicKey: object
 }
 
-/** What is used of https://w3c.github.io/webcrypto/#subtlecrypto-interface. */
+/** The subset of https://w3c.github.io/webcrypto/#subtlecrypto-interface that is used here. */
 interface Subtle {
   generateKey(algorithm: object, isExtractable: boolean, uses: readonly string[]): Promise<Pair>
   exportKey(format: 'raw', key: object): Promise<ArrayBuffer>
   sign(algorithm: object, key: object, message: Uint8Array): Promise<ArrayBuffer>
 }
 
-/** What a browser gives to pages. */
+/** The browser globals that are used here. */
 interface KeyPlace {
   readonly crypto?: { readonly subtle?: Subtle | undefined } | undefined
   readonly indexedDB?: IndexedDatabases | undefined
@@ -30,7 +30,10 @@ const signing = { name: 'ECDSA', hash: 'SHA-256' }
 const store = 'keys'
 const own = 'device'
 
-/** The key that lies beside the database `name`, which all pages of one origin share. Throws `InvalidArgument`, `Unavailable`. */
+/**
+ * Returns the device key that goes with the database `name`. All pages of an origin share it. Throws `InvalidArgument`,
+ * `Unavailable`.
+ */
 export async function keyOfDevice(name: string): Promise<DeviceKey> {
   const { crypto, indexedDB } = globalThis as unknown as KeyPlace
   const subtle = crypto?.subtle
@@ -38,12 +41,12 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
     throw new NitroError('InvalidArgument', 'browsers keep keys only for pages that came over https, or from localhost')
   }
   try {
-    // A transaction ends while something else is waited for, so the new key is there before it begins.
+    // A transaction commits as soon as anything else is awaited, so generate the key before it begins.
     const made = await subtle.generateKey(algorithm, false, ['sign', 'verify'])
     const { privateKey, publicKey } = await kept(indexedDB, `${name}-device`, made)
     const point = new Uint8Array(await subtle.exportKey('raw', publicKey))
     return {
-      // The first byte says that both coordinates follow.
+      // Drop the prefix byte of the uncompressed point.
       publicKey: point.slice(1),
       sign: async (message) => new Uint8Array(await subtle.sign(signing, privateKey, message)),
     }
@@ -52,7 +55,7 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
   }
 }
 
-/** The pair that is in the database; `made` if there is none. Of two pages that ask at the same time, the first one's stays. */
+/** Returns the stored key pair, or stores `made` if there is none. If two pages race, the first one wins. */
 async function kept(databases: IndexedDatabases, name: string, made: Pair): Promise<Pair> {
   const database = await open(databases, name, [store], systemScheduler)
   try {

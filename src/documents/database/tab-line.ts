@@ -1,14 +1,17 @@
-/** The tabs of one device meet over a BroadcastChannel, also without a network. Each has a relay, whose peers are the other tabs. */
+/**
+ * Connects the browser tabs of one device over a BroadcastChannel, so that they share presence and document changes
+ * even offline. Each tab runs a relay whose peers are the other tabs.
+ */
 import { silentMetrics } from '../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
 import { Relay } from '../../../net/gossip/rooms.ts'
 import type { Line } from '../../../net/gossip/rooms.ts'
 import type { Channel, Tabs } from './tabs.ts'
 
-/** How often a tab looks whether those that it has heard are still there. */
+/** How often a tab checks that the tabs it has heard from are still alive. */
 const rollCallMs = 3_000
 
-/** Without a frame it asks the tab `to`, or all, for what they show. */
+/** A message without a frame asks the tab `to`, or all tabs, for their presence state. */
 interface Note {
   readonly from?: unknown
   readonly to?: unknown
@@ -45,7 +48,7 @@ export function tabLine({ own, tabs, clock, scheduler, ...parts }: TabLineParts)
     channel.addEventListener('message', ({ data }) => {
       const { from, to = own, frame } = Object(data) as Note
       if (typeof from !== 'string' || to !== own) return
-      // It may have been taken for ended while the browser had stopped it.
+      // Ask for its state: we may have dropped the tab as dead while the browser had it suspended.
       if (!heard.has(from)) say({ from: own, to: from })
       heard.add(from)
       timer ??= scheduler.after(rollCallMs, () => void rollCall())

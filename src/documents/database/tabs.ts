@@ -1,7 +1,10 @@
 /**
- * Which tabs use a database. With the Web Locks API (https://w3c.github.io/web-locks) each has a lock that ends with it. Pages that did not
- * come over https have no such locks: there, tabs ask each other, and one that gives no answer counts as ended. That may be wrong, as
- * browsers stop tabs that nobody sees; so a list's holder always checks that it still is one.
+ * Detects which of the browser tabs that use a document database have closed, so that their unsent changes can be taken
+ * over.
+ *
+ * With the Web Locks API (https://w3c.github.io/web-locks) each tab holds a lock for its lifetime. Pages that were not
+ * served over https lack that API. There, tabs ping each other, and one that does not reply counts as closed. That can
+ * be wrong, since browsers suspend hidden tabs, so the owner of a change list checks its ownership on every write.
  */
 import type { Scheduler } from '../../../base/index.ts'
 
@@ -17,12 +20,12 @@ export interface Channel {
 }
 
 export interface Tabs {
-  /** Of these tabs, those that have ended. */
+  /** Returns the given tabs that have closed. */
   ended(tabs: ReadonlySet<string>): Promise<ReadonlySet<string>>
   leave(): void
 }
 
-/** Announces the tab `own` by a lock. */
+/** Proves that the tab `own` is alive by holding a lock. */
 export async function lockedTabs(locks: Locks, database: string, own: string): Promise<Tabs> {
   const lockOf = (tab: string): string => `nitrostate ${database} ${tab}`
   let leave = (): void => undefined
@@ -49,7 +52,7 @@ export async function lockedTabs(locks: Locks, database: string, own: string): P
 const question = '?'
 const answerMs = 1_000
 
-/** Announces the tab `own` by answering others. */
+/** Proves that the tab `own` is alive by replying to pings. */
 export function answeringTabs(channel: Channel, own: string, scheduler: Scheduler): Tabs {
   const waiting = new Set<(tab: string) => void>()
   const say = channel.postMessage.bind(channel)

@@ -1,4 +1,7 @@
-/** What a device opens a document from. */
+/**
+ * Chooses the state from which a client with local storage opens a document: its stored record, the cluster's state, or
+ * an empty document.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
@@ -8,7 +11,7 @@ import type { Beginning, DocumentLog } from '../log.ts'
 import type { DocumentPorts } from '../sender.ts'
 import type { Shelf } from './shelf.ts'
 
-/** Errors with which a device goes on without the log. */
+/** Transient errors, after which the document is opened offline. */
 const passing: ReadonlySet<string> = new Set([
   'Unavailable',
   'Timeout',
@@ -22,7 +25,10 @@ interface Place {
   readonly ports: DocumentPorts
 }
 
-/** What the device has, or what the log has, or, without a way to the log, nothing. Only then `filling` is kept for it. */
+/**
+ * Prefers the device's record, then the log, and starts empty if the log is unreachable. The initial content `filling`
+ * is stored only if no document is known to exist and there are no orphaned journals.
+ */
 export async function beginOnDevice(
   place: Place,
   name: string,
@@ -35,7 +41,7 @@ export async function beginOnDevice(
     const { created, revision, document } = kept
     return { created, revision, open: (writer) => Doc.decode(document, writer) }
   }
-  // Changes that were left may tell which document they belong to.
+  // Orphaned journals may name the create revision of their document.
   const created = Math.max(0, ...left.map(({ content }) => content.created))
   const beginning = (await readLog(place, name, options)) ?? { created, revision: 0, open: (writer) => new Doc(writer) }
   if (filling !== undefined && beginning.created === 0 && left.length === 0) await shelf.fill(filling)

@@ -1,11 +1,13 @@
 /**
- * The changes of one opening on a device. What comes while something is being written is written together afterwards.
+ * The write-ahead journal in which a document handle stores its uncommitted changes on the device. Changes that arrive
+ * during a write are batched into the next one.
  *
  *   item   u8 format, u8 kind, uint created, u32 writer, uint sent, count of writers, u32 each, count of updates, blob each
  *   or     u8 format, u8 2, blob of a document on which the changes build
  *
- * The kind is 1 for what fills a document that is missing, and 3 once other processes may have the changes, or the list has theirs. `sent`
- * is how many events may have left the device by then. The other writers are those whose open changes this list has taken over.
+ * The kind is normally 0. It is 1 for initial content, and 3 once peers may have the changes or the journal contains
+ * theirs. `sent` is the number of events that may have left the device so far. The listed writers are the ones whose
+ * pending changes this journal has taken over.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 import type { ChangeList } from './storage.ts'
@@ -14,19 +16,21 @@ const itemFormat = 1
 const pastKind = 2
 const sharedKind = 3
 
-/** What is in a list. */
+/** The decoded content of a journal. */
 export interface Journaled {
-  /** Whether it only fills a document that is missing. */
+  /** Whether it is initial content, which applies only if the document does not exist. */
   readonly isInitial: boolean
-  /** Whether other processes may have its changes. The log may then lack any of its events, whoever has written them. */
+  /**
+   * Whether peers may have its changes. Any of its events may then be uncommitted, including those of other writers.
+   */
   readonly isShared?: boolean
-  /** The identity of the document; 0 as long as the log had none, or nobody knew. */
+  /** The document's create revision; 0 if it did not exist in the log, or the revision was unknown. */
   readonly created: number
   readonly writer: number
   readonly sent: number
   readonly instead: readonly number[]
   readonly updates: readonly Uint8Array[]
-  /** A document on which the updates build, if they had to wait. */
+  /** A snapshot of the document on which the updates build, stored if they stayed pending. */
   readonly past?: Uint8Array | undefined
 }
 
@@ -34,26 +38,29 @@ export class Journal {
   readonly list: ChangeList
   /** How many changes were ever added. */
   added = 0
-  /** Tells the identity of the document; 0 for none. */
+  /** Returns the document's create revision; 0 for none. */
   created: () => number = () => 0
   private writer = 0
-  /** The writers whose open changes are in this list, too, until their own lists are removed. */
+  /**
+   * The writers whose pending changes this journal has taken over. It supersedes their journals until those are
+   * removed.
+   */
   private readonly instead = new Set<number>()
   private readonly failed: (error: unknown) => void
   private sent = 0
   private noted = 0
   private updates: Uint8Array[] = []
-  /** What the log told since the document's record was written: a change may build on it. */
+  /** Committed updates received since the document's record was written. A local change may depend on them. */
   private heard: Uint8Array[] = []
-  /** The part of it that is being written to the record. */
+  /** Received updates that are being written to the record right now. */
   private recording: Uint8Array[] = []
   private work: Promise<void> = Promise.resolve()
-  /** The writing that has not begun, and will take all that is added until then. */
+  /** The write that has not started yet. It will include everything that is added until it does. */
   private queued: Promise<void> | undefined
-  /** Undefined until the list is shared, and again when it begins anew. */
+  /** Undefined until the changes are shared with peers, and again after the journal is reset. */
   private sharing: { isNoted: boolean } | undefined
 
-  /** `failed` is told when the device can't write. Changes go to the log all the same. */
+  /** `failed` is called when a write fails. The changes are still sent to the log. */
   constructor(list: ChangeList, failed: (error: unknown) => void) {
     this.list = list
     this.failed = failed
@@ -64,12 +71,14 @@ export class Journal {
     this.writer = writer
   }
 
-  /** The next change is what another list has, made again: from then on this one counts. */
+  /**
+   * Marks the next change as the rebased content of another writer's journal, which this one supersedes from then on.
+   */
   replaces(writer: number): void {
     this.instead.add(writer)
   }
 
-  /** Keeps a change. */
+  /** Appends a change, preceded by the received updates that the record lacks. */
   add(update: Uint8Array): void {
     this.added++
     this.updates.push(...this.recording, ...this.heard, update)
@@ -78,13 +87,13 @@ export class Journal {
     void this.flush()
   }
 
-  /** Keeps changes that other processes have, too. */
+  /** Appends changes that peers also have. */
   addShared(update: Uint8Array): void {
     void this.share()
     this.add(update)
   }
 
-  /** Keeps a document on which the changes build, whatever becomes of the record. */
+  /** Appends a snapshot on which the changes build, so that they stay usable if the record is replaced. */
   keepPast(document: Uint8Array): void {
     const out = new ByteWriter(document.length + 16)
     out.u8(itemFormat)
@@ -94,40 +103,40 @@ export class Journal {
     void this.run(() => this.list.append(out.view()))
   }
 
-  /** Keeps in mind what came from the log, until the record has it or a change builds on it. */
+  /** Buffers committed updates until the record contains them or a local change depends on them. */
   hear(updates: readonly Uint8Array[]): void {
     this.heard.push(...updates)
   }
 
-  /** The record of the document is about to get everything. */
+  /** Call this before writing the document's record. */
   record(): void {
     this.recording = [...this.recording, ...this.heard]
     this.heard = []
   }
 
-  /** The record has it. */
+  /** Call this once the record has been written. */
   recorded(): void {
     this.recording = []
   }
 
-  /** Notes how many events may have left; resolves when that is on the device, with all changes before. */
+  /** Stores how many events may have been sent. Resolves when that number and all earlier changes are durable. */
   sending(sent: number): Promise<void> {
     this.sent = sent
     return this.flush()
   }
 
-  /** Whether the device knows that the list is shared. */
+  /** Whether the mark of {@link share} has been written. */
   get isNotedShared(): boolean {
     return this.sharing?.isNoted === true
   }
 
-  /** Notes that the list is shared; resolves when that is on the device. */
+  /** Marks the journal as shared with peers; resolves when the mark is durable. */
   share(): Promise<void> {
     this.sharing ??= { isNoted: false }
     return this.flush()
   }
 
-  /** Everything in the list is in the log, and in the record of the document. */
+  /** Empties the journal, once its changes are committed and in the document's record. */
   clear(): Promise<void> {
     this.updates = []
     this.instead.clear()
@@ -135,7 +144,10 @@ export class Journal {
     return this.replace([])
   }
 
-  /** Another writer has made everything again that was open, also that of the writers `instead`. */
+  /**
+   * Replaces the content after a rebase. `updates` are all pending changes, including those taken over from the writers
+   * `instead`.
+   */
   restart(
     writer: number,
     updates: readonly Uint8Array[],
@@ -152,13 +164,13 @@ export class Journal {
     return this.replace(items)
   }
 
-  /** What is added from now on must not go with an earlier writing, which this one would wipe out. */
+  /** Later additions must not join a write that is already queued, because this replacement would erase them. */
   private replace(items: readonly Uint8Array[]): Promise<void> {
     this.queued = undefined
     return this.run(() => this.list.replace(items))
   }
 
-  /** Writes nothing until this has resolved: what follows builds on it. */
+  /** Delays further writes until `written` has resolved, because they depend on it. */
   after(written: Promise<void>): void {
     void this.run(() => written)
   }
@@ -176,7 +188,7 @@ export class Journal {
       try {
         await this.list.append(this.item(updates))
       } finally {
-        // A device that can't write shares all the same, as it sends all the same.
+        // A failed write does not block sharing, just as it does not block sending.
         if (sharing !== undefined) sharing.isNoted = true
       }
     })
@@ -223,7 +235,7 @@ export function encodeItem({ isInitial, isShared, created, writer, sent, instead
   return out.take()
 }
 
-/** Reads what a list holds; undefined for an empty one. Throws `UnsupportedFormat`, `MalformedFrame`. */
+/** Decodes a journal; undefined if it is empty. Throws `UnsupportedFormat`, `MalformedFrame`. */
 export function readJournal(items: readonly Uint8Array[]): Journaled | undefined {
   let isInitial = false
   let isShared = false
@@ -242,7 +254,7 @@ export function readJournal(items: readonly Uint8Array[]): Journaled | undefined
       past = reader.blob()
       continue
     }
-    // Items that only note a sending don't say it.
+    // Items that only update `sent` do not repeat the kind.
     isInitial = kind === 1 || isInitial
     isShared = kind === sharedKind || isShared
     created = reader.uint() || created

@@ -1,11 +1,14 @@
-/** What a device does by itself: it sends changes that earlier openings have left, and brings documents up to date. */
+/**
+ * Background sync of a device's documents that no application has open. Each is opened briefly to send the changes that
+ * earlier handles left behind and to fetch new ones.
+ */
 import type { Opening } from '../live.ts'
 
-/** How many documents are brought at once. */
+/** How many documents are synced concurrently. */
 const atOnce = 4
 
 interface Visit {
-  /** Ends the visit before its time. */
+  /** Cancels the sync. */
   stop(): void
   readonly over: Promise<void>
 }
@@ -15,13 +18,16 @@ export class Keeper {
   private readonly isOpen: (name: string) => boolean
   private readonly visits = new Map<string, Visit>()
 
-  /** `open` opens a document quietly; `isOpen` says whether a program has it open, which then keeps it up to date. */
+  /**
+   * `open` opens a document in the background. `isOpen` reports whether an application has it open, in which case it is
+   * skipped.
+   */
   constructor(open: (name: string) => Promise<Opening>, isOpen: (name: string) => boolean) {
     this.open = open
     this.isOpen = isOpen
   }
 
-  /** Opens each document until it has what the log had at a revision, and the log has what was here. Never rejects. */
+  /** Keeps each document open until it has reached `revision` and its local changes are committed. Never rejects. */
   async visit(names: Iterable<string>, revision: number): Promise<void> {
     const rest = [...new Set(names)]
     const work = async (): Promise<void> => {
@@ -45,7 +51,7 @@ export class Keeper {
         opening = await this.open(name)
         if (!isStopped) await opening.refresh(revision)
       } catch {
-        // It can't be brought now. What is open stays on the device, for the next visit or a program.
+        // It cannot be synced now. Pending changes stay on the device for the next sync or for an application.
       } finally {
         opening?.stop()
         await opening?.close()
@@ -57,7 +63,7 @@ export class Keeper {
     return visit
   }
 
-  /** Hands a document over to a program that is about to open it. */
+  /** Stops syncing a document because an application is about to open it. */
   async release(name: string): Promise<void> {
     const visit = this.visits.get(name)
     visit?.stop()

@@ -1,4 +1,7 @@
-/** How an open document is kept on a device: what others have left is taken in, and what the log has is written down. */
+/**
+ * Persists an open document on the device. It saves the committed state as the document's record, and recovers the
+ * uncommitted changes in orphaned journals, whose handles have closed or crashed.
+ */
 import { emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { Doc, redo } from '../../../crdt/index.ts'
@@ -12,25 +15,25 @@ import type { DocumentPorts } from '../sender.ts'
 import { countOf, takeShared } from '../shared.ts'
 import type { Left, Shelf } from './shelf.ts'
 
-/** How long after a change of the log the device keeps it. */
+/** The delay between a committed change and saving the record. */
 const saveMs = 1_000
 
 export class Keeping {
   private readonly anchoring: Anchoring
   private readonly shelf: Shelf
   private readonly ports: DocumentPorts
-  /** The writers whose left changes are in the copy. */
+  /** The writers whose orphaned journals have been applied to the working copy. */
   private readonly taken = new Set<number>()
   private isRewritten = false
   private isOver = false
   private timer: Timer | undefined
   private waiting: Timer | undefined
-  /** The oldest change that was open when the lists last got their past. */
+  /** The oldest pending change at the time when snapshots were last added to the journals. */
   private stuck: OpenChange | undefined
   private readonly isQuiet: boolean
   private readonly lost: (copy: Doc) => void
 
-  /** `lost` is told of changes that were made in another document of this name, with a copy that has them. */
+  /** `lost` reports changes that were made in a deleted document of the same key, with a copy that contains them. */
   constructor(anchoring: Anchoring, shelf: Shelf, ports: DocumentPorts, isQuiet: boolean, lost: (copy: Doc) => void) {
     this.isQuiet = isQuiet
     this.lost = lost
@@ -43,22 +46,22 @@ export class Keeping {
   /** To be called before the first change. */
   start(): void {
     this.takeLeft()
-    // The device has nothing yet of what changes build on.
+    // The device does not yet have the state on which changes will build.
     if (this.shelf.kept === undefined && this.anchoring.created !== 0 && this.anchoring.certain > 0) this.rewritten()
   }
 
-  /** Looks for what openings have left that have ended meanwhile. */
+  /** Takes over and applies the journals of handles that have ended since the last check. */
   async takeMore(): Promise<void> {
     await this.shelf.takeOver()
     this.takeLeft()
   }
 
-  /** Takes in what earlier openings on this device have left, as far as its past is here. One list may build on another. */
+  /** Applies the orphaned journals whose dependencies are present. One journal may depend on another. */
   takeLeft(): void {
     if (this.isOver) return
     const { copy } = this.anchoring
     let scratch: Doc | undefined
-    // Tried on a fork, since a list is taken in whole or not at all.
+    // Try on a fork, since a journal is applied completely or not at all.
     const fits = ({ content }: Left): boolean => {
       scratch ??= copy.doc.fork(0)
       if (takeIn(scratch, content.updates)) return true
@@ -69,7 +72,8 @@ export class Keeping {
       const other = rest.find((one) => this.isOfAnother(one))
       const next = other ?? rest.find((one) => mayFit(copy.doc, one.content.updates) && fits(one)) ?? rest.find(fits)
       if (next === undefined) {
-        // They build on a history that was rewritten since, or on lists that were made again. Those that are older come first.
+        // The rest build on a history that has been rewritten, or on journals that were rebased. Rebase the older ones
+        // first.
         if (!rest.some(({ content }) => this.takeOlder(content))) return
         scratch = undefined
       } else if (next === other) this.takeLost(next)
@@ -84,7 +88,10 @@ export class Keeping {
     return this.shelf.left.filter(isWanted)
   }
 
-  /** Whether it was made in another document of this name. What began after all that is known here was made in this one. */
+  /**
+   * Whether the journal belongs to another document of the same key. If we know of no document, one that was created
+   * after our revision counts as ours.
+   */
   private isOfAnother({ content }: Left): boolean {
     const { created, certain } = this.anchoring
     if (content.created === 0 || content.created === created) return false
@@ -98,7 +105,7 @@ export class Keeping {
     anchoring.created ||= content.created
     if (content.isShared === true || anchoring.changes.writers().some(({ replica }) => replica === writer))
       return this.takeShared({ journal, content })
-    // What is here of this writer came from the log.
+    // Any events of this writer that the copy already has came from the log.
     const anchored = countOf(copy.doc, writer)
     copy.take(updates, 'local')
     taken.add(writer)
@@ -108,7 +115,10 @@ export class Keeping {
     anchoring.addOf({ ...newWriter(writer, journal), anchored, sent }, upTo, update, isInitial)
   }
 
-  /** Its changes may be here already, as those of another tab: they are this opening's own from now on. */
+  /**
+   * Adopts a shared journal. Its changes may already be here as another tab's; from now on they count as this handle's
+   * own.
+   */
   private takeShared({ journal, content }: Left): void {
     const { anchoring } = this
     this.taken.add(content.writer)
@@ -122,13 +132,14 @@ export class Keeping {
     anchoring.sharing?.changed()
   }
 
-  /** Makes a list again; false if what it builds on is not here. */
+  /** Rebases a journal onto the working copy. Returns false if the state that it builds on is not available. */
   private takeOlder(content: Journaled): boolean {
     const { writer, isInitial } = content
-    // What fills a missing document has no place in one that is there.
+    // Initial content is dropped, since the document exists.
     if (!isInitial) {
       const { copy } = this.anchoring
-      // A list that is ahead of the copy waits: the log may have its changes. It can't have those that build on what is cut off.
+      // A journal that is ahead of the copy must wait, because the log may have its changes. The log cannot have
+      // changes that build on compacted history.
       const past = content.past !== undefined && isCutOff(copy.doc, content.updates) ? content.past : undefined
       const doc = this.copyWith({ ...content, past }, (other) => this.taken.has(other))
       if (doc === undefined) return false
@@ -144,8 +155,8 @@ export class Keeping {
   }
 
   /**
-   * The document with the changes of a list, which are its writer's from `from` on; undefined if what they build on is not here. That may
-   * be in the lists of `others`.
+   * Reconstructs a document that contains a journal's changes, which are its writer's events starting at `from`. Their
+   * dependencies may be in the journals that `others` selects. Returns undefined if any are missing.
    */
   private copyWith(
     { writer, updates, past: own = emptyBytes }: Journaled,
@@ -165,7 +176,10 @@ export class Keeping {
     return undefined
   }
 
-  /** The document in which these changes were made was deleted. A quiet opening leaves them for a program, which can be told. */
+  /**
+   * Drops and reports changes whose document was deleted. A background handle leaves them, so that an application can
+   * be notified later.
+   */
   private takeLost(one: Left): void {
     if (this.isQuiet) return
     const lost = this.copyWith(one.content)
@@ -173,13 +187,16 @@ export class Keeping {
     if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
   }
 
-  /** The document is gone: copies with the changes that are in lists, and not in the present copy. */
+  /**
+   * Returns a copy of the document for each orphaned journal that has not been applied. Used to report lost changes
+   * after a deletion.
+   */
   untaken(): Doc[] {
     const lists = this.shelf.left.filter(({ content }) => !this.taken.has(content.writer) && content.updates.length > 0)
     return lists.flatMap(({ content }) => this.copyWith(content)?.copy ?? [])
   }
 
-  /** The copy has another history than the record. */
+  /** Saves at once, because the working copy now has a different history than the record. */
   rewritten(): void {
     this.isRewritten = true
     void this.save()
@@ -187,8 +204,9 @@ export class Keeping {
   }
 
   /**
-   * There are open changes. Those that have to wait get what they build on into their lists: another opening of this device may give the
-   * record one new history after the other meanwhile, and the record keeps earlier ones for seconds only.
+   * Call this when changes are pending. If they stay pending, their journals get a snapshot of the state that they
+   * build on. Another handle on this device may rewrite the record's history repeatedly, and the record then keeps
+   * earlier histories for only seconds.
    */
   changed(): void {
     if (this.waiting !== undefined || this.isOver) return
@@ -206,7 +224,7 @@ export class Keeping {
     const [oldest] = changes.all
     if (oldest === undefined || oldest === this.stuck || this.isOver) return
     this.stuck = oldest
-    // Lists that were left get no more changes, so one past is enough for them.
+    // Orphaned journals get no further changes, so one snapshot is enough for them.
     const have = new Set(this.shelf.left.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)))
     const lacking = changes
       .writers()
@@ -216,7 +234,7 @@ export class Keeping {
     for (const journal of lacking) journal.keepPast(past)
   }
 
-  /** More has come from the log, on which lists may build. */
+  /** Schedules a save after new committed changes, and retries the orphaned journals, which may depend on them. */
   saveLater(): void {
     if (this.isOver) return
     this.changed()
@@ -234,10 +252,10 @@ export class Keeping {
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const kept = { created, revision: this.anchoring.certain, document: doc.encode() }
     const open = new Set(changes.writers().map(({ replica }) => replica))
-    // A list may be the only place of others' changes.
+    // A journal may hold the only copy of a peer's changes.
     const done = new Set(changes.isShared ? [] : [...this.taken].filter((writer) => !open.has(writer)))
     const { journal } = this.shelf
-    // What came after this moment is not in the record.
+    // Changes added after this point are not in the record.
     const { added } = journal
     const isClean = changes.size === 0
     const rewrittenAt = this.isRewritten ? Math.floor(this.ports.clock.wallMs()) : undefined
@@ -247,7 +265,7 @@ export class Keeping {
     journal.recorded()
   }
 
-  /** The document is gone from the log. Resolves when it is gone from the device. */
+  /** Removes a deleted document from the device. */
   forget(): Promise<void> {
     this.isOver = true
     this.timer?.cancel()
@@ -264,7 +282,10 @@ export class Keeping {
   }
 }
 
-/** A quick look at the first update: a device without a cluster has a list for each time that it ran, and all but one come too early. */
+/**
+ * A cheap check of the first update. A device without a cluster has one journal for each run, and only one of them can
+ * be applied next.
+ */
 function mayFit(doc: Doc, [first]: readonly Uint8Array[]): boolean {
   try {
     return first === undefined || hasPastOf(doc, spansIn(first))
@@ -273,7 +294,7 @@ function mayFit(doc: Doc, [first]: readonly Uint8Array[]): boolean {
   }
 }
 
-/** Whether they build on history that the document has forgotten. */
+/** Whether the updates build on history that the document has compacted. */
 function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
   try {
     doc.fork(0).applyAll(updates)
@@ -283,7 +304,7 @@ function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
   }
 }
 
-/** Returns false if they build on another past, or on what is missing. */
+/** Applies updates. Returns false if they build on a different history or on missing events. */
 function takeIn(doc: Doc, updates: readonly Uint8Array[]): boolean {
   const { pending } = doc
   try {

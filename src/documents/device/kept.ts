@@ -1,4 +1,7 @@
-/** A prefix that a device keeps: all its documents are brought, and brought again after changes. */
+/**
+ * Implements `keepDocs`: downloads all documents under a key prefix to the device, and watches the prefix to keep them
+ * current.
+ */
 import { fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
 import { documentEventOf, documentsBounds } from '../../../execution/format/document-codec.ts'
 import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
@@ -9,7 +12,7 @@ import { Persistence } from '../patience.ts'
 import type { DocumentPorts } from '../sender.ts'
 import type { Device } from './shelf.ts'
 
-/** Changes of this time are brought together. */
+/** Changes within this interval are synced in one batch. */
 const gatherMs = 1_000
 const pageDocuments = 1_000
 
@@ -41,7 +44,7 @@ export class KeptPrefix implements KeptDocuments {
     if (!this.isClosed) this.follow()
   }
 
-  /** Brings whatever differs from what is here. */
+  /** Syncs every document whose stored record is missing or out of date. */
   private async bringAll(): Promise<void> {
     const { prefix, log, device, keeper } = this.parts
     const gone = new Set(await device.storage.names(prefix))
@@ -92,7 +95,7 @@ export class KeptPrefix implements KeptDocuments {
         },
         ended: (error) => {
           this.watch = undefined
-          // Some changes are no longer told of, or not to us: look at everything again.
+          // The watch has ended, so we may miss changes. Compare everything again.
           if (!isNitroError(error, 'Closed')) void pause(this.parts.ports.scheduler, gatherMs).then(() => this.begin())
         },
       },

@@ -8,7 +8,7 @@ interface Kept {
   holder: DocumentStorage | undefined
 }
 
-/** What stays when processes end. */
+/** The data that outlives a simulated process. */
 export class MemoryDisk {
   readonly records = new Map<string, Uint8Array>()
   readonly lists = new Set<Kept>()

@@ -1,10 +1,11 @@
 /**
- * The documents of a device. A record is what the log had at a revision; changes that the log lacks stand in lists beside it.
+ * Reads and writes the documents that a device stores for offline use. A document's record holds its committed state at
+ * one revision. Uncommitted changes are in separate journals.
  *
  *   record   u8 format, uint created, uint revision, blob document, blob older, [uint time of that rewriting, blob each]
  *
- * `older` is the document before its history was last rewritten, empty if it never was: a list may still build on it. Those that
- * were replaced shortly before it follow, newest first.
+ * `older` is the document as it was before its history was last rewritten, or empty if it never was. A journal may
+ * still build on it. Versions that were replaced shortly before it follow, newest first.
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
@@ -14,13 +15,16 @@ import type { Journaled } from './journal.ts'
 import type { DocumentStorage } from './storage.ts'
 
 const recordFormat = 1
-/** A list gets its own past within two seconds. Until then the record has it, however often it is rewritten. */
+/**
+ * A journal gets its own snapshot within two seconds. Until then the record must keep the older history, even across
+ * several rewrites.
+ */
 const olderMs = 5_000
 const olderMax = 8
 
-/** What a device keeps of a document. */
+/** The decoded record of a document. */
 export interface Kept {
-  /** 0 if the log had none. */
+  /** The create revision; 0 if the document did not exist in the log. */
   readonly created: number
   readonly revision: number
   /** As `Doc.encode` writes it. */
@@ -33,7 +37,7 @@ export interface Kept {
 
 type Present = Omit<Kept, 'older' | 'rewrittenAt'>
 
-/** What an opening has left that is over. */
+/** A journal whose document handle has closed or crashed. */
 export interface Left {
   readonly journal: Journal
   readonly content: Journaled
@@ -66,7 +70,10 @@ export class Device {
     return { ...kept, older, rewrittenAt }
   }
 
-  /** Replaces the record, unless another process has written a newer one. `rewrittenAt`: the time, if it has a new history. */
+  /**
+   * Replaces the record, unless another process has written a newer one. `rewrittenAt` is the current time if the
+   * history was rewritten.
+   */
   async write(name: string, { created, revision, document }: Present, rewrittenAt: number | undefined): Promise<void> {
     const there = await this.read(name)
     if (there !== undefined && there.revision > revision) return
@@ -84,7 +91,7 @@ export class Device {
     await this.storage.write(name, writer.take())
   }
 
-  /** Takes a document for an opening. */
+  /** Loads a document for a new handle: starts a journal, reads the record and takes over orphaned journals. */
   async open(name: string): Promise<Shelf> {
     const { storage } = this
     const failed = (error: unknown): void => {
@@ -100,16 +107,16 @@ export class Device {
   }
 }
 
-/** One document of a device, as an opening holds it. */
+/** The record and the journals of one document, as used by one handle. */
 export class Shelf {
   readonly kept: Kept | undefined
   readonly journal: Journal
-  /** Changes of others that this opening sends, as long as the log lacks some. */
+  /** Orphaned journals that this handle has taken over. Each stays until all of its changes are committed. */
   left: Left[] = []
   private readonly device: Device
   private readonly name: string
   private readonly failed: (error: unknown) => void
-  /** The last writing of the record. It waits for no list, as lists wait for it. */
+  /** The latest write of the record. It must not wait for a journal, since journals wait for it. */
   private writing: Promise<void> = Promise.resolve()
   private work: Promise<void> = Promise.resolve()
 
@@ -127,7 +134,7 @@ export class Shelf {
     this.failed = failed
   }
 
-  /** Takes over what openings have left that are over. */
+  /** Takes over the journals of handles that have ended. */
   async takeOver(): Promise<void> {
     const left: Left[] = []
     for (const list of await this.device.storage.takeOver(this.name)) {
@@ -139,7 +146,7 @@ export class Shelf {
         left.push({ journal, content })
       }
     }
-    // Whose changes another one has made again.
+    // Writers whose changes have been rebased into another journal.
     const replaced = new Set(left.flatMap(({ content }) => content.instead))
     for (const one of left) {
       if (replaced.has(one.content.writer)) await one.journal.clear()
@@ -148,7 +155,7 @@ export class Shelf {
     }
   }
 
-  /** Keeps what fills the document, in a list of its own, as its writer is nobody here. */
+  /** Stores the initial content in a separate journal, since its writer id belongs to no handle. */
   async fill({ writer, update }: Initial): Promise<void> {
     const list = await this.device.storage.begin(this.name)
     const content = { isInitial: true, created: 0, writer, sent: 0, instead: [], updates: [update] }
@@ -159,8 +166,8 @@ export class Shelf {
   }
 
   /**
-   * Keeps what the log has. After that the lists of the writers `done` can go, whose changes are all in there, and that of this opening
-   * if it `isClean`.
+   * Writes the record. Then clears the journals of `writers`, whose changes are all in the record, and this handle's
+   * journal if `isClean`.
    */
   save(
     kept: Present,
@@ -170,11 +177,11 @@ export class Shelf {
   ): Promise<void> {
     const written = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
     this.writing = written.catch(() => undefined)
-    // Changes that build on another history could not be opened without it.
+    // Changes that build on the new history could not be loaded without this record.
     if (rewrittenAt !== undefined) this.journal.after(this.writing)
     return this.run(async () => {
       await written
-      // What was made again has to be in its new list before the old one goes.
+      // Rebased changes must be in their new journal before the old one is cleared.
       await this.journal.flush()
       const done = this.left.filter(({ content }) => writers.has(content.writer))
       this.left = this.left.filter((one) => !done.includes(one))
@@ -183,13 +190,13 @@ export class Shelf {
     })
   }
 
-  /** Removes the list of a writer whose changes nobody can send any more. */
+  /** Removes a journal whose changes can never be sent. */
   drop(one: Left): void {
     this.left = this.left.filter((other) => other !== one)
     void one.journal.clear()
   }
 
-  /** The document is gone, and with it everything that this device had of it. */
+  /** Removes the record and the journals of a deleted document. */
   forget(): Promise<void> {
     return this.run(async () => {
       await this.writing

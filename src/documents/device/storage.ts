@@ -1,19 +1,21 @@
 import type { Line } from '../../../net/gossip/codec.ts'
 
 /**
- * Where a device keeps documents, as a port: a folder in Node, an IndexedDB database in browsers, memory in tests.
+ * The interface to a device's local storage for documents: a directory in Node, an IndexedDB database in browsers,
+ * memory in tests.
  *
- * Several processes or tabs may use one storage at the same time, and none waits for another. Each document has one *record*, which is
- * replaced whole; whose is written last stays. Each opening of a document has a *list* of its changes, to which only its holder writes. The
- * holder is the process that began the list. When it has ended, or has closed the list, another one may take the list over.
+ * Several processes or tabs may use one storage concurrently without blocking each other. Each document has one
+ * *record*, which is replaced as a whole; the last write wins. Each document handle has a *list* of its changes, to
+ * which only its holder writes. The holder is the process that began the list. Once it has exited or closed the list,
+ * another process may take the list over.
  *
- * Names of documents are bytes as latin1. Their length is at most 4,096, and any byte can occur.
- * Errors are NitroErrors: `DiskFull`, `DirectoryUnusable`, `DiskFailed`.
+ * Document names are bytes as latin1. They are at most 4,096 bytes long and may contain any byte. Errors are
+ * NitroErrors: `DiskFull`, `DirectoryUnusable`, `DiskFailed`.
  */
 export interface DocumentStorage {
-  /** The way to the others that use this storage at the same time, where there is one. */
+  /** A connection to the other processes or tabs that use this storage, where one is available. */
   readonly line?: Line | undefined
-  /** The record of a document as it was written last, whole; undefined if there is none. */
+  /** Returns the last complete record of a document; undefined if there is none. */
   read(name: string): Promise<Uint8Array | undefined>
   /** Replaces the record. After a crash there is the old one or the new one. */
   write(name: string, record: Uint8Array): Promise<void>
@@ -24,24 +26,24 @@ export interface DocumentStorage {
   /** Begins an empty list, held by the caller. Nothing has to be stored before the first change. */
   begin(name: string): Promise<ChangeList>
   /**
-   * Takes over the lists of a document that nobody holds. The caller holds them from then on; of several callers each list goes to one. A
-   * list may be found some seconds after its holder has ended, but never while its holder lives.
+   * Takes over a document's lists that have no holder. With concurrent callers, each list goes to exactly one. A list
+   * may become available some seconds after its holder has exited, but never while the holder is alive.
    */
   takeOver(name: string): Promise<readonly ChangeList[]>
-  /** The names of documents that have lists that nobody holds and that are not empty. */
+  /** Returns the names of documents that have a non-empty list without a holder. */
   left(): Promise<readonly string[]>
-  /** Lets go of all lists. Every other call fails with `Closed` from then on. */
+  /** Releases all lists. Every other call fails with `Closed` from then on. */
   close(): Promise<void>
 }
 
-/** The changes of one opening. Its methods are called one after the other, each when the one before has resolved. */
+/** The stored changes of one document handle. Calls never overlap: each is made after the previous one has resolved. */
 export interface ChangeList {
-  /** What is in the list, oldest first. */
+  /** Returns all items, oldest first. */
   items(): Promise<readonly Uint8Array[]>
-  /** Adds to the end. When it resolves, a crash can't lose the item. A crash before may leave it out, but never a part of it. */
+  /** Appends an item atomically. It is durable when the promise resolves. */
   append(item: Uint8Array): Promise<void>
-  /** Replaces everything in the list in one step; with nothing, the list is removed. It can be appended to again. */
+  /** Replaces all items atomically. An empty array removes the list, which can still be appended to. */
   replace(items: readonly Uint8Array[]): Promise<void>
-  /** Lets go of the list. What is in it stays, for whoever takes it over. */
+  /** Releases the list. Its items stay for the next holder. */
   close(): Promise<void>
 }

@@ -1,4 +1,7 @@
-/** What a device does beside opening documents. */
+/**
+ * Connects a client's documents to its local storage and runs the background work: sending changes that ended processes
+ * left behind, and keeping the prefixes of `keepDocs` current.
+ */
 import { latin1, utf8 } from '../../../base/index.ts'
 import type { Logger, Timer } from '../../../base/index.ts'
 import type { KeptDocuments, RequestOptions } from '../../api/index.ts'
@@ -13,17 +16,17 @@ import { Device } from './shelf.ts'
 import type { Shelf } from './shelf.ts'
 import type { DocumentStorage } from './storage.ts'
 
-/** How often a device looks for changes that others have left. */
+/** How often a device looks for orphaned journals. */
 const sweepMs = 30_000
 
-/** The documents of a process that has a device. */
+/** The parts of `Documents` that the background work needs. */
 export interface UpkeepHost {
   readonly log: DocumentLog
   readonly ports: DocumentPorts
   readonly openings: ReadonlySet<Opening>
-  /** The names of documents that programs are about to have open: these take over what was left. */
+  /** The names of documents that applications are opening. Those handles take over orphaned journals themselves. */
   readonly wanted: readonly string[]
-  /** Opens a document without a program that could be told of anything. */
+  /** Opens a document in the background, with no application to notify. */
   readonly openQuietly: (name: string) => Promise<Opening>
 }
 
@@ -42,17 +45,20 @@ export class Upkeep {
     this.keeper = new Keeper(host.openQuietly, isOpen)
   }
 
-  /** Takes a document for an opening. */
+  /** Loads a stored document for a new handle. */
   open(name: string): Promise<Shelf> {
     return this.device.open(name)
   }
 
-  /** What an opening begins with that has this shelf; `filling` is for a document that is missing. */
+  /**
+   * Returns the state that a new handle starts from. `filling` is the initial content for a document that does not
+   * exist.
+   */
   begin(name: string, shelf: Shelf, filling: Initial | undefined, options: RequestOptions): Promise<Beginning> {
     return beginOnDevice(this.host, name, shelf, filling, options)
   }
 
-  /** A program is about to open this document. */
+  /** Stops background sync of a document that an application is about to open. */
   release(name: string): Promise<void> {
     return this.keeper.release(name)
   }
@@ -65,7 +71,7 @@ export class Upkeep {
     return kept
   }
 
-  /** Sends what others have left on this device, now and from time to time. */
+  /** Sends the changes in orphaned journals, now and periodically. */
   async sweep(): Promise<void> {
     const { device, keeper } = this
     const { ports, openings } = this.host
@@ -78,11 +84,11 @@ export class Upkeep {
       await Promise.all(left.map((opening) => opening.takeMore()))
       await keeper.visit(names, 0)
     } catch {
-      // The storage is closed, or fails; whoever opens a document is told.
+      // The storage is closed or failing. The next attempt to open a document reports that.
     }
   }
 
-  /** Ends what the device does by itself. */
+  /** Stops the background work. */
   async stop(): Promise<void> {
     this.sweeping?.cancel()
     await Promise.all([this.keeper.close(), ...[...this.kept].map((kept) => kept.close())])

@@ -1,4 +1,7 @@
-/** Asks those in a room that offer events which are missing here: one at a time, and ever more rarely those whose answers bring nothing. */
+/**
+ * Fetches missing document events from the peers in a room that advertise them. It asks one peer at a time, and backs
+ * off from peers whose responses bring nothing new.
+ */
 import { below } from '../../../base/index.ts'
 import { decode } from '../../../net/gossip/codec.ts'
 import type { DocumentPorts } from '../sender.ts'
@@ -28,7 +31,7 @@ export class Asking {
     this.rounds = new Throttle(ports.scheduler, gapMs, () => this.round())
   }
 
-  /** Whether anybody offers anything. */
+  /** Whether any peer has an offer. */
   get hasCompany(): boolean {
     return this.offers.size > 0
   }
@@ -47,7 +50,7 @@ export class Asking {
     if (this.asker.lacks(offer)) this.rounds.want()
   }
 
-  /** An answer has brought something, and there may be more. */
+  /** Resets the backoff for a peer whose response brought new events, since it may have more. */
   helped(seat: string): void {
     const one = this.offers.get(seat)
     if (one !== undefined) this.offers.set(seat, { ...one, dueMs: -Infinity, pauseMs: pauseMinMs })
@@ -55,7 +58,7 @@ export class Asking {
     this.rounds.want()
   }
 
-  /** The copy may have lost events. */
+  /** Checks the offers again, because the working copy may have lost events. */
   review(): void {
     if (this.hasCompany) this.rounds.want()
   }

@@ -1,5 +1,6 @@
 /**
- * Changes that a member has passed on before the log has brought what they build on. Their writer may be gone, so nobody offers them again.
+ * Buffers and retries document updates that a cluster member relayed before their dependencies arrived from the log.
+ * Their writer may have left, so they might never be offered again.
  */
 import type { Scheduler, Timer } from '../../../base/index.ts'
 import { toldBytesMax } from '../../../net/gossip/codec.ts'

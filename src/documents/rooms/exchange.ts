@@ -1,6 +1,9 @@
 /**
- * An opening at one relay. When the log is late, it offers its latest events; whoever lacks one asks with its version and gets the rest.
- * Further changes then go to the whole room as they are made. In a mesh it always offers, since some have no way to the log.
+ * The protocol by which a document handle exchanges uncommitted changes with its peers at one relay.
+ *
+ * When the log is slow, the handle advertises its latest events in an offer. A peer that lacks one sends its version
+ * and gets the difference. Further changes are then broadcast to the room as they are made. In a mesh the handle always
+ * advertises, since some peers cannot reach the log.
  */
 import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Doc } from '../../../crdt/index.ts'
@@ -20,20 +23,22 @@ import { documentMessage, seatState } from './messages.ts'
 import type { DocumentMessage } from './messages.ts'
 import { Offering } from './offering.ts'
 
-/** The log is late when a sending has had no answer for so long, beside the way there and back. */
+/** The log counts as late when a request has had no response for this long, plus the round-trip time. */
 export const lateMs = 100
 const roundTripMaxMs = 500
-/** After so long a member gets changes although nobody has asked, and keeps them for those who come later. */
+/** After this long, changes are pushed to the cluster member unasked. It keeps them for peers that join later. */
 const outageMs = 2_000
 
 type Update = Extract<DocumentMessage, { type: 'update' }>
 
 export interface ExchangeOwner {
   readonly floor: LogFloor
-  /** Whether the open changes may leave; if not, {@link Exchange.look} follows when they may. */
+  /**
+   * Returns whether the pending changes may be shared now. If not, {@link PeerExchange.poll} is called once they may.
+   */
   release(): boolean
   look(): void
-  /** Changes of others have come. */
+  /** Called when changes of peers have been applied. */
   taken(): void
 }
 
@@ -46,9 +51,9 @@ export class Exchange {
   private readonly early: Early
   private readonly offering: Offering
   private isAsked = false
-  /** Of updates that wait until the floor is read. */
+  /** The size of the updates that wait until the compaction frontier has been read. */
   private waitingBytes = 0
-  /** The copy, and how many of its events there were when the room was last told. */
+  /** The working copy and its event count at the last broadcast. */
   private told: { readonly doc: Doc; readonly events: number }
 
   constructor(anchoring: Anchoring, lobby: Lobby, id: string, owner: ExchangeOwner) {
@@ -84,20 +89,27 @@ export class Exchange {
     return { created: this.anchoring.created, revision: this.anchoring.certain }
   }
 
-  /** A document that is not in the log yet goes into whichever has its name. One that began within what is known here was deleted. */
+  /**
+   * Whether a peer's create revision can refer to our document. An uncommitted document (0) matches any. If we know of
+   * no document, one that was created at or before our revision must have been deleted.
+   */
   private isOurs(theirs: number): boolean {
     const { created, certain } = this.anchoring
     return theirs === 0 || theirs === created || (created === 0 && theirs > certain)
   }
 
-  /** Whether this opening has a say in how the document begins, which it loses when another one sends its changes. */
+  /**
+   * Whether this handle is about to create the document with initial content or a lease. That would be lost if a peer
+   * committed its changes for it.
+   */
   private get isFilling(): boolean {
     const { changes, created, parts } = this.anchoring
     return changes.all[0]?.isInitial === true || (!this.isMesh && created === 0 && parts.lease !== 0)
   }
 
   /**
-   * Whether own changes wait for the log, and are to be shared here. Those that it is likely to refuse are not, so they can be made again.
+   * Whether local changes have waited long enough to be shared at this relay. Changes that the log is likely to refuse
+   * are not shared, so that they can still be rebased.
    */
   get isLate(): boolean {
     const { changes, sender } = this.anchoring
@@ -119,7 +131,10 @@ export class Exchange {
     this.offering.look()
   }
 
-  /** Tells the room all from the first own change on that it was not told. Of much only the beginning: whoever wants the rest asks. */
+  /**
+   * Broadcasts all events from the first local change that has not been broadcast. At most one update is sent; peers
+   * ask for the rest.
+   */
   private push(): void {
     const { doc, events } = this.told
     const { graph } = doc.core.state
@@ -146,7 +161,7 @@ export class Exchange {
     const message = decode(documentMessage, bytes)
     if (message === undefined || !this.isOurs(message.created)) return
     if (message.type === 'ask') return this.answer(from, message)
-    // The relay has checked the right to write only for what calls itself a change.
+    // The relay checks write permission only for messages that are flagged as changes.
     if (!isChange) return
     if (message.type === 'whole') return this.takeWhole(from, message)
     if (this.knowsFloorFor(message)) return this.hearUpdate(tell, message)
@@ -196,7 +211,10 @@ export class Exchange {
     if (spans.length > 0) this.sendUpdate(to, spans)
   }
 
-  /** Whether an update was new. One that comes too early is held or dropped: its sender's offer follows. Throws as `Doc.apply`. */
+  /**
+   * Applies a peer's update and returns whether it was new. One with missing dependencies is buffered or dropped; its
+   * sender's offer will follow. Throws as `Doc.apply`.
+   */
   private take(tell: Tell, { created, floorAt, bytes }: Update): boolean {
     const { anchoring } = this
     const { copy, changes, barred, parts } = anchoring
@@ -231,7 +249,7 @@ export class Exchange {
     else void this.owner.floor.read().then(send, () => undefined)
   }
 
-  /** Whoever can reach the log reads it there. */
+  /** Rebuilds the working copy from a peer's snapshot, but only while offline. Otherwise the log is the source. */
   private takeWhole(from: string, { created, revision, bytes }: DocumentMessage & { type: 'whole' }): void {
     const { anchoring } = this
     const { owner } = anchoring.parts

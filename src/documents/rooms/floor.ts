@@ -1,7 +1,9 @@
 /**
- * Keeps a copy from showing a change twice. Watches do not tell when the log forgets history, so a copy would take both a shared change
- * that is void since then, and what its device has made of it. The second comes from a new writer. So before shared changes and a new
- * writer meet in a copy, the log's floor is read.
+ * Prevents a working copy from applying both a peer's shared change and the rebased form of that change.
+ *
+ * Compaction can void a shared change, which its device then rebases under a new writer id. Watches do not report
+ * compaction, so a copy would accept both. Therefore the log's compaction frontier is read before shared changes and a
+ * new writer meet in one copy.
  */
 import type { Doc } from '../../../crdt/index.ts'
 import type { FloorCheck } from '../../../crdt/internal.ts'
@@ -17,12 +19,12 @@ interface Read {
 }
 
 export class LogFloor {
-  /** Whatever was made again in the copy was so because of a floor of this revision, or an earlier one. */
+  /** Any rebased change in the copy was caused by a compaction at or before this revision. */
   dueAt: number
   private readAt = -1
-  /** Whether events were made without the floor that was read last. */
+  /** Tests whether events were made without having seen the compaction frontier that was read last. */
   voids: FloorCheck = () => false
-  /** The copy in which that floor has voided an open change. */
+  /** The working copy in which that frontier has voided a pending change. */
   private spoiled: Doc | undefined
   private reading: Promise<Read> | undefined
   private readonly anchoring: Anchoring
@@ -32,18 +34,21 @@ export class LogFloor {
     this.dueAt = anchoring.parts.owner.revision()
   }
 
-  /** A writer has come that began at this revision, or before. */
+  /** Records a new writer that started at or before this revision. */
   newWriter(revision: number): void {
     this.dueAt = Math.max(this.dueAt, revision)
   }
 
-  /** Whether the copy may take what others had at a revision. */
+  /** Whether it is safe to apply changes that a peer or the log had at this revision. */
   isClear(revision: number): boolean {
     const { copy, changes } = this.anchoring
     return this.readAt >= revision && !(this.spoiled === copy.doc && changes.isShared)
   }
 
-  /** What the nearest member has, which needs no majority. Void changes are sent, for their refusal renews the copy. */
+  /**
+   * Reads the document from the nearest member, which needs no quorum. Voided changes are sent at once, because their
+   * refusal rebuilds the working copy.
+   */
   read(): Promise<Read> {
     this.reading ??= this.readNow().finally(() => (this.reading = undefined))
     return this.reading

@@ -1,4 +1,7 @@
-/** The seats of this process at one relay, and what is shown in their rooms. After a refusal or a new connection they are taken again. */
+/**
+ * The client of one relay. It holds this process's seats (presence slots) in the rooms of documents, tracks the state
+ * of the other seats, and rejoins after a refusal or a reconnect.
+ */
 import { emptyBytes, equalBytes, fraction } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { decode, encode, roomMessage } from '../../../net/gossip/codec.ts'
@@ -9,12 +12,12 @@ const retryMs = 500
 
 export interface SeatListener {
   entered?(): void
-  /** Another seat shows something else than before. */
+  /** The state of another seat has changed. */
   shown(id: string, before: Uint8Array | undefined): void
   told?(tell: Tell): void
 }
 
-/** What the answer of a relay has shown. */
+/** Measurements from the relay's response to joining a room. */
 interface Entry {
   readonly roundTripMs: number
   /** By how much this clock is ahead of the relay's. */
@@ -23,7 +26,7 @@ interface Entry {
 
 export interface Seat {
   readonly kind: Line['kind']
-  /** `entry` is undefined while the relay has not let this process in. */
+  /** `entry` is undefined until the relay has admitted this process. */
   readonly room: { readonly entry: Entry | undefined; readonly shown: ReadonlyMap<string, Uint8Array> }
   show(state: Uint8Array): void
   tell(what: Pick<Tell, 'to' | 'isChange' | 'bytes'>): void
@@ -37,7 +40,7 @@ interface Room {
   entry: Entry | undefined
   askedMs: number
   retry: Timer | undefined
-  /** Since the last entry. */
+  /** Counted since the last successful join. */
   refusals: number
 }
 

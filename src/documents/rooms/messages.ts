@@ -1,4 +1,7 @@
-/** What openings of a document show and tell each other. `created` is its identity, and `revision` up to where the sender has the log. */
+/**
+ * The wire format of presence and of the messages that a document's peers exchange through a relay. `created` is the
+ * document's create revision, and `revision` is how far the sender has read the log.
+ */
 import { blob, list, meshLimits, oneOf, record, toldBytesMax, uint } from '../../../net/gossip/codec.ts'
 import type { Shaped } from '../../../net/gossip/codec.ts'
 
@@ -10,7 +13,7 @@ const count = record({ writer: uint, count: uint })
 export const seatState = oneOf({
   /** A value may come by several relays; the highest number is the latest. */
   presence: { number: uint, value: blob(meshLimits.presenceBytes) },
-  /** Whoever lacks one of these events asks. */
+  /** The sender's latest events. A peer that lacks one sends `ask`. */
   offer: { created: uint, heads: list(count, headsMax) },
 })
 
@@ -18,9 +21,9 @@ const about = { created: uint, revision: uint }
 
 export const documentMessage = oneOf({
   ask: { ...about, version: list(count, 100_000) },
-  /** The log's floor is to be read at `floorAt` or later, see `floor.ts`. */
+  /** The receiver must know the log's compaction frontier as of the revision `floorAt` or later, see `floor.ts`. */
   update: { ...about, floorAt: uint, bytes: blob(toldBytesMax) },
-  /** What the log had at that revision, for a copy to which no update leads. */
+  /** A snapshot of the committed document, for a peer that is too far behind for an update. */
   whole: { ...about, bytes: blob(toldBytesMax) },
 })
 

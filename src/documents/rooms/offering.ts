@@ -1,6 +1,7 @@
 /**
- * When an opening shows its latest events. A writer does so as it types. Whoever has only heard them waits for a random while, and keeps
- * quiet if somebody offers them by then: or each change would be announced by all to all.
+ * Decides when a document handle advertises its latest events (heads) to its peers. The author does so as it edits. A
+ * handle that only received the events waits for a random delay, and stays silent if a peer has advertised them by
+ * then. Otherwise every peer would announce every change to all.
  */
 import { fraction } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
@@ -12,7 +13,7 @@ import type { Offer } from './messages.ts'
 import { Throttle } from './throttle.ts'
 
 const gapMs = 500
-/** The more there are in a room, the further apart they look. */
+/** The range of the random delay grows by this much for each peer with an offer. */
 const spreadMsEach = 50
 
 export interface OfferingOwner {
@@ -47,7 +48,7 @@ export class Offering {
     return heads.map(({ rid, seq }) => ({ writer: rid, count: seq + 1 }))
   }
 
-  /** The copy may have changed, or somebody has stopped offering. */
+  /** Call this when the working copy may have changed, or a peer has withdrawn its offer. */
   look(): void {
     const isWanted = this.owner.isWanted()
     if (isWanted && this.shown !== undefined && this.written === this.writing) this.standIn()

@@ -1,4 +1,7 @@
-/** The rooms of a store's documents, at each relay that it can reach. */
+/**
+ * Attaches a store's open documents and their presence to rooms at every available relay: a cluster member, a mesh, or
+ * other browser tabs.
+ */
 import type { Line } from '../../../net/gossip/codec.ts'
 import type { Anchoring } from '../anchoring.ts'
 import type { DocumentPresence } from '../presence.ts'
@@ -22,7 +25,7 @@ export class Rooms {
     presence.seated ??= new SeatedPresence(presence, name, this.lobbies, this.ports.scheduler)
   }
 
-  /** What a device has opened by itself talks to the log alone. */
+  /** A background handle joins no rooms and uses only the log. */
   share(anchoring: Anchoring): Sharing {
     return new Sharing(anchoring, anchoring.parts.owner.isQuiet ? [] : this.lobbies, this.hasMesh)
   }

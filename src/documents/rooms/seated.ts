@@ -1,4 +1,6 @@
-/** A presence in the room of its document, at all relays of this process. */
+/**
+ * Publishes a presence value to its document's room at every relay, and merges the peers' values that arrive from them.
+ */
 import { decodeValue, emptyBytes } from '../../../base/index.ts'
 import type { Scheduler, Value } from '../../../base/index.ts'
 import { decode, encode, unlessDamaged } from '../../../net/gossip/codec.ts'
@@ -15,7 +17,7 @@ interface Shown {
   readonly value: Value
 }
 
-/** A gateway has a thousand seats in one room, which all hear the same bytes. */
+/** Caches decoded states: a gateway may have a thousand seats in one room, which all receive the same bytes. */
 const decoded = new WeakMap<Uint8Array, Shown | undefined>()
 
 function shownBy(bytes: Uint8Array): Shown | undefined {

@@ -1,4 +1,7 @@
-/** When an opening shares its changes with others, and when it brings theirs into the log. */
+/**
+ * Decides when a document handle shares its uncommitted changes with peers, and when it commits their changes on their
+ * behalf.
+ */
 import { fraction, hex } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Version } from '../../../crdt/index.ts'
@@ -9,7 +12,7 @@ import { Exchange, lateMs } from './exchange.ts'
 import { LogFloor } from './floor.ts'
 import type { Lobby } from './lobby.ts'
 
-/** Others' changes are left to their writers for at least so long, or all readers would send them. */
+/** A peer gets at least this long to commit its own changes. Otherwise every reader would send them too. */
 const carryMs = 1_000
 
 export class Sharing implements PeerSharing {
@@ -32,7 +35,7 @@ export class Sharing implements PeerSharing {
     this.look()
   }
 
-  /** There is another own change. While the log answers in time, that costs one timer. */
+  /** Called for each local change. While the log responds in time, it costs only one timer. */
   changed(): void {
     if (this.isAboutToLook) return
     if (!this.exchanges.some((one) => one.isLate)) return this.lookLater()
@@ -56,7 +59,10 @@ export class Sharing implements PeerSharing {
     if (changes.hasOwn && parts.ports.network?.isUp() !== false) this.lookLater()
   }
 
-  /** Lets the open changes go to others. False as long as the device has not noted that, for it must know after a crash. */
+  /**
+   * Marks the pending changes as shared. Returns false until the journals have stored that mark, which must survive a
+   * crash.
+   */
   private release(): boolean {
     const { changes, copy } = this.anchoring
     const writers = changes.writers().filter(({ replica, shared }) => shared < countOf(copy.doc, replica))
@@ -67,7 +73,7 @@ export class Sharing implements PeerSharing {
     }
     for (const writer of writers) markShared(writer, countOf(copy.doc, writer.replica))
     const [first] = changes.all
-    // Others build on it, so it counts even if the log turns out to have a document.
+    // Peers will build on the initial content, so it must be committed even if the document turns out to exist.
     if (first !== undefined) first.isInitial = false
     return true
   }
@@ -94,14 +100,17 @@ export class Sharing implements PeerSharing {
     return this.hasForeign && this.hasNewWriter(updates)
   }
 
-  /** Whether the copy may take what the log had at a revision. If not, it is about to be renewed. */
+  /**
+   * Resolves to whether the working copy may apply the log's state at a revision. If not, the copy is about to be
+   * rebuilt.
+   */
   async clear(revision: number): Promise<boolean> {
     if (!this.hasForeign) return true
     await this.floor.read()
     return this.floor.isClear(revision)
   }
 
-  /** The log has these updates by this revision, whoever has sent them. */
+  /** Records that these updates were committed by this revision, whichever peer sent them. */
   heard(updates: readonly Uint8Array[], revision: number): void {
     if (this.hasMesh) this.lookLater()
     if (this.hasNewWriter(updates)) this.floor.newWriter(revision)
@@ -112,7 +121,7 @@ export class Sharing implements PeerSharing {
     this.read(version, revision)
   }
 
-  /** The log has these events by this revision. */
+  /** Records that this version was committed by this revision. */
   read(version: Version, revision: number): void {
     const { changes } = this.anchoring
     this.lookLater()
@@ -124,7 +133,7 @@ export class Sharing implements PeerSharing {
   }
 
   close(): void {
-    // What was changed in this turn still leaves.
+    // Closing still sends the changes of the current turn of the event loop.
     for (const exchange of this.exchanges) exchange.close()
     this.looking?.cancel()
     this.carrying?.cancel()

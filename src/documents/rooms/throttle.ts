@@ -1,4 +1,4 @@
-/** Does something at once, and then at most once in an interval. */
+/** Throttles messages to a document's peers: runs a callback at once, and then at most once per interval. */
 import type { Scheduler, Timer } from '../../../base/index.ts'
 
 export class Throttle {
@@ -24,7 +24,7 @@ export class Throttle {
     this.run()
   }
 
-  /** Ends the interval, and drops what has waited for that. */
+  /** Ends the interval and drops any deferred call. */
   cancel(): void {
     this.timer?.cancel()
     this.timer = undefined

@@ -1,4 +1,4 @@
-/** What `nitrostate/mesh` has both in Node and in web pages. */
+/** The exports of `nitrostate/mesh` that Node and browsers have in common. */
 export { defineGossip } from '../../../net/gossip/index.ts'
 export type { GossipContext, GossipProtocol, MeshMember } from '../../../net/gossip/index.ts'
 export type { Presence, PresenceChange } from '../../api/index.ts'

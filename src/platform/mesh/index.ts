@@ -1,4 +1,7 @@
 /// <reference types="node" preserve="true" />
-/** Meshes in Node: processes that gossip and share documents without a cluster. */
+/**
+ * Entry point of `nitrostate/mesh` in Node. A mesh is a group of processes that gossip and share documents without a
+ * cluster.
+ */
 export * from './everywhere.ts'
 export { openMesh } from './node-mesh.ts'

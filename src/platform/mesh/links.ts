@@ -1,4 +1,7 @@
-/** The links of a mesh: dialing, accepting, and the hello in which both ends name the mesh and themselves. */
+/**
+ * Dials and accepts the connections between mesh members. In the handshake both ends send the name of the mesh and
+ * their own id.
+ */
 import { NitroError, asNitroError, equalBytes, hex, memberFrames, utf8 } from '../../../base/index.ts'
 import type { Gossip } from '../../../net/gossip/index.ts'
 import { acceptSession, clientHello, connectSession } from '../../../net/index.ts'
@@ -6,17 +9,17 @@ import type { Hello, Link, Session, Transport } from '../../../net/index.ts'
 import type { MeshSettings } from './options.ts'
 
 export const idBytes = 8
-/** Once for the connection, and once for the handshake. */
+/** Applies separately to connecting and to the handshake. */
 const timeoutMs = 5_000
 
-/** What differs between Node and web pages. */
+/** The parts of a mesh that differ between Node and browsers. */
 export interface MeshPlace {
   readonly transport: Transport
-  /** A guest dials only the addresses that it was given. */
+  /** Whether this process is only a relay client, which dials no addresses but the configured ones. */
   readonly isGuest: boolean
-  /** Why an address is not dialed. */
+  /** Returns an error if the address must not be dialed. */
   shuns?(address: string): NitroError | undefined
-  /** Why the other end of a link is a stranger. */
+  /** Returns an error if the peer must not be admitted. */
   judge?(link: Link): NitroError | undefined
   close?(): void
 }
@@ -28,7 +31,7 @@ export class MeshLinks {
   private readonly place: MeshPlace
   private readonly gossip: Gossip
   private readonly hello: Hello
-  /** Ends what is on its way to being a link. */
+  /** Functions that cancel the dials and handshakes in flight. */
   private readonly attempts = new Set<() => void>()
   private readonly ends = new Set<Promise<unknown>>()
   private isClosed = false
@@ -69,7 +72,7 @@ export class MeshLinks {
   /** Never rejects. */
   async accept(link: Link): Promise<void> {
     const { scheduler, logger } = this.settings
-    // The handshake tells clients and apps that they have come to the wrong place.
+    // The handshake itself reports the wrong role to clients and apps that dial a mesh by mistake.
     const answer = (theirs: Hello): Hello | NitroError =>
       (theirs.role === 'device' ? this.judge(theirs, link) : undefined) ?? this.hello
     try {
@@ -95,7 +98,7 @@ export class MeshLinks {
     return this.gossip.refusal(hex(startId))
   }
 
-  /** Returns the id of the other end. */
+  /** Hands a session to the gossip layer and returns the peer's id. */
   private adopt(session: Session): string {
     const id = hex(session.remote.startId)
     const send = (frame: Uint8Array): boolean => {
@@ -118,7 +121,7 @@ export class MeshLinks {
     return id
   }
 
-  /** Resolves when the links have ended, which the mesh has closed. */
+  /** Cancels the attempts in flight and waits for the established links to end. The gossip layer closes those. */
   async close(): Promise<void> {
     this.isClosed = true
     for (const end of this.attempts) end()

@@ -1,4 +1,7 @@
-/** The mesh that a program holds. */
+/**
+ * The `Mesh` that `openMesh` returns: membership, presence and publish/subscribe among processes without a cluster, on
+ * top of `net/gossip`.
+ */
 import { NitroError, checkObject, checkTimeout, hex, messageOf, silentLogger, stackOf } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
@@ -19,29 +22,35 @@ export interface Mesh {
   readonly id: string
   /** The bound `host:port`; empty without `listen`. */
   readonly address: string
-  /** What each member shows of itself, for as long as it lives. */
+  /** An ephemeral value for each member, which lasts as long as that member does. */
   readonly presence: Presence
-  /** Internal: what `connect` takes of it. */
+  /** Internal: the relay connection that `connect` uses to share documents. */
   readonly line: Line
   /**
    * Resolves when another member is known. Throws the refusal when all addresses of `join` have refused (`PermissionDenied`,
    * `EncryptionRequired` ...), and `Unavailable` with each one's reason after 10 s or `timeoutMs`. The mesh goes on trying.
    */
   joined(options?: RequestOptions): Promise<void>
-  /** The members, this one first. It is advice: others may see it differently for some seconds, and during a partition. */
+  /**
+   * Returns the members, this one first. The list is advisory: other members may see a different one for some seconds,
+   * and during a partition.
+   */
   members(): MeshMember[]
-  /** Tells of members that come, are found dead or leave. Returns a function that ends it. */
+  /** Reports members that join, fail or leave. Returns a function that unsubscribes. */
   watch(listener: (member: MeshMember) => void): () => void
   /**
    * Sends a value of at most 1 MiB to the subscribers in all members, also in this one. They get a publisher's messages once and in order,
    * unless they are away for over a minute. Throws `LimitExceeded`, `NotCanonical`, `Overloaded`, `Closed`.
    */
   publish(topic: string, value: Value): void
-  /** Listens to a topic; `from` is the id of the publisher. Returns a function that ends it. */
+  /** Listens to a topic; `from` is the id of the publisher. Returns a function that unsubscribes. */
   subscribe(topic: string, listener: (value: Value, from: string) => void): () => void
-  /** One of the option `protocols`, as its handlers get it. Throws `InvalidArgument` for any other. */
+  /**
+   * Returns the context that the handlers of a protocol get. Throws `InvalidArgument` unless it is in the option
+   * `protocols`.
+   */
   protocol<State, Message>(protocol: GossipProtocol<State, Message>): GossipContext<State, Message>
-  /** Says goodbye to the others, and closes links and port. */
+  /** Announces that this member leaves, and closes its links and its port. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -52,7 +61,7 @@ const partingMs = 1_000
 export async function openMeshAt(place: MeshPlace, settings: MeshSettings): Promise<Mesh> {
   let mesh: OpenMesh | undefined
   let listener: Listener | undefined
-  // Whoever comes that early dials again.
+  // A peer that connects before the mesh exists will dial again.
   const accept = (link: Link): void => (mesh === undefined ? link.close() : void mesh.links.accept(link))
   try {
     if (settings.listen !== undefined)
@@ -189,7 +198,7 @@ class OpenMesh implements Mesh {
   }
 
   close(): Promise<void> {
-    // Not at once: a handler may call this in the middle of the mesh's work.
+    // Deferred, because a handler may call this from within the gossip layer.
     this.closing ??= Promise.resolve().then(async () => {
       this.gossip.close()
       await atMost(this.settings.scheduler, partingMs, this.links.close())

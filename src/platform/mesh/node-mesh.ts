@@ -1,4 +1,4 @@
-/** Meshes in Node. */
+/** `openMesh` for Node: sets up the WebSocket transport, with TLS if the process has an identity. */
 import { NitroError } from '../../../base/index.ts'
 import { isLoopback, readEndpoint, wsTransport } from '../../../net/node.ts'
 import { identityAt } from '../../client/environment/index.ts'

@@ -1,4 +1,4 @@
-/** The options of a mesh, checked once. */
+/** The options of `openMesh`, with their validation and defaults. */
 import {
   NitroError,
   OptionRules,
@@ -17,7 +17,7 @@ import type { GossipProtocol } from '../../../net/gossip/index.ts'
 import { normalEndpoint, parseAddress } from '../../../net/index.ts'
 import type { Transport } from '../../../net/index.ts'
 
-/** What a mesh takes from the world. */
+/** The clock, timers, randomness and network that a mesh uses. */
 export interface MeshPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -27,27 +27,36 @@ export interface MeshPorts {
 
 /** Options of `openMesh`. */
 export interface MeshOptions {
-  /** The name of the mesh. Whoever names another one is not let in; it is no secret. */
+  /** The name of the mesh. A peer with a different name is refused. It is not a secret. */
   readonly name: string
-  /** Where others can link with this process, `host:port`; port 0 takes a free one. Default, and in web pages: it only dials. */
+  /**
+   * The `host:port` on which to accept peers; port 0 picks a free one. By default, and in web pages, the process only
+   * dials.
+   */
   readonly listen?: string | undefined
   /** The address that others dial. Default: the one of `listen`; none if that is `0.0.0.0` or `[::]`. */
   readonly advertise?: string | undefined
-  /** Addresses of members, which are tried for as long as the mesh is open. One that answers is enough, and the own one does no harm. */
+  /**
+   * Addresses of members, retried for as long as the mesh is open. One reachable member is enough. The list may include
+   * this process's own address.
+   */
   readonly join?: readonly string[] | undefined
-  /** What people see of this process in the list of members. */
+  /** A display name for this process in the list of members. */
   readonly label?: string | undefined
   /** Protocols of `defineGossip`. */
   readonly protocols?: readonly GossipProtocol<unknown, unknown>[] | undefined
   /** The path of an identity file. Links are encrypted, and both ends prove who they are. Not in web pages. */
   readonly identity?: string | undefined
-  /** With `identity`: who is let in beside its own user. `shop/` stands for all services of a namespace, `*` for all of the cluster. */
+  /**
+   * With `identity`: the users to admit besides the identity's own. `shop/` matches all services of a namespace, `*`
+   * all users of the cluster.
+   */
   readonly users?: readonly string[] | undefined
   /** Allows plain text beyond loopback: whoever reaches a member may then read and change everything in the mesh. */
   readonly insecure?: boolean | undefined
   /** The origins of web pages that may link with this process. Default: none. */
   readonly allowOrigin?: readonly string[] | undefined
-  /** Hears of refused links, and of errors of handlers. Without it these errors become unhandled rejections. */
+  /** Logs refused links and errors thrown by handlers. Without a logger, those errors become unhandled rejections. */
   readonly logger?: Logger | undefined
   /** Gets the metrics `nitrostate_mesh_*`. */
   readonly metrics?: Metrics | undefined

@@ -1,11 +1,14 @@
-/** Who may be in a mesh whose members have identities. No cluster is asked: a certificate counts until it ends. */
+/**
+ * Authenticates and authorizes mesh peers by their TLS certificates. The cluster is not consulted, so a certificate is
+ * accepted until it expires.
+ */
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Encryption, Link, ListenerCredentials } from '../../../net/index.ts'
 import type { Identity } from '../../client/index.ts'
 import type { MeshSettings } from './options.ts'
 
-/** Whoever renews the identity writes its file. */
+/** How often the identity file is read again, to pick up a renewed certificate. */
 const rereadMs = 60_000
 
 export class MeshTrust {
@@ -18,7 +21,7 @@ export class MeshTrust {
   constructor(identity: Identity, read: () => Promise<Identity>, settings: MeshSettings) {
     this.identity = identity
     this.settings = settings
-    // Plain text gets as far as the hello, so that a stranger is told why not.
+    // Plain text is accepted up to the handshake, so that the peer learns why it is refused.
     this.encryption = { accepts: () => 'also', dials: () => 'never', listener: () => this.own(), own: () => this.own() }
     const reread = (): void => {
       this.timer = settings.scheduler.after(rereadMs, reread)
@@ -39,7 +42,7 @@ export class MeshTrust {
 
   judge({ security, page }: Link): NitroError | undefined {
     const { identity } = this
-    // A browser may show a certificate of its user to any page.
+    // Ignore a browser's certificate: it may present it on behalf of any page.
     const certificate = page === undefined ? security?.certificates[0] : undefined
     const user = certificate && identity.userOf(certificate)
     if (certificate === undefined || user === undefined)

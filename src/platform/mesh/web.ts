@@ -1,4 +1,7 @@
-/** Meshes in web pages. Bundlers take this list in place of `index.ts`, by the condition `browser`. */
+/**
+ * Entry point of `nitrostate/mesh` in browsers. Bundlers choose it instead of `index.ts` through the export condition
+ * `browser`.
+ */
 import { webTransport } from '../../../net/index.ts'
 import { openMeshAt } from './mesh.ts'
 import type { Mesh } from './mesh.ts'
@@ -8,8 +11,8 @@ import type { MeshOptions } from './options.ts'
 export * from './everywhere.ts'
 
 /**
- * Makes a web page a guest of the members in `join`, which must list its origin in `allowOrigin`. Resolves at once: `joined` waits for a
- * link. Throws `InvalidArgument`.
+ * Connects a web page as a relay client of the members in `join`, which must list its origin in `allowOrigin`. Resolves
+ * at once: `joined` waits for a link. Throws `InvalidArgument`.
  */
 export async function openMesh(options: MeshOptions): Promise<Mesh> {
   const settings = checkMeshOptions(options)
