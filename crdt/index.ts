@@ -1,4 +1,4 @@
-/** Values that merge: the public list. */
+/** The exports of `nitrostate/crdt`: conflict-free replicated data types, and documents made of them. */
 export { Doc } from './doc/doc.ts'
 export type { DocOptions, Version } from './doc/doc.ts'
 export type { Change, Origin } from './doc/core.ts'

@@ -1,4 +1,4 @@
-/** What `src/documents` needs beyond the public list. It is no export of the package. */
+/** The CRDT internals that `src/documents` uses for syncing. The package does not export them. */
 export { updateOfLast } from './doc/encode.ts'
 export type { FloorCheck } from './doc/exchange.ts'
 export {

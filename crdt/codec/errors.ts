@@ -1,7 +1,7 @@
-/** The errors of decoding: whatever bytes are given, a decoder throws no other errors. */
+/** Error handling for the CRDT decoders: malformed or truncated input is reported as `NotCanonical`. */
 import { NitroError, isNitroError } from '../../base/index.ts'
 
-/** Bytes that no encoder of ours writes. */
+/** The error for bytes that our encoders never produce. */
 export function notCanonical(what: string): NitroError {
   return new NitroError('NotCanonical', `not the canonical form: ${what}`)
 }

@@ -1,10 +1,11 @@
 /**
- * The ground of an update as bytes: what is left of a document's sequences below its floor, and what is known of the events there.
+ * Encodes and decodes the snapshot that replaces a document's discarded history (the field `ground` of an update). It
+ * holds the texts and lists at the compaction frontier, and a summary of the events before it.
  *
- *   writers     how many events the newest writers had made, the earliest writer first, and whose last event is a head of the floor
- *   ids         the other writers whose names are left
- *   places      the sequences, with what contains them
- *   sequences   for each: the names of its units, as runs; its content, in the form of its type
+ *   writers     the event counts of the most recent writers, earliest first, each with a bit for "its last event is a head"
+ *   ids         the other writers that element ids still refer to
+ *   places      the sequences, and the maps that contain them
+ *   sequences   for each: the ids of its units, as runs; then its content, in the encoding of its type
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { NameRun } from '../graph/ground.ts'
@@ -14,26 +15,29 @@ import { notCanonical } from './errors.ts'
 import type { WirePlace } from './update.ts'
 import { firstSequenceTag, readPlaces, writePlaces } from './update.ts'
 
-/** The newest writers whose events are still known, at most. */
+/** How many of the most recent writers keep their event counts. */
 const writersMax = 1000
-/** The most bytes that they take. */
+/** The size limit for those counts, in bytes. */
 const writersBytesMax = 8192
 
-/** What a document knows of the events that it has forgotten. */
+/** The summary that a document keeps of its discarded events. */
 export interface FloorRecord {
-  /** By writer, the earliest first, how many events were forgotten. Others may have had some, too: these are not known any more. */
+  /** The number of discarded events of each writer, earliest writer first. Old writers may be missing. */
   readonly counts: ReadonlyMap<number, number>
-  /** The last events, by replica. Each is the last one of its writer. An event that follows the floor directly names all of them. */
+  /**
+   * The heads of the frontier, sorted by replica. Each is its writer's last discarded event. An event directly after
+   * the frontier has all of them as parents.
+   */
   readonly heads: readonly Dot[]
 }
 
-/** What is left of a sequence. */
+/** The snapshot of one sequence. */
 export interface GroundPart {
   readonly names: readonly NameRun[]
   readonly content: Uint8Array
 }
 
-/** A ground, taken apart. */
+/** A decoded snapshot. */
 export interface GroundParts extends FloorRecord {
   readonly places: readonly WirePlace[]
   /** One for each place that is a sequence. */
@@ -90,13 +94,13 @@ export function writeGroundParts(writer: ByteWriter, { counts, heads, places, pa
   }
 }
 
-/** Reads only the places of what {@link writeGroundParts} wrote. Throws `NotCanonical` or `MalformedFrame`. */
+/** Reads only the places that {@link writeSnapshotParts} wrote. Throws `NotCanonical` or `MalformedFrame`. */
 export function readGroundPlaces(reader: ByteReader): WirePlace[] {
   readIds(reader, readWriters(reader))
   return readPlaces(reader)
 }
 
-/** Reads what {@link writeGroundParts} wrote. Throws `NotCanonical` or `MalformedFrame`. */
+/** Reads what {@link writeSnapshotParts} wrote. Throws `NotCanonical` or `MalformedFrame`. */
 export function readGroundParts(reader: ByteReader): GroundParts {
   const floor = readWriters(reader)
   const ids = readIds(reader, floor)
@@ -113,7 +117,7 @@ export function readGroundParts(reader: ByteReader): GroundParts {
   return { ...floor, places, parts }
 }
 
-/** Reads the first part of a ground. Throws `NotCanonical` or `MalformedFrame`. */
+/** Reads the writers at the start of a snapshot. Throws `NotCanonical` or `MalformedFrame`. */
 export function readWriters(reader: ByteReader): FloorRecord {
   const counts = new Map<number, number>()
   const heads: Dot[] = []
@@ -132,7 +136,7 @@ export function readWriters(reader: ByteReader): FloorRecord {
   return { counts, heads: heads.sort(compareDots) }
 }
 
-/** The ids that names refer to by their places in this list. */
+/** Returns the table of writer ids, to which element ids refer by index. */
 function readIds(reader: ByteReader, { counts }: FloorRecord): number[] {
   const ids = [...counts.keys()]
   const others = reader.uint()

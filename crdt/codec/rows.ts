@@ -1,10 +1,10 @@
 /**
- * Operations as bytes, one after the other. Each operation is written relative to the one before it. The journal of a document and the
- * update format both use this encoding.
+ * Encodes the operations of a document's cells (all CRDT types but texts and lists) as rows, each relative to the
+ * previous one. Both the in-memory journal and the update format use this encoding.
  *
  *   head          bits 0-2 kind; bit 3 same place as before; bit 4 right after the one before; bits 5-6 time:
  *                 0 as before or none, 1 the next tick of the same millisecond, 2 written out; bit 7 is 0
- *   place         unless bit 3: number of the place in the table that goes with the rows
+ *   place         unless bit 3: index in the accompanying table of places (containers)
  *   gap           unless bit 4: how many positions are skipped, at least 1
  *   time          for 2: change of wall milliseconds (zigzag), tick
  *   key, value    for kinds that have them
@@ -20,10 +20,10 @@ import { readValue, writeValue } from './values.ts'
 /** The kind of the operation that raises the epoch of a root; the same for every type. */
 export const fenceKind = 7
 
-/** An operation that raises an epoch carries nothing: its place says everything. */
+/** A fence has no payload: its place names both the root and the new epoch. */
 export const fenceShape: OpShape = opShape('fence')
 
-/** One operation among others. */
+/** An operation with its target and its position. */
 export interface Row {
   /** Number of the place in a table. */
   readonly place: number

@@ -16,7 +16,10 @@ import type { Dot } from '../kernel/dot.ts'
 import { compareDots, maxReplicaId, maxSeq } from '../kernel/dot.ts'
 import { notCanonical } from './errors.ts'
 
-/** The most writers, and the most spans of events, of one update that a ledger takes: to check more takes too long for who keeps a log. */
+/**
+ * The most writers, and the most spans, that a ledger accepts in one update. Validating more would stall the node that
+ * applies the log.
+ */
 export const ledgerSpansMax: number = 4096
 
 /** Events seq, seq + 1, ... of a replica. The first event has these parents; each other event has the one before it as parent. */
@@ -26,7 +29,7 @@ export interface WireSpan extends Dot {
   readonly parents: readonly Dot[]
 }
 
-/** Where a replica stands while spans are written or read. */
+/** The progress of one replica while spans are written or read. */
 interface Author {
   readonly rid: number
   /** One past the last event of the replica that is known so far. */
@@ -74,7 +77,9 @@ export function writeSpans(writer: ByteWriter, spans: readonly WireSpan[]): void
   }
 }
 
-/** Does the same for the usual bundle, one span that follows only its own replica's last event; returns false for any other. */
+/**
+ * Fast path for the usual bundle: one span that follows only its own replica's last event. Returns false for any other.
+ */
 function writeLoneSpan(writer: ByteWriter, { rid, seq, length, parents }: WireSpan): boolean {
   const [parent] = parents
   if (parents.length > 1 || (parent !== undefined && parent.rid !== rid)) return false

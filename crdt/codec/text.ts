@@ -1,4 +1,7 @@
-/** Strings in bytes: a length and UTF-8. Short ASCII, which keys nearly always are, goes without the platform's coder. */
+/**
+ * Encodes, validates and orders the strings in CRDT documents. A string is a length and UTF-8. Short ASCII, as in
+ * nearly all keys, bypasses the runtime's encoder for speed.
+ */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { compareBytes, utf8 } from '../../base/index.ts'
 import { notCanonical } from './errors.ts'

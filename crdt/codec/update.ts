@@ -17,16 +17,18 @@ import { checkText, readText, writeText } from './text.ts'
 
 export const updateVersion = 1
 
-/** The version of an update in which events are taken back. Nothing else differs. */
+/** The format version of an update with undo operations. Nothing else differs. */
 export const takeBackVersion = 2
 
-/** The version of an update that begins with a ground, see `crdt/doc/ground.ts`: of a document that has forgotten its first events. */
+/**
+ * The format version of a document that starts with a snapshot in place of its first events, see `crdt/doc/ground.ts`.
+ */
 export const groundVersion = 3
 
 /** Tags from here on are of sequences, whose operations travel as sections of their own. */
 export const firstSequenceTag = 11
 
-/** A place that operations of the update are about, or that contains such a place. */
+/** A container that the update's operations target, or an ancestor of one. */
 export interface WirePlace extends Step {
   /** Number of the place that contains this one, or -1 for a root. */
   readonly parent: number
@@ -34,14 +36,14 @@ export interface WirePlace extends Step {
   readonly epoch: number
 }
 
-/** Where in an update the operations of one sequence are, as its own codec writes them. */
+/** The byte range of one sequence's operations in an update. The sequence's own codec reads them. */
 export interface WireSection {
   readonly place: number
   readonly start: number
   readonly end: number
 }
 
-/** An update, taken apart. */
+/** A decoded update. */
 export interface Update {
   readonly bytes: Uint8Array
   /** In the canonical order of `spans.ts`. The events of all spans in order have the positions 0, 1, 2, ... */
@@ -51,13 +53,13 @@ export interface Update {
   readonly sections: readonly WireSection[]
   /** The state that a compacted document begins with; see `crdt/doc/base.ts`. */
   readonly base: Uint8Array | undefined
-  /** What is left of the events that a document has forgotten. Only there with a base. */
+  /** The snapshot that replaces discarded events. Present only together with a base. */
   readonly ground: Uint8Array | undefined
-  /** Whether its sections take events back. */
+  /** Whether its sections contain undo operations. */
   readonly takesBack: boolean
 }
 
-/** What is there of an update before its sections are written. */
+/** The parts of an update that precede its sections. */
 export interface UpdateStart extends Pick<Update, 'spans' | 'places' | 'rows' | 'base'> {
   readonly ground?: Uint8Array | undefined
   readonly takesBack?: boolean

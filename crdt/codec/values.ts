@@ -1,6 +1,7 @@
 /**
- * Values inside merged state: the canonical values of `base` without fractions, because state is hashed and compared between
- * machines and languages. `1.5` goes in as text, or as an integer of a smaller unit.
+ * Validates, copies and encodes the values stored in CRDTs. They are the canonical values of `base` without fractions,
+ * because state is hashed and compared across machines and languages. Store `1.5` as text, or as an integer of a
+ * smaller unit.
  */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import {
@@ -69,13 +70,13 @@ function refuseFractions(value: Value, depth: number = 0): void {
   }
 }
 
-/** About how many bytes a value takes; for short texts more than it does. */
+/** Estimates the encoded size of a value in bytes; it overestimates short strings. */
 export function lengthOf(value: Value): number {
   if (typeof value === 'string') return value.length < longText ? 3 * value.length : utf8(value).length
   return typeof value === 'object' && value !== null ? encodeValue(value).length : 8
 }
 
-/** Appends a value of merged state. */
+/** Appends a stored value. */
 export function writeValue(writer: ByteWriter, value: Value): void {
   if (typeof value === 'string') {
     writer.u8(tagString)
@@ -86,7 +87,7 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   } else encodeValueTo(writer, value)
 }
 
-/** Reads a value of merged state. Throws `NotCanonical` or `MalformedFrame`. */
+/** Reads a stored value. Throws `NotCanonical` or `MalformedFrame`. */
 export function readValue(reader: ByteReader): Value {
   const tag = reader.remaining > 0 ? reader.bytes[reader.at] : -1
   if (tag === tagInteger) {

@@ -1,6 +1,7 @@
 /**
- * The start of a compacted document: the values of its cells at the version at which it was compacted. The graph of events is small and is
- * kept whole. The operations of texts and lists are kept whole, too; only their deleted content is dropped.
+ * Implements `Doc.compact` and encodes its result, the base: the state of all cells (values other than texts and lists)
+ * at the compacted version. The event graph is small and is kept whole. So are the operations of texts and lists; only
+ * their deleted content is dropped.
  */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import { decoding, notCanonical } from '../codec/errors.ts'
@@ -21,13 +22,13 @@ export interface Base {
   readonly low: number
   /** The canonical bytes of the cells. */
   readonly cells: Uint8Array
-  /** The bytes of the ground, if there is one. */
+  /** The encoded snapshot, if events were discarded as well. */
   readonly ground?: Uint8Array
 }
 
 /**
- * The base of a document that is compacted at a version; `state` is the document at that version. With `last`, an event of the version, it
- * no longer matters who has added what: `last` has added all of it.
+ * Builds the base for a version; `state` is the document at that version. If `last`, an event of the version, is given,
+ * each counter's additions are summed and attributed to it.
  */
 export function baseAt(state: DocState, version: VersionVector, last?: Dot): Base {
   for (const { content } of state.forest.all) {
@@ -40,7 +41,10 @@ export function baseAt(state: DocState, version: VersionVector, last?: Dot): Bas
   return { version: new Map(version), high: state.clock.high, low: state.clock.low, cells: writer.take() }
 }
 
-/** Drops what only events without all of a stable version could need: data of cells, deleted content, and operations on cells. */
+/**
+ * Drops the data that only events concurrent with a stable version could need: metadata of cells, deleted content, and
+ * operations on cells.
+ */
 export function compactState(state: DocState, version: VersionVector): void {
   const { graph } = state
   const past = { covers: (rid: number, seq: number) => seq < (version.get(rid) ?? 0) || graph.isForgotten(rid, seq) }
@@ -57,7 +61,7 @@ export function compactState(state: DocState, version: VersionVector): void {
   })
 }
 
-/** Of the version only what goes beyond `known` is written. */
+/** Encodes a base. Only the event counts that exceed `known` are written. */
 export function writeBase({ version, high, low, cells }: Base, known: VersionVector = nothing): Uint8Array {
   const writer = new ByteWriter(cells.length + 64)
   const counts = [...version].filter(([rid, count]) => count > (known.get(rid) ?? 0)).sort(([a], [b]) => a - b)

@@ -1,4 +1,4 @@
-/** What a document that has forgotten its first events can't take in any more, though the floor lies in the past of the event. */
+/** Detects updates that a compacted document must reject because they undo an event that it has discarded. */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { WireSpan } from '../codec/spans.ts'
 import type { Update } from '../codec/update.ts'
@@ -7,7 +7,7 @@ import type { Dot } from '../kernel/dot.ts'
 import type { RunColumns } from '../text/run-codec.ts'
 import { readRuns } from '../text/run-codec.ts'
 
-/** The first event of an update that is not among `known` and takes back one of the `forgotten`, or undefined. */
+/** Returns the first event of an update that is not `known` and undoes one of the `forgotten` events, or undefined. */
 export function takesBackForgotten(
   { takesBack, sections, spans, bytes }: Update,
   forgotten: Pick<VersionVector, 'get'>,
@@ -49,7 +49,7 @@ function firstTaker(
   return found
 }
 
-/** The refusal of an event. */
+/** The `HistoryCompacted` error for an event. */
 export function refused({ rid, seq }: Dot, why: string): NitroError {
   return new NitroError('HistoryCompacted', `event ${rid}:${seq} ${why}`, { details: { rid, seq } })
 }

@@ -1,7 +1,8 @@
 /**
- * Undo for all cells. Before a bundle changes a cell, or one key of it, the state of the cell or key is recorded. To undo the bundle, the
- * operations that others have made since are applied to that state, and the cell is changed to show the result. To redo the bundle, its own
- * operations are applied as well. So the changes of others count as if the bundle had never been made, or always been there.
+ * Undo and redo for a document's registers, maps, sets, flags and counters. Before a bundle changes such a cell, or one
+ * key of it, the state is recorded. Undo applies the later operations of other replicas to that state, and edits the
+ * cell to match the result. Redo applies the bundle's own operations as well. So remote changes take effect as if the
+ * bundle had never been made, or had always been there.
  */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -23,7 +24,7 @@ import type { DocCore } from './core.ts'
 import type { DocContent } from './sequence.ts'
 import type { Place } from './state.ts'
 
-/** What a cell without anything in it is written as; most keys are new. */
+/** The encoding of an empty cell, shared because most keys are new. */
 const emptyCell = Uint8Array.of(0)
 const scratch = new ByteWriter(256)
 
@@ -60,7 +61,7 @@ export class CellChange {
     this.end = Math.min(this.end, this.core.state.graph.length)
   }
 
-  /** Applies all operations that are here to the recorded states, since these operations may be forgotten afterwards. */
+  /** Applies all operations so far to the recorded states, because compaction is about to discard them. */
   settle(): void {
     const [without, withIt] = [false, true].map((done) => {
       const writer = new ByteWriter(32)
@@ -72,21 +73,21 @@ export class CellChange {
     this.from = this.core.state.graph.length
   }
 
-  /** Goes on in another state of the document, after {@link settle}. */
+  /** Switches to the document's new state, after {@link settle}. */
   moveTo(forest: Forest<DocContent>): void {
     const place = forest.at(this.place.path())
-    // A higher epoch that has begun since stays another content.
+    // If the root has been fenced since, keep the stale content, so that `toggle` does nothing.
     if (this.place.content === this.content) this.content = place.content as Cell
     this.place = place
     this.from = this.core.state.graph.length
     this.end = this.core.state.graph.length
   }
 
-  /** Takes the change back, or does it again. */
+  /** Undoes or redoes the change. */
   toggle(): void {
     const { core, place, content } = this
     this.isDone = !this.isDone
-    // A higher epoch has begun since.
+    // The root has been fenced since.
     if (place.content !== content) return
     const wanted = this.reckon(this.isDone)
     if (content instanceof KeyedCell) {
@@ -130,7 +131,7 @@ export function replay(
   }
 }
 
-/** Changes a key so that it shows a value. */
+/** Performs the local operation that gives a key this value. */
 export function showKey(
   core: DocCore,
   place: Place,
@@ -145,7 +146,7 @@ export function showKey(
   else core.perform(place, value === undefined ? setOps.remove : setOps.add, '', elementOf(key))
 }
 
-/** Changes a cell so that it shows what another one shows. */
+/** Performs the local operation that gives a cell the value of `wanted`. */
 export function show(core: DocCore, place: Place, cell: Cell, wanted: Cell): void {
   if (cell instanceof Counter) {
     const change = (wanted as Counter).sum() - cell.sum()

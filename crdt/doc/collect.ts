@@ -1,4 +1,7 @@
-/** Spans of a document's graph as they are sent: as long as possible, in the canonical order, each with its local pieces. */
+/**
+ * Converts spans of a document's event graph to the form that updates use: maximal spans in canonical order, each with
+ * the local versions that it covers.
+ */
 import type { WireSpan } from '../codec/spans.ts'
 import { orderSpans } from '../codec/spans.ts'
 import type { CausalGraph, Span } from '../graph/graph.ts'
@@ -19,7 +22,7 @@ export interface LocalSpan extends WireSpan {
 
 /** The dots of a frontier, ascending. */
 export function dotsOf(graph: CausalGraph, lvs: readonly number[]): Dot[] {
-  // All that is forgotten is one LV here. Who names it as a parent names its last events.
+  // All discarded events count as one parent locally. On the wire, that parent is the heads of the compaction frontier.
   if ((lvs[0] as number) < graph.base) return [...(graph.ground as Ground).heads]
   if (lvs.length === 1) return [graph.dotOf(lvs[0] as number)]
   return lvs.map((lv) => graph.dotOf(lv)).sort(compareDots)

@@ -1,6 +1,9 @@
 /**
- * The core that the handles of a document work on. Local operations go into an open bundle, and every other action seals that bundle first.
- * So all operations of a bundle have one time, and they have the same past except for each other.
+ * The internals behind `Doc` and its value handles: performs local operations, applies remote updates and notifies
+ * listeners.
+ *
+ * Local operations go into an open bundle (a transaction), which every other action seals first. So all operations of a
+ * bundle have one timestamp and, apart from each other, the same causal past.
  */
 import type { Value } from '../../base/index.ts'
 import { ByteReader, NitroError } from '../../base/index.ts'
@@ -49,9 +52,9 @@ export interface Recorder {
   operation(place: Place, op: Op): void
   edit(edit: LocalEdit): void
   sealed(): void
-  /** Content that was deleted is about to be forgotten. */
+  /** Deleted content is about to be discarded. */
   forgetting(): void
-  /** The document goes on with another state, which has forgotten events. */
+  /** `Doc.settle` has replaced the state `old` with one that lacks the discarded events. */
   settled(old: DocState): void
 }
 
@@ -93,20 +96,20 @@ export class DocCore {
   readonly listeners = new Set<(change: Change) => void>()
   readonly recorders = new Set<Recorder>()
   readonly handles = new Map<Place, Handle>()
-  /** Set while an undo or redo is under way. */
+  /** `undo` while an undo or redo is running. */
   origin: Origin = 'local'
-  /** Whether the document only shows a version of another one. */
+  /** Whether the document is read-only. */
   frozen = false
-  /** The longest value or key that a change may have, in bytes: it can't be sent in parts. */
+  /** The size limit for a value or key, in bytes, since one cannot be split across updates. */
   valueBytesMax = Infinity
-  /** Is told before a user empties a root, whose content no earlier version brings back. */
+  /** Called before the user fences a root. Its content cannot be recovered from an earlier version afterwards. */
   beforeFence: (() => void) | undefined
-  /** Remembers a place of {@link state}. */
+  /** Caches a place of {@link state}, so it must be replaced together with it. */
   typing = new TypingReader()
   private readonly wallMs: () => number
   private open: OpenBundle | undefined
   private patcher: Patcher | undefined
-  /** Own events below this number have been given out by {@link commit}. */
+  /** Local events below this number have been returned by {@link commit}. */
   private given = 0
 
   constructor(replica: ReplicaId, wallMs: () => number, limits: PendingLimits, capacity?: number) {
@@ -185,7 +188,7 @@ export class DocCore {
     this.state.cellOf(place).apply(row, everything)
   }
 
-  /** Whether there is anybody to tell of edits. */
+  /** Whether any listener or undo stack needs to see edits. */
   get watched(): boolean {
     return this.recorders.size > 0 || this.listeners.size > 0
   }
@@ -202,7 +205,7 @@ export class DocCore {
     return this.state.graph.append(this.replica, length)
   }
 
-  /** Tells the recorders of an edit that was made, and the patcher what the edit changed. */
+  /** Reports a finished edit to the recorders, and its effect to the patcher. */
   edited(place: Place, sequence: SequenceContent, lv: number, length: number, ...told: readonly Edit[]): void {
     for (const recorder of this.recorders) recorder.edit({ place, sequence, lv, length })
     if (this.patcher !== undefined) for (const edit of told) this.patcher.editsOf(place).push(edit)
@@ -238,7 +241,9 @@ export class DocCore {
     if (patcher !== undefined) this.tell(this.origin, patcher.finish())
   }
 
-  /** Ends the open bundle and returns all own events not given out yet, as an update; undefined when there are none. */
+  /**
+   * Ends the open bundle and returns all local events not returned before, as an update; undefined if there are none.
+   */
   commit(): Uint8Array | undefined {
     const bundle = this.open
     this.seal()
@@ -252,20 +257,20 @@ export class DocCore {
     return encodeSpans(this.state, collectSpans(graph, own), undefined)
   }
 
-  /** Marks all own events as given out. */
+  /** Marks all local events as returned by {@link commit}. */
   allGiven(): void {
     this.given = this.state.graph.nextSeq(this.replica)
   }
 
-  /** Whether there are own events that {@link commit} has not given out. */
+  /** Whether there are local events that {@link commit} has not returned yet. */
   get keepsEvents(): boolean {
     return this.state.graph.nextSeq(this.replica) > this.given
   }
 
   /**
-   * Takes in updates one after the other, and the updates that waited for them. An update with the base of a compacted document is given to
-   * `onBase` first. If a patcher is given, the changes are returned and told to the listeners. Throws `NotCanonical`, `UnsupportedFormat`,
-   * `Overloaded`, `LimitExceeded`, `HistoryCompacted`.
+   * Applies updates in order, and any buffered updates that they unblock. An update with the base of a compacted
+   * document is passed to `onBase` first. With a patcher, the patches are returned and reported to the listeners.
+   * Throws `NotCanonical`, `UnsupportedFormat`, `Overloaded`, `LimitExceeded`, `HistoryCompacted`.
    */
   apply(updates: readonly Uint8Array[], onBase: (update: Update) => void, patcher?: Patcher): Patch[] {
     this.refuseIfFrozen()
@@ -300,7 +305,7 @@ export class DocCore {
       this.typing.remember(prepared.places, prepared.update)
     }
     if (this.pending.size === 0) return
-    // When one waiting update is refused after all, the others are still taken in.
+    // If one buffered update is refused, the others are still applied.
     forEachOf(this.pending.ready(this.state), ({ prepared, bytes: size }) => {
       const still = missingFor(this.state, prepared.update)
       if (still === undefined) receive(this.state, prepared, patcher, touched)
@@ -316,7 +321,7 @@ export class DocCore {
     })
   }
 
-  /** Tells all listeners of a change, then throws the error of the first listener that failed. */
+  /** Notifies all listeners of a change, then throws the error of the first one that failed. */
   tell(origin: Origin, patches: readonly Patch[]): void {
     if (patches.length === 0) return
     forEachOf(this.listeners, (listener) => {

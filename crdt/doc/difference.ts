@@ -1,7 +1,6 @@
 /**
- * Tells whether two documents say the same: for whoever replaces one by another, and has to know that nothing was lost. It looks at
- * what can be read: values, names of elements and characters, marks, epochs, and which events are there. It shares no code with what
- * writes documents.
+ * Compares two documents, to verify that compaction has lost nothing. It checks everything that can be read: values,
+ * ids of elements and characters, marks, epochs and event counts. It shares no code with the encoder.
  */
 import type { Value } from '../../base/index.ts'
 import { sameValue } from '../codec/values.ts'
@@ -18,8 +17,8 @@ import type { Place } from './state.ts'
 type Among = ReadonlyMap<string, Place> | undefined
 
 /**
- * What the second document lacks or has changed; undefined for nothing. It may have forgotten history, and the event counts of old
- * writers as long as it knows `writersMin` others.
+ * Describes the first difference between two documents; undefined if there is none. `other` may lack history, and the
+ * event counts of old writers as long as it keeps `writersMin` of them.
  */
 export function differenceOf(one: Doc, other: Doc, writersMin: number): string | undefined {
   const counts = differentCounts(one.version(), other.version(), writersMin)
@@ -63,7 +62,7 @@ function rootEpoch(place: Place | undefined): number {
 }
 
 function differentContent(a: DocContent, b: DocContent): string | undefined {
-  // The value of a tree is nested as deeply as the tree.
+  // Compare trees node by node: as plain values they could be nested too deeply.
   if (a instanceof Tree && b instanceof Tree) return differentNodes(a, b)
   if (!sameValue(a.value(), b.value())) return 'another value'
   if (a instanceof TextContent && b instanceof TextContent) {

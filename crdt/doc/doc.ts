@@ -1,13 +1,14 @@
 /**
- * A document: named values that any number of replicas change without asking each other.
+ * The public CRDT document: named values that any number of replicas edit without coordination.
  *
  *   const doc = new Doc({ replica: 1 })
  *   doc.map('config').set('mode', 'blue')
  *   const bundle = doc.commit()            // bytes for the others: other.apply(bundle)
  *
- * Mutators change the document at once and add to the open bundle; `commit` ends the bundle. Updates are taken in any order and any number
- * of times: an update that comes too early waits. All replicas that have the same events show the same values, and give the same bytes for
- * the same missing events. Two processes must never use the same replica id in one document.
+ * Mutators change the document at once and add to the open bundle; `commit` ends the bundle. Updates may be applied in
+ * any order and any number of times; one whose dependencies are missing is buffered. Replicas with the same events have
+ * the same values, and encode the same events to the same bytes. Two processes must never use the same replica id in
+ * one document.
  */
 import type { Value } from '../../base/index.ts'
 import { NitroError, OptionRules, checkObject } from '../../base/index.ts'
@@ -55,9 +56,9 @@ export interface DocOptions {
   readonly replica: ReplicaId
   /** Returns wall milliseconds, to order concurrent writes as people would; without it only their causal order counts. */
   readonly wallMs?: () => number
-  /** The most bytes of updates that wait for events that they build on; 16 MiB unless given. */
+  /** The size limit for updates that are buffered until their dependencies arrive, in bytes. Default 16 MiB. */
   readonly pendingBytesMax?: number
-  /** The most updates that wait; 10,000 unless given. */
+  /** The most updates that are buffered. Default 10,000. */
   readonly pendingUpdatesMax?: number
   /**
    * How much each internal chunk and node holds, 2 to 1024, for tests: with 2 to 5, a short document reaches borders that otherwise only
@@ -66,10 +67,10 @@ export interface DocOptions {
   readonly capacity?: number
 }
 
-/** Which events a replica has: for each replica, how many events of that replica. */
+/** A version vector: the number of events of each replica that a document has. */
 export type Version = VersionVector
 
-/** A document: named values that any number of replicas change without asking each other. */
+/** A document: named values that any number of replicas edit without coordination. */
 export class Doc implements Places {
   /**
    * Keeps the shapes of all objects in a document alive, see {@link ByteReader.kept}. Otherwise a program that opens one document after the
@@ -119,7 +120,7 @@ export class Doc implements Places {
     return this.handle('counter', name) as DocCounter
   }
 
-  /** A counter that never goes below zero; only a document has them, because they can't be emptied. */
+  /** A counter that never goes below zero. It cannot be emptied, so it exists only at the root and not inside maps. */
   boundedCounter(name: string): DocBoundedCounter {
     return this.handle('boundedCounter', name) as DocBoundedCounter
   }
@@ -178,7 +179,10 @@ export class Doc implements Places {
 
   // --- exchange ---
 
-  /** Ends the open bundle and returns own events not given out before, for others to apply; undefined when there are none. */
+  /**
+   * Ends the open bundle and returns the local events not returned before, for other replicas to apply; undefined if
+   * there are none.
+   */
   commit(): Uint8Array | undefined {
     return this.core.commit()
   }
@@ -189,12 +193,12 @@ export class Doc implements Places {
     return this.commit()
   }
 
-  /** Which events are here. */
+  /** Returns the current version. */
   version(): Version {
     return this.core.state.graph.versionVector()
   }
 
-  /** How many events are here, without those that {@link settle} has forgotten. */
+  /** The number of events, not counting those that {@link settle} has discarded. */
   get events(): number {
     const { graph } = this.core.state
     return graph.length - graph.base
@@ -218,22 +222,32 @@ export class Doc implements Places {
   }
 
   /**
-   * Takes in an update and returns what changed. An update that builds on missing events waits, see {@link pending}. Throws `NotCanonical`
-   * or `UnsupportedFormat` for bytes that are no update, `Overloaded` when too much waits, `LimitExceeded` for an event that goes far
-   * beyond what there is, `HistoryCompacted` for a compacted document whose beginning is not here, and for an event made without all of the
-   * version that this document was compacted at.
+   * Applies an update and returns the patches. An update with missing dependencies is buffered, see {@link pending}.
+   * Throws:
+   *
+   * - `NotCanonical` or `UnsupportedFormat` for invalid bytes;
+   * - `Overloaded` if the buffer is full;
+   * - `LimitExceeded` for an event that reaches far beyond the existing content;
+   * - `HistoryCompacted` for a compacted document whose base version is missing here, and for an event whose author had
+   *   not seen all of the version at which this document was compacted.
    */
   apply(update: Uint8Array): Patch[] {
     if (!ArrayBuffer.isView(update)) throw new NitroError('InvalidArgument', 'an update is a Uint8Array')
     return this.applyAll([update])
   }
 
-  /** Takes in many updates as one change, which is faster than one by one. Throws as {@link apply}; earlier updates stay. */
+  /**
+   * Applies several updates as one change, which is faster than one by one. Throws as {@link apply}; earlier updates
+   * stay applied.
+   */
   applyAll(updates: readonly Uint8Array[]): Patch[] {
     return this.take(updates, new Patcher())
   }
 
-  /** Internal: {@link applyAll} for a document that nobody has seen yet. What has changed is not worked out, and listeners hear nothing. */
+  /**
+   * Internal: {@link applyAll} without computing patches or notifying listeners, for a document that is still being
+   * loaded.
+   */
   load(updates: readonly Uint8Array[]): void {
     this.take(updates, undefined)
   }
@@ -246,8 +260,9 @@ export class Doc implements Places {
   }
 
   /**
-   * Tells a listener of every change, of local ones when their bundle ends. Returns a function that removes the listener. An error of a
-   * listener is thrown by the call that made the change. The change is made all the same, and the next {@link commit} gives it out.
+   * Calls a listener for every change; for local ones, when their bundle ends. Returns a function that removes it. If a
+   * listener throws, so does the call that made the change. The change still takes effect, and the next {@link commit}
+   * returns it.
    */
   on(listener: (change: Change) => void): () => void {
     this.core.listeners.add(listener)
@@ -256,7 +271,9 @@ export class Doc implements Places {
     }
   }
 
-  /** Takes in all events of another document. Throws `HistoryCompacted` when the other has forgotten events that are missing here. */
+  /**
+   * Applies all events of another document. Throws `HistoryCompacted` if it has discarded events that are missing here.
+   */
   merge(other: Doc): Patch[] {
     return this.apply(other.since(this.version()))
   }
@@ -283,11 +300,13 @@ export class Doc implements Places {
   }
 
   /**
-   * Forgets the history before a version, and all data that only events concurrent with it could need. The version must be stable: every
-   * event outside of it, also one still under way, was made by a replica that had all of the version ({@link stableVersion}). It is not
-   * enough that all replicas have the version. {@link apply} refuses an event that comes later and was made without all of it. At most 2^24
-   * deleted units of texts and lists lose their content. Throws as {@link at}, and `InvalidArgument` when an event that is here, or that
-   * waits, shows that the version is not stable.
+   * Discards the history before a version, and all data that only events concurrent with it could need.
+   *
+   * The version must be stable: the author of every event outside it, including events in flight, had seen all of it
+   * ({@link stableVersion}). It is not enough that all replicas have the version now. {@link apply} refuses later
+   * events that break this rule. At most 2^24 deleted units of texts and lists lose their content.
+   *
+   * Throws as {@link at}, and `InvalidArgument` if an applied or buffered event proves that the version is not stable.
    */
   compact(stable: Version): void {
     const { state, pending } = this.core
@@ -300,12 +319,15 @@ export class Doc implements Places {
   }
 
   /**
-   * Forgets all that lies before a version: events, operations and deleted text. What is left are the values, the names of what can be
-   * seen, so that anchors, marks and elements stay where they are, and how many events the newest 1,000 writers had made. The version must
-   * be stable as for {@link compact}. An event that takes back another one stays together with it: then the floor lies below the version,
-   * see {@link settledAt}. Later {@link apply} refuses with `HistoryCompacted` what it refuses after {@link compact}, an event that takes
-   * back a forgotten one, and what a writer makes who is not among the newest. Undo stacks lose the steps with forgotten edits of texts and
-   * lists. Throws as {@link compact}, and `InvalidArgument` while there are changes that {@link commit} has not given out.
+   * Discards everything before a version: events, operations and deleted text. The values remain, as do the ids of
+   * visible content (so anchors, marks and elements stay valid) and the event counts of the most recent 1,000 writers.
+   *
+   * The version must be stable, as for {@link compact}. An event is kept if a retained event undoes it, so the
+   * compaction frontier may end up before the version, see {@link settledAt}. Afterwards {@link apply} throws
+   * `HistoryCompacted` as after {@link compact}, and also for an undo of a discarded event and for events of a writer
+   * whose count was dropped. Undo stacks lose the steps with discarded edits of texts and lists.
+   *
+   * Throws as {@link compact}, and `InvalidArgument` while there are changes that {@link commit} has not returned.
    */
   settle(stable: Version): void {
     const { core } = this
@@ -324,10 +346,10 @@ export class Doc implements Places {
   }
 
   /**
-   * The greatest version that can be given to {@link compact}. `seen` has one version for each replica that may still make events: what the
-   * replica had when it made its last event that was taken in here, empty if it has made none. Every future event then has the result, and
-   * so has every event here outside of it. The result is never less than {@link compactedAt}. Throws `InvalidArgument` for what is no
-   * version.
+   * Returns the greatest version that {@link compact} can safely be given. `seen` has one version for each replica that
+   * may still write: its version when it made the last of its events that was applied here, or an empty one if there is
+   * none. Every future event, and every existing event outside the result, has seen the result. It is never less than
+   * {@link compactedAt}. Throws `InvalidArgument` for an invalid version.
    */
   stableVersion(seen: Iterable<Version>): Version {
     const versions = [...seen]
@@ -344,7 +366,10 @@ export class Doc implements Places {
     return this.base?.version ?? new Map<ReplicaId, number>()
   }
 
-  /** What is known of the floor, below which everything is forgotten: the events of the newest writers there. Empty without a floor. */
+  /**
+   * The compaction frontier of {@link settle}, as the event counts of the most recent writers. Empty if no events were
+   * discarded.
+   */
   get settledAt(): Version {
     return new Map(this.core.state.graph.ground?.counts)
   }
@@ -376,14 +401,14 @@ export class Doc implements Places {
     return doc
   }
 
-  /** Another document of this class, with what {@link update} gave. */
+  /** Creates another document of this class from the result of {@link update}. */
   protected opened(update: Uint8Array, options: DocOptions): this {
     const doc = new (this.constructor as new (options: DocOptions) => this)(options)
     doc.begin(update)
     return doc
   }
 
-  /** Fills an empty document with a whole one. */
+  /** Loads an encoded document into this empty one. */
   private begin(update: Uint8Array): void {
     const { core } = this
     core.apply([update], (start) => {
@@ -430,7 +455,7 @@ function openAllKinds(doc: Doc): unknown[] {
   return (Object.keys(kinds) as Kind[]).map((kind) => doc[kind](''))
 }
 
-/** Goes on with another state that has the same events, some of them forgotten. Throws what is wrong with updates that wait. */
+/** Switches to the compacted state of the same document. Throws if a buffered update is invalid for it. */
 function goOnWith(core: DocCore, state: DocState): void {
   const old = core.state
   core.pending.renew((update) => prepare(state, update))

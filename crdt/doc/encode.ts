@@ -1,4 +1,4 @@
-/** From the state of a document to updates. */
+/** Encodes a CRDT document's events and their operations as updates, with fast paths for single bundles. */
 import type { ByteWriter } from '../../base/index.ts'
 import type { Row } from '../codec/rows.ts'
 import type { WireSpan } from '../codec/spans.ts'
@@ -27,8 +27,8 @@ export function updateSince(state: DocState, known: VersionVector, base?: Uint8A
 }
 
 /**
- * The events of a replica from `seq` on, if they are the last ones here and follow each other, as those of somebody who types. Gives the
- * same bytes as {@link updateSince}, without versions, whose cost grows with the number of replicas.
+ * Encodes a replica's events from `seq` on, if they form the last run of the graph, as they do during typing. The bytes
+ * equal those of {@link updateSince}, but no version vector is needed, whose cost grows with the number of replicas.
  */
 export function updateOfLast(state: DocState, rid: number, seq: number): Uint8Array | undefined {
   const { graph } = state
@@ -180,7 +180,7 @@ export function encodeRows(
   scratch.u8(0)
   writeOwnSpan(scratch, rid, seq, length, follows)
   writePlacesAndRows(scratch, places, rows, shapesOf, numbers, state.rows.reset())
-  // Sequences are there only because of an epoch.
+  // Sequences appear here only because they were fenced.
   if (sequences) writeSections(state, places, numbers, undefined, [])
   return taken(scratch)
 }

@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter, NitroError, plainBytes } from '../../base/index
 import { decoding, notCanonical } from '../codec/errors.ts'
 import { checkText, readText, writeText } from '../codec/text.ts'
 
-/** A way to make bytes shorter; `method` is its name in the envelope, for example `deflate`. */
+/** A compression function; `method` is its name in the envelope, for example `deflate`. */
 export interface Compress {
   readonly method: string
   readonly compress: (bytes: Uint8Array) => Uint8Array

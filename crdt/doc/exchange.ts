@@ -1,4 +1,7 @@
-/** For replicas that exchange events without a log between them: what an update holds, what another replica lacks, and parts of that. */
+/**
+ * Functions for peer-to-peer sync of documents: list the events in an update, find the events that a peer lacks, and
+ * encode them within a size limit.
+ */
 import { ByteReader } from '../../base/index.ts'
 import { decoding, notCanonical } from '../codec/errors.ts'
 import { readSpans } from '../codec/spans.ts'
@@ -13,7 +16,7 @@ import { missingFor } from './receive.ts'
 import { withoutFloor } from './without-floor.ts'
 import { includes } from './versions.ts'
 
-/** The events of an update, without a look at what they do. Throws `NotCanonical`. */
+/** Reads the events of an update without decoding their operations. Throws `NotCanonical`. */
 export function spansIn(update: Uint8Array): readonly WireSpan[] {
   return decoding(() => {
     const reader = new ByteReader(update)
@@ -23,18 +26,21 @@ export function spansIn(update: Uint8Array): readonly WireSpan[] {
   })
 }
 
-/** Whether a document has all that these events build on. Throws `HistoryCompacted` if it has forgotten their writer. */
+/**
+ * Whether a document has all dependencies of these events. Throws `HistoryCompacted` if it has dropped their writer's
+ * event count.
+ */
 export function hasPastOf(doc: Doc, spans: readonly WireSpan[]): boolean {
   return missingFor(doc.core.state, { spans }) === undefined
 }
 
-/** The events on which no others build. Whoever has them has everything. */
+/** Returns the heads: the events without children. A replica that has them has every event. */
 export function headsOf(doc: Doc): readonly Dot[] {
   const { graph } = doc.core.state
   return dotsOf(graph, graph.frontier)
 }
 
-/** What a version lacks, parents first; undefined if some of that is forgotten. */
+/** Returns the events that a version lacks, parents first; undefined if some have been discarded. */
 export function spansLackedBy(doc: Doc, version: Version): Span[] | undefined {
   const { graph } = doc.core.state
   const known = completed(graph, version)
@@ -47,15 +53,15 @@ export function spansOfWriter(doc: Doc, rid: number, from: number, upTo: number)
   return [...graph.spans(graph.lvOf(rid, from), graph.lvOf(rid, upTo - 1) + 1)].filter((span) => span.rid === rid)
 }
 
-/** The same, as an update names them. */
+/** As {@link spansOfWriter}, in the form that updates use. */
 export function wireSpansOf(doc: Doc, rid: number, from: number, upTo: number): readonly WireSpan[] {
   return collectSpans(doc.core.state.graph, spansOfWriter(doc, rid, from, upTo))
 }
 
-/** Whether one of these events was made without all that lies below a floor. */
+/** Tests whether any of these events was made without having seen a compaction frontier. */
 export type FloorCheck = (spans: readonly WireSpan[]) => boolean
 
-/** The floor of a document, for copies that still have the history below it. */
+/** Returns the check for a document's compaction frontier, for use by copies that still have the older history. */
 export function floorOf(doc: Doc): FloorCheck {
   const { graph } = doc.core.state
   const counts = doc.settledAt
@@ -64,7 +70,7 @@ export function floorOf(doc: Doc): FloorCheck {
   return (spans) => withoutFloor(spans, heads, { floorOf: countOf, nextSeq: countOf }) !== undefined
 }
 
-/** An update with the first of these events: all, or a part that takes at most so many bytes, but at least one. */
+/** Encodes these events, or a prefix of them that fits into `bytesMax`, but at least one event. */
 export function updateOfSpans(doc: Doc, all: readonly Span[], bytesMax: number = Infinity): Uint8Array {
   const { state } = doc.core
   for (let eventsMax = bytesMax; ;) {

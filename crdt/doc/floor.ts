@@ -1,6 +1,7 @@
 /**
- * The version at which a document was compacted. Below it no data is left that a concurrent event would need. So every event above the
- * version must have all of it in its past; other events can't be merged any more.
+ * A document's compaction frontier, the version at which it was compacted, and the search for a version that is safe to
+ * use as one. The data needed to merge events concurrent with the frontier is gone, so every later event must have the
+ * whole frontier in its causal past.
  */
 import type { WireSpan } from '../codec/spans.ts'
 import type { CausalGraph, VersionVector } from '../graph/graph.ts'
@@ -8,7 +9,7 @@ import type { Dot } from '../kernel/dot.ts'
 import { dotsOf } from './collect.ts'
 import type { Pending } from './pending.ts'
 
-/** An event above a version that was made without all of it. */
+/** An event outside a version whose author had not seen all of that version. */
 export interface Breach extends Dot {
   readonly parents: readonly Dot[]
 }
@@ -16,7 +17,10 @@ export interface Breach extends Dot {
 export class Floor {
   private readonly graph: CausalGraph
   private readonly version: VersionVector
-  /** The last events of the version. An event whose parents are all within the version has seen all of it only by naming these. */
+  /**
+   * The heads of the version. An event whose parents are all within the version has seen all of it only if these are
+   * among its parents.
+   */
   private readonly heads: readonly Dot[]
 
   /** Takes a version all of whose events are in the graph. */
@@ -32,7 +36,10 @@ export class Floor {
     return this.heads.every(({ rid, seq }) => parents.some((parent) => parent.rid === rid && parent.seq === seq))
   }
 
-  /** A new event of these spans that was made without all of the version, or undefined. Other events that it builds on may be missing. */
+  /**
+   * Returns a new event of these spans that has not seen the whole version, or undefined. Its dependencies need not be
+   * present.
+   */
   without(spans: readonly WireSpan[]): Breach | undefined {
     for (const span of spans) {
       const found = this.firstWithout(span, this.graph.nextSeq(span.rid))
@@ -60,8 +67,8 @@ export class Floor {
 }
 
 /**
- * The greatest version that lies within all given versions and that every event outside of it has, whether that event is here or waits. The
- * given versions must be closed: with each event they have the events that it builds on.
+ * Returns the greatest version within all given versions that every event outside it has seen, whether applied or
+ * buffered. The given versions must be causally closed.
  */
 export function stableWithin(graph: CausalGraph, pending: Pending, versions: Iterable<VersionVector>): VersionVector {
   let stable: VersionVector = graph.versionVector()

@@ -1,7 +1,7 @@
 /**
- * The ground of a document: what is left of the events below its floor. The floor is a version that the authors of all later events had.
- * Below it there are no events, no operations and no deleted text: only the values of cells, which are in the base (base.ts), and the units
- * of sequences with their names and marks.
+ * Builds and loads the snapshot that replaces a document's events before its compaction frontier, a version that all
+ * later events have seen. No events, operations or deleted text remain from before it. The snapshot holds the content
+ * of texts and lists, with ids and marks. All other values are in the base (`base.ts`).
  */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import { decoding, notCanonical } from '../codec/errors.ts'
@@ -18,12 +18,12 @@ import { numberPlaces } from './numbering.ts'
 import type { SequenceContent } from './sequence.ts'
 import type { DocState, Place } from './state.ts'
 
-/** Reads the floor out of the ground of an update, as `readUpdate` gives it, and nothing else. Throws `NotCanonical`. */
+/** Reads only the compaction frontier from an update's snapshot. Throws `NotCanonical`. */
 export function readFloor(ground: Uint8Array): FloorRecord {
   return decoding(() => readWriters(new ByteReader(ground)))
 }
 
-/** The ground for a floor; `state` is the document at that version. */
+/** Encodes the snapshot; `state` is the document at the compaction frontier. */
 export function writeGround(state: DocState): Uint8Array {
   const { graph } = state
   const heads = dotsOf(graph, graph.frontier)
@@ -39,8 +39,8 @@ export function writeGround(state: DocState): Uint8Array {
 }
 
 /**
- * All known writers with their events, by the depth of their last ones, then by replica. What follows a floor is deeper than all before it,
- * so the order does not depend on the floors that were there in between.
+ * Returns all known writers with their event counts, ordered by the depth of their last event, then by replica. Events
+ * after a compaction frontier are deeper than all before it, so earlier compactions do not affect the order.
  */
 function writersOf(graph: CausalGraph): (readonly [number, number])[] {
   const after = [...graph.replicas()]
@@ -68,7 +68,7 @@ function isNothing({ type }: Place, { names, content }: GroundPart): boolean {
   return names.length === 0 && content.length <= contentOf(type.create() as SequenceContent).length
 }
 
-/** Begins an empty document, which has the base already, with what {@link writeGround} wrote. Throws `NotCanonical`. */
+/** Loads the result of {@link writeSnapshot} into a document that has only its base. Throws `NotCanonical`. */
 export function readGround(ground: Uint8Array, state: DocState): void {
   decoding(() => {
     const { counts, heads, places, parts } = readGroundParts(new ByteReader(ground))
@@ -98,7 +98,7 @@ function placesOf(state: DocState, places: readonly WirePlace[]): Place[] {
   return made
 }
 
-/** The same ground without sequences of roots that have a higher epoch by now. */
+/** Returns the snapshot without the sequences whose roots have been fenced since. */
 export function presentGround(ground: Uint8Array, state: DocState): Uint8Array {
   const places = readGroundPlaces(new ByteReader(ground))
   const here = placesOf(state, places)
@@ -114,7 +114,10 @@ export function presentGround(ground: Uint8Array, state: DocState): Uint8Array {
   return bytesOf({ ...floor, places: left, parts: parts.filter((_part, i) => (sequences[i] as number) in numbers) })
 }
 
-/** Throws unless spans are as a document with this floor has them: all above it, and with its heads as parents or none of its events. */
+/**
+ * Throws unless all spans come after the compaction frontier, and have as parents either exactly its heads or none of
+ * its events.
+ */
 export function checkAbove(spans: readonly WireSpan[], { counts, heads }: FloorRecord): void {
   for (const { rid, seq, parents } of spans) {
     if (seq < (counts.get(rid) ?? 0)) throw notCanonical('an event below the floor')

@@ -1,4 +1,7 @@
-/** The common part of all handles, and the handles of small values: registers, counters, flags and sets. */
+/**
+ * The handles through which applications read and edit a document's registers, counters, flags and sets, and the base
+ * class of all value handles.
+ */
 import type { Value } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
 import type { ReplicaId } from '../kernel/dot.ts'
@@ -38,7 +41,7 @@ export abstract class Handle {
     return this.at
   }
 
-  /** Internal: goes to the same place in another state of the document. */
+  /** Internal: rebinds the handle after the document's state was replaced. */
   moveTo(place: Place): void {
     this.at = place
   }
@@ -60,7 +63,7 @@ export class DocRegister extends Handle {
     else core.perform(place, registerOps.set, '', value)
   }
 
-  /** Takes the value away. */
+  /** Removes the value. */
   clear(): void {
     this.core.perform(this.place, registerOps.reset, '', noValue)
   }
@@ -73,12 +76,12 @@ export class DocMultiValue extends Handle {
     return (this.place.content as MultiValue).values()
   }
 
-  /** Replaces all values there are by one. Throws `NotCanonical`. */
+  /** Replaces all current values with one. Throws `NotCanonical`. */
   set(value: Value): void {
     this.core.perform(this.place, multiValueOps.set, '', value)
   }
 
-  /** Takes all values away. */
+  /** Removes all values. */
   clear(): void {
     this.core.perform(this.place, multiValueOps.reset, '', noValue)
   }
@@ -125,7 +128,7 @@ export class DocBoundedCounter extends Handle {
     this.core.perform(this.place, boundedOps.grant, '', positive(given))
   }
 
-  /** Takes a positive integer away. Throws `InsufficientRights` when this replica may not. */
+  /** Subtracts a positive integer. Throws `InsufficientRights` if this replica has too few rights. */
   spend(given: number | bigint): void {
     const amount = positive(given)
     this.cell.checkRights(this.core.replica, amount)
@@ -170,7 +173,7 @@ export class DocSet extends Handle {
     return this.cell.has(element)
   }
 
-  /** How many elements there are; counts them. */
+  /** The number of elements, counted on each call. */
   get size(): number {
     return this.cell.size
   }
@@ -180,17 +183,17 @@ export class DocSet extends Handle {
     return this.cell.value() as readonly Value[]
   }
 
-  /** Puts an element in. Throws `NotCanonical` for a value that merged state can't hold. */
+  /** Adds an element. Throws `NotCanonical` for a value that a document cannot store. */
   add(element: Value): void {
     this.core.perform(this.place, setOps.add, '', element)
   }
 
-  /** Takes an element out. */
+  /** Removes an element. */
   remove(element: Value): void {
     this.core.perform(this.place, setOps.remove, '', element)
   }
 
-  /** Takes out everything that is seen here. */
+  /** Removes all elements that this replica has seen. */
   clear(): void {
     this.core.perform(this.place, setOps.reset, '', noValue)
   }

@@ -1,6 +1,7 @@
 /**
- * The operations of all cells of a document as rows in bytes, in order of local versions (LVs): some 15 bytes for setting a key. The rows
- * are cut into chunks, so that growing copies nothing and compacting frees memory.
+ * The in-memory log of the operations on a document's cells (values other than texts and lists), in order of local
+ * version (LV). Operations are kept encoded, about 15 bytes for setting a key, and in chunks, so that growing copies
+ * nothing and compaction frees memory.
  */
 import { ByteReader, ByteWriter, present } from '../../base/index.ts'
 import type { Row } from '../codec/rows.ts'

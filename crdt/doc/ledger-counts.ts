@@ -1,6 +1,7 @@
 /**
- * How many events each writer has made, and how many of them lie below the floor: 12 bytes a writer, ascending by writer. A document
- * may have thousands of writers and most updates add none, so counts change in place.
+ * A compact version vector for the `Ledger` that validates document updates: each writer's event count, and its count
+ * at the compaction frontier. It takes 12 bytes per writer, sorted by id. A document may have thousands of writers and
+ * most updates add none, so counts change in place.
  */
 import type { VersionVector } from '../graph/graph.ts'
 
@@ -14,7 +15,7 @@ export class Counts {
   /** How many writers there are. */
   length = 0
 
-  /** Takes writers of a version, and of a floor within it. */
+  /** Builds the counts from a version and a compaction frontier within it. */
   static of(version: VersionVector, floor: VersionVector): Counts {
     const counts = new Counts()
     const rids = [...version.keys()].sort((a, b) => a - b)
@@ -38,7 +39,7 @@ export class Counts {
     return this.rids[at] === rid && at < this.length ? (this.next[at] as number) : 0
   }
 
-  /** How many events of a writer lie below the floor. */
+  /** How many of a writer's events are before the compaction frontier. */
   floorOf(rid: number): number {
     const at = this.find(rid)
     return this.rids[at] === rid && at < this.length ? (this.floors[at] as number) : 0
@@ -83,7 +84,7 @@ export class Counts {
     }
   }
 
-  /** Where a writer is, or would be. */
+  /** Returns a writer's index, or the index at which to insert it. */
   private find(rid: number): number {
     const { rids } = this
     let low = 0

@@ -1,11 +1,11 @@
-/** The fast reader of typing for a ledger, which has no document. */
+/** The fast path by which a `Ledger` validates a single text edit, such as a keystroke, without a document. */
 import { updateVersion } from '../codec/update.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import { TypingReader } from './typing.ts'
 
 export class LedgerTyping extends TypingReader {
   /**
-   * Reads an update that only builds on its own replica's last event, for who has no document. Returns how far it deletes: 0 for an
+   * Parses an update that depends only on its own replica's last event. Returns how far a deletion reaches, 0 for an
    * insertion, and -1 for any other update.
    */
   readAlone(bytes: Uint8Array, known: Pick<CausalGraph, 'nextSeq'>): number {

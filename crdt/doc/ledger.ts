@@ -1,19 +1,20 @@
 /**
- * The check of an update without a document, for whoever keeps updates and never looks into them, as a replicated log does. What
- * {@link Ledger.judge} takes, every {@link Doc} that has the same events takes, too. So one bad update can't spoil a document for all.
+ * Validates document updates without loading the document, for a replicated log that only stores them. If {@link
+ * Ledger.judge} accepts an update, so does every {@link Doc} with the same events. So one bad update cannot make a
+ * document unreadable for all clients.
  *
  *   const ledger = Ledger.of(document)             // bytes that `encode` wrote
- *   const judged = ledger.judge(update)            // throws for an update that must not be kept
- *   ledger.admit(judged)                           // it was kept
+ *   const judged = ledger.judge(update)            // throws for an update that must not be stored
+ *   ledger.admit(judged)                           // it was stored
  *
- * A ledger knows how many events each writer has made and where the history begins. Whatever else is wrong with an update shows in its
- * bytes: the same code looks for it as in a document. Two things that a `Doc` refuses depend on its content. There a ledger is
- * stricter, by bounds that no honest writer meets:
+ * A ledger tracks each writer's event count and the compaction frontier. Other defects show in the update's bytes, and
+ * are found by the same code as in a document. Two checks of a `Doc` depend on its content. A ledger replaces them with
+ * stricter bounds that no honest writer reaches:
  *
- * - A writer deletes what is there. Each unit that is there takes a byte at least in the document or in an update, so no deletion may
- *   reach further than there are bytes.
- * - An update of a few bytes can stand for millions of deletions, and each takes room wherever the document is open. So the events of the
- *   history are limited to {@link ledgerEventsMax}.
+ * - A writer deletes only existing content. Each unit of it takes at least one byte in the document or an update, so no
+ *   deletion may reach further than the total number of bytes.
+ * - A few bytes can encode millions of deletions, each of which takes memory wherever the document is open. So the
+ *   history is limited to {@link ledgerEventsMax} events.
  */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import { decoding, notCanonical } from '../codec/errors.ts'
@@ -39,12 +40,12 @@ import { maxBeyondEnd, prepare } from './receive.ts'
 import { DocState, shapesOf } from './state.ts'
 import { withoutFloor } from './without-floor.ts'
 
-/** The most events that a document's history may hold for a ledger to take more. */
+/** The most events that a ledger allows in a document's history. */
 export const ledgerEventsMax: number = 2 ** 24
 
 const nothing: VersionVector = new Map()
 
-/** What a {@link Ledger} found out about an update that can be kept. */
+/** The result of {@link Ledger.judge} for a valid update. */
 export interface Judged {
   /** How many events the update has. */
   readonly events: number
@@ -60,7 +61,7 @@ class Verdict implements Judged {
   readonly unknown: number
   readonly latestMs: number
   readonly bytes: number
-  /** For each writer with new events, its next one; for a single writer just that one. */
+  /** The next sequence number of each writer with new events. For a single span, `rid` and `next` hold it instead. */
   readonly ahead: ReadonlyMap<number, number> | undefined
   readonly rid: number
   readonly next: number
@@ -84,14 +85,17 @@ class Verdict implements Judged {
   }
 }
 
-/** See the header. The same document and the same updates, in any order that works, make equal ledgers. */
+/**
+ * Validates a document's updates without loading it. The same document and updates, in any causal order, give equal
+ * ledgers.
+ */
 export class Ledger {
   private counts = new Counts()
-  /** The last events below the floor. */
+  /** The heads of the compaction frontier. */
   private heads: readonly Dot[] = []
-  /** Whether events below the floor are forgotten, together with some of their writers. */
+  /** Whether the events before the frontier are discarded, and possibly some of their writers' counts. */
   private forgets = false
-  /** Whether anything lies below a floor. */
+  /** Whether the document has a compaction frontier. */
   private floored = false
   /** How many bytes the document and all updates have. */
   private bytes = 0
@@ -124,7 +128,7 @@ export class Ledger {
     for (const { rid, seq, length, parents } of spans) {
       version.set(rid, seq + length)
       this.held += length
-      // The graph only tells the last events below the floor.
+      // The graph is needed only to find the heads of the compaction frontier.
       if (floor.size === 0) continue
       const lvs = parents.map((dot) => graph.lvOf(dot.rid, dot.seq)).filter((lv) => lv >= graph.base)
       const all = lvs.length === 0 && graph.base > 0 ? [graph.base - 1] : lvs.sort((a, b) => a - b)
@@ -136,7 +140,7 @@ export class Ledger {
     this.heads = dotsOf(graph, graph.frontierOf(floor))
   }
 
-  /** How many events the history holds: above the floor of a document that was settled, else all. */
+  /** The number of events in the history, without those that `Doc.settle` has discarded. */
   get events(): number {
     return this.held
   }
@@ -147,10 +151,13 @@ export class Ledger {
   }
 
   /**
-   * Checks an update and changes nothing. Throws `NotCanonical` or `UnsupportedFormat` for bytes that a document could refuse,
-   * `PastMissing` for an update that builds on an unknown event, which `details` name as `rid` and `seq`, `HistoryCompacted` for events
-   * that were made without all that lies below the floor, and `LimitExceeded` when the history would hold too many events, or when the
-   * update has more than {@link ledgerSpansMax} writers or spans.
+   * Validates an update without changing the ledger. Throws:
+   *
+   * - `NotCanonical` or `UnsupportedFormat` for bytes that a document could refuse;
+   * - `PastMissing` if it depends on an unknown event, which `details` name as `rid` and `seq`;
+   * - `HistoryCompacted` for events that have not seen the whole compaction frontier;
+   * - `LimitExceeded` if the history would have too many events, or the update has more than {@link ledgerSpansMax}
+   *   writers or spans.
    */
   judge(update: Uint8Array): Judged {
     const typed = this.judgeTyped(update)
@@ -171,7 +178,7 @@ export class Ledger {
     return verdict
   }
 
-  /** The verdict on the update of a user who types, if nothing about it needs a closer look. */
+  /** Fast path for a single text edit. Returns undefined if the full check is needed. */
   private judgeTyped(update: Uint8Array): Verdict | undefined {
     const { counts } = this
     const reach = typing.readAlone(update, counts)
@@ -182,7 +189,7 @@ export class Ledger {
     return new Verdict(length, length, 0, update.length, undefined, rid, seq + length)
   }
 
-  /** Records that an update was kept: its events are known from then on. Takes what {@link judge} of this ledger gave. */
+  /** Records that an update was stored. Takes the result of this ledger's {@link judge}. */
   admit(judged: Judged): void {
     if (!(judged instanceof Verdict)) throw new NitroError('InvalidArgument', 'admit takes what judge returned')
     const { ahead, rid, next, unknown, bytes } = judged
@@ -193,10 +200,13 @@ export class Ledger {
     else this.counts.raiseAll(ahead)
   }
 
-  /** Records an update that was judged and kept before, as after a restart. Only its events are read, which is many times faster. */
+  /**
+   * Records an update that was validated and stored earlier, as after a restart. It reads only the events, which is
+   * many times faster.
+   */
   readmit(update: Uint8Array): void {
     const reader = new ByteReader(update)
-    // The version and the flags of an update that was judged are known.
+    // Skip the version and flags, which were validated before.
     reader.pass(2)
     this.admit(this.count({ spans: readSpans(reader), rows: [], bytes: update }))
   }
@@ -258,24 +268,26 @@ export class Ledger {
   }
 }
 
-/** Knows the text that the last update was about, whichever document it was of. */
+/** Caches the text that the last update targeted, across all documents. */
 const typing = new LedgerTyping()
 
-/** Places that updates were about; a document creates them to see whether they can be. They are dropped when they have become many. */
+/**
+ * A scratch document in which the places of updates are created to validate them. It is replaced once it has too many.
+ */
 let places = new DocState()
 const placesMax = 256
 
-/** Finds all that is wrong with an update in itself, as a document without events would. */
+/** Runs the checks that depend only on the update itself, as an empty document would. */
 function check(bytes: Uint8Array): Prepared {
   if (!ArrayBuffer.isView(bytes)) throw new NitroError('InvalidArgument', 'an update is a Uint8Array')
   if (places.forest.all.length > placesMax) places = new DocState()
   const update = readUpdate(new ByteReader(bytes), shapesOf, ledgerSpansMax)
   if (update.base !== undefined) throw notCanonical('a whole document where an update is due')
-  // Only the place of an update about a single one is remembered, see `typing`.
+  // Names matter only in an update with a single place, which `typing` caches.
   return prepare(places, update, update.places.length > 1)
 }
 
-/** By how much a deletion reaches beyond what the update itself puts in. */
+/** How far a deletion reaches beyond the content that the update itself inserts. */
 function beyondEnd({ parsed, segments }: Prepared): number {
   let most = 0
   let ends: readonly number[] | undefined

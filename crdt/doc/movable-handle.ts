@@ -1,4 +1,4 @@
-/** The handle of a movable list. */
+/** The handle through which applications read and edit a document's movable list. */
 import type { Value } from '../../base/index.ts'
 import { ownValue, ownValues } from '../codec/values.ts'
 import type { Dot } from '../kernel/dot.ts'
@@ -28,12 +28,12 @@ export class DocMovableList extends Handle {
     return this.content.nameAt(position)
   }
 
-  /** Where the element of a name is; -1 when it is not there. */
+  /** The index of the element with this name; -1 if it is not in the list. */
   indexOf(name: Dot): number {
     return this.content.indexOf(name)
   }
 
-  /** Puts elements in before a position. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
+  /** Inserts elements before a position. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
   insert(position: number, values: readonly Value[]): void {
     const { core } = this
     insertElements(
@@ -45,12 +45,12 @@ export class DocMovableList extends Handle {
     )
   }
 
-  /** Puts elements in at the end. Throws `NotCanonical`. */
+  /** Appends elements. Throws `NotCanonical`. */
   push(...values: readonly Value[]): void {
     this.insert(this.length, values)
   }
 
-  /** Takes elements out. Throws `InvalidArgument` beyond the end. */
+  /** Deletes elements. Throws `InvalidArgument` beyond the end. */
   delete(position: number, count: number = 1): void {
     deleteElements(this.core, this.place, this.content, position, count)
   }

@@ -1,4 +1,7 @@
-/** The table of places that an update begins with: it names the place of each operation by a number instead of a path. */
+/**
+ * Builds the table of places (containers) in a document update, so that each operation can name its target by an index
+ * instead of a path.
+ */
 import type { Row } from '../codec/rows.ts'
 import type { WirePlace } from '../codec/update.ts'
 import { comparePlaces, firstSequenceTag } from '../codec/update.ts'

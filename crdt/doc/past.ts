@@ -1,4 +1,7 @@
-/** The causal pasts of operations that arrive: most have all events that are here in their past; the others have a version vector. */
+/**
+ * Determines the causal past of each incoming operation of a document, which decides the values that it overwrites.
+ * Most operations have seen every local event; the others need a version vector.
+ */
 import type { WireSpan } from '../codec/spans.ts'
 import { CausalGraph } from '../graph/graph.ts'
 import type { Past } from '../kernel/dot.ts'
@@ -12,8 +15,8 @@ interface Known {
 }
 
 /**
- * The past of one operation after the other. The vectors of the last spans are kept, so branches of many spans that know little of each
- * other need no walk over the graph for each span.
+ * A cursor over the causal pasts of successive operations. It caches the version vectors of recent spans, so that long
+ * concurrent branches do not need a graph traversal for each span.
  */
 export class RowPast implements Past {
   /** Never used: keeps the shape of these objects alive, see {@link ByteReader.kept}. */
@@ -37,7 +40,10 @@ export class RowPast implements Past {
     this.keptCounts = keptCounts
   }
 
-  /** Goes to the events of a span after its first `known` ones; `whole` when the first of these had seen all events that were here. */
+  /**
+   * Moves to a span, skipping its first `known` events. `whole` means that the first new event had seen every local
+   * event.
+   */
   enter(span: WireSpan, known: number, parents: readonly number[], whole: boolean): void {
     const { rid, seq, length } = span
     this.entered = span
@@ -63,13 +69,13 @@ export class RowPast implements Past {
     return seq < (this.vector.get(rid) ?? 0) || this.graph.isForgotten(rid, seq)
   }
 
-  /** The events and their pasts. */
+  /** Returns the version vector of these events and their ancestors. */
   private pastOf(events: readonly number[]): Map<number, number> {
     const vector = new Map<number, number>()
     for (const lv of events) {
       const { rid, seq } = this.graph.dotOf(lv)
       const known = this.known.get(rid)?.findLast(({ from, to }) => seq >= from && seq < to)
-      // One walk finds the past of all.
+      // Not cached: one traversal covers all the events.
       if (known === undefined) return this.graph.versionVector(events)
       for (const [other, count] of known.vector) if (count > (vector.get(other) ?? 0)) vector.set(other, count)
       if (seq >= (vector.get(rid) ?? 0)) vector.set(rid, seq + 1)

@@ -1,7 +1,7 @@
 /**
- * The patches that lead from the values of one document to those of another one. They are for whoever shows a document and gets another in
- * its place, such as one whose history was rewritten: no event has to be in both. A text or list that differs gets one edit, from the first
- * unit that differs to the last.
+ * Diffs the values of two documents into patches, so that a view can be updated when its document is replaced, as after
+ * a rebase. The documents need no events in common. A text or list that differs yields one edit, from the first
+ * differing unit to the last.
  */
 import type { Value } from '../../base/index.ts'
 import { elementOf, sameValue } from '../codec/values.ts'
@@ -19,7 +19,7 @@ import type { Place } from './state.ts'
 
 type Children = ReadonlyMap<string, Place> | undefined
 
-/** See the header. */
+/** Returns the patches that turn the values of `before` into those of `after`. */
 export function patchesBetween(before: Doc, after: Doc): Patch[] {
   const patches: Patch[] = []
   compareAll(patches, before.core.state.forest.roots, after.core.state.forest.roots)

@@ -1,4 +1,4 @@
-/** Patches: the changes that an update or a bundle made to the values that users see. */
+/** Defines and computes patches: the visible changes that an update or a local bundle made to a document's values. */
 import type { Value } from '../../base/index.ts'
 import { fenceKind } from '../codec/rows.ts'
 import { elementOf, sameValue } from '../codec/values.ts'
@@ -81,7 +81,7 @@ interface Before {
   edits: Edit[] | undefined
 }
 
-/** Records values before they change, and afterwards tells what has changed. */
+/** Records values before they change, and computes the patches afterwards. */
 export class Patcher {
   /** Never used: keeps the shape of these objects alive, see {@link ByteReader.kept}. */
   static readonly kept: Patcher = new Patcher()

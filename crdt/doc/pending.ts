@@ -1,4 +1,4 @@
-/** Updates that arrived before the events that they build on. They wait here, within limits, until these events have arrived. */
+/** A bounded buffer for document updates that arrive before the events that they depend on. */
 import { NitroError } from '../../base/index.ts'
 import type { Update } from '../codec/update.ts'
 import type { Dot } from '../kernel/dot.ts'
@@ -44,7 +44,7 @@ export class Pending {
     else list.push({ prepared, bytes, missing })
   }
 
-  /** Goes on with updates that were checked again for another state of the document. Nothing has changed if the check throws. */
+  /** Revalidates the buffered updates for a new state of the document. Nothing changes if `check` throws. */
   renew(check: (update: Update) => Prepared): void {
     const lists = [...this.waiting.values()]
     const renewed = lists.map((list) => list.map((one) => ({ ...one, prepared: check(one.prepared.update) })))

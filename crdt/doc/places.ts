@@ -1,4 +1,6 @@
-/** The source of handles: a document gives the handles of its roots, a map gives the handles of the values inside it. */
+/**
+ * Looks up the handles of a document's values by kind and name, and implements `DocMap`, which can nest other values.
+ */
 import type { Value } from '../../base/index.ts'
 import { sortTexts } from '../codec/text.ts'
 import { noValue } from '../kernel/op.ts'
@@ -104,7 +106,7 @@ export class DocMap extends Handle implements Places {
     else core.perform(place, mapOps.set, key, value)
   }
 
-  /** Takes the value of a key away; a concurrent set keeps it. */
+  /** Deletes the value of a key; a concurrent set wins. */
   delete(key: string): void {
     if (this.has(key)) this.core.perform(this.place, mapOps.delete, key, noValue)
   }
@@ -115,7 +117,7 @@ export class DocMap extends Handle implements Places {
     if (found !== undefined) empty(this.core, found)
   }
 
-  /** Takes everything away that is seen here, at any depth. */
+  /** Removes everything that this replica has seen, at any depth. */
   clear(): void {
     empty(this.core, this.place)
   }

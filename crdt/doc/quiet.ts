@@ -1,14 +1,15 @@
 /**
- * Quiet moments of a document: versions that every later event has seen, so that nobody's work is lost when the history before is
- * forgotten.
+ * Finds the points at which a document's history can be compacted without losing an edit. These "quiet moments" are
+ * critical versions: every later event has seen them.
  *
- * A moment must not lie within a bundle, as a bundle may take an element out to put it in elsewhere. The document does not keep where
- * bundles end. But nobody sees a part of one: so one has ended wherever another writer goes on, and at the end.
+ * The cut must not fall inside a bundle, which may delete an element in order to insert it elsewhere. Bundle boundaries
+ * are not stored. But bundles are delivered whole, so one has ended wherever another writer continues, and at the end
+ * of the history.
  */
 import type { CausalGraph } from '../graph/graph.ts'
 import type { Doc, Version } from './doc.ts'
 
-/** A quiet moment: the version, and how many events of the document it has. */
+/** A critical version (one that every later event has seen) and its number of events. */
 export interface QuietMoment {
   readonly events: number
   readonly version: Version

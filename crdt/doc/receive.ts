@@ -1,6 +1,6 @@
 /**
- * Taking in an update. First the whole update is checked for anything that could be wrong, then all of it is applied, so a refused update
- * leaves no trace. Events that are known already are skipped one by one.
+ * Applies a remote update to a document. The whole update is validated before any of it is applied, so a refused update
+ * changes nothing. Events that are already known are skipped individually.
  */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
@@ -75,17 +75,18 @@ function missingForSpan(
   next: number,
   ahead?: ReadonlyMap<number, number>,
 ): Dot | undefined {
-  // What a known event builds on was here, and may be forgotten.
+  // The dependencies of a known event were present, though they may have been discarded since.
   if (seq < next) return undefined
   const before = { rid, seq: seq - 1 }
   if (seq > next && (next > 0 || graph.ground === undefined)) return before
   const missing = parents.find((parent) => parent.seq >= (ahead?.get(parent.rid) ?? graph.nextSeq(parent.rid)))
   if (seq === next || missing !== undefined) return missing
-  // Whoever has all parents has the author's event before this one. As it is not here, it was forgotten, and so was its author.
+  // Having all parents implies having the author's previous event. It is unknown, so it was discarded together with the
+  // author's count.
   throw refused({ rid, seq }, 'is of a writer whose earlier events are forgotten: write on under a new replica id')
 }
 
-/** An update in which nothing is wrong. */
+/** A validated update. */
 export interface Prepared {
   readonly update: Update
   readonly segments: readonly Segment[]
@@ -94,9 +95,9 @@ export interface Prepared {
 }
 
 /**
- * Checks everything that can be wrong with an update. Throws `NotCanonical`, `MalformedFrame` or `LimitExceeded`, and `HistoryCompacted`
- * when the update has an event that was made without all that the document has forgotten. Who only checks, and has no document, needs but
- * one place of each type: then the places are anonymous.
+ * Validates an update. Throws `NotCanonical`, `MalformedFrame` or `LimitExceeded`, and `HistoryCompacted` for an event
+ * that has not seen the whole compaction frontier. `isAnonymous` ignores the names of places, since validation without
+ * a document needs only one place of each type.
  */
 export function prepare(state: DocState, update: Update, isAnonymous = false): Prepared {
   const without = state.floor?.without(update.spans)
@@ -134,9 +135,9 @@ function checkEpochs({ graph }: DocState, { base, places, sections }: Update, pa
 }
 
 /**
- * Takes in an update that lacks no events, and returns whether anything was new. Sequences that got operations are added to `touched` for
- * {@link integrate}, so that many updates are brought into a text at once. Throws `LimitExceeded`, with nothing done, for deletions of far
- * more than can be there; this can't be checked earlier.
+ * Applies an update whose dependencies are present, and returns whether it had new events. Sequences that received
+ * operations are added to `touched`, so that {@link integrate} can merge many updates at once. Throws `LimitExceeded`,
+ * before any change, for deletions far beyond the content; this cannot be checked earlier.
  */
 export function receive(state: DocState, prepared: Prepared, patcher: Patcher | undefined, touched: Touched): boolean {
   const { update, segments, places, parsed } = prepared
@@ -172,7 +173,10 @@ function checkDeletions(parsed: readonly Parsed[], segments: readonly Segment[])
   }
 }
 
-/** An update that takes events back has its own version number, and these must be existing events of its authors. */
+/**
+ * An update with undo operations must have the matching format version, and must not undo events before its authors'
+ * first.
+ */
 function checkTakeBacks({ takesBack }: Update, parsed: readonly Parsed[], segments: readonly Segment[]): void {
   const found = parsed.filter(({ operations }) => operations.runs.takesBack)
   if (found.length > 0 !== takesBack) throw notCanonical('the version of an update')
@@ -283,7 +287,7 @@ function addSpan(state: DocState, segment: Segment): void {
   segment.lv = graph.add(rid, seq + known, length - known, segment.parents)
 }
 
-/** All that is forgotten counts as one parent, and only if there is no other. */
+/** All discarded events count as one parent, and only if there is no other. */
 function withoutGround(parents: readonly number[], base: number): readonly number[] {
   const above = parents.filter((lv) => lv >= base)
   return above.length > 0 ? above : [base - 1]

@@ -1,4 +1,7 @@
-/** Making changes of cells again: they are merged into a copy of the cell, and then the cell is changed to show the same. */
+/**
+ * Rebases changes of a document's registers, maps, sets, flags and counters. The original operations are merged into a
+ * copy of the target cell, and the target is then edited to match the copy.
+ */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import { fenceKind } from '../codec/rows.ts'
 import type { Ranges } from '../graph/walk.ts'
@@ -18,8 +21,8 @@ import { isSequence } from './sequence.ts'
 import type { Place } from './state.ts'
 
 /**
- * Fills an empty cell with what `target` holds and the operations that own events have on `place`, as `translated` gives them. Returns
- * the cell.
+ * Fills the empty `cell` with the state of `target`, applies the writer's operations on `place` through `translated`,
+ * and returns it.
  */
 export function merged<C extends Cell>(
   names: Names,
@@ -40,7 +43,7 @@ export function merged<C extends Cell>(
       if (address.place !== place || address.epoch !== place.epoch || row.kind === fenceKind) continue
       cell.apply(translated(state.opOf(row)), {
         covers: (rid, seq) => {
-          // What a change replaced is there under another name if it was made again, too.
+          // A value that the operation overwrote has a new id if it was rebased, too.
           const lv = Math.max(graph.lvOf(rid, seq), names.original({ rid, seq }))
           return graph.isForgotten(rid, seq) ? lv >= 0 : lv >= 0 && graph.includes([row.position], lv)
         },
@@ -50,7 +53,7 @@ export function merged<C extends Cell>(
   return cell
 }
 
-/** Repeats the operations that own events have on a cell. */
+/** Rebases the writer's operations on a cell. */
 export function redoCell(names: Names, place: Place, target: Place, ranges: Ranges): void {
   const { from, into } = names
   const { content } = target
@@ -78,7 +81,7 @@ export function redoCell(names: Names, place: Place, target: Place, ranges: Rang
   else show(into, target, content, wanted)
 }
 
-/** Whether a value is shown that others have set without the writer's knowledge: it stays. */
+/** Whether the visible value was set concurrently by another replica. Such a value is kept. */
 function isOthers({ replica }: DocCore, now: DotEntries<unknown>, merged: DotEntries<unknown>): boolean {
   const shown = latestEntry(now)
   if (shown === undefined || shown.rid === replica) return false

@@ -1,4 +1,4 @@
-/** Making changes of movable lists again. */
+/** Rebases a writer's insertions, moves, sets and deletions in a movable list onto another copy of the document. */
 import type { Value } from '../../base/index.ts'
 import { eachEffect, movedBy, setBy } from '../list/effects.ts'
 import type { Ranges } from '../graph/walk.ts'
@@ -14,13 +14,13 @@ import type { Place } from './state.ts'
 interface Changed {
   readonly element: Dot
   put: boolean
-  /** It was brought back after the writer had taken it out. */
+  /** The writer deleted it and then undid the deletion. */
   back: boolean
   set: boolean
   taken: boolean
 }
 
-/** Repeats the operations that own events have on a movable list. */
+/** Rebases the writer's operations on a movable list. */
 export function redoMovable(names: Names, place: Place, target: Place, ranges: Ranges): void {
   const source = place.content as MovableContent
   const into = handleAt(names.into, target.parent, 'movableList', target.name) as DocMovableList
@@ -48,13 +48,14 @@ export function redoMovable(names: Names, place: Place, target: Place, ranges: R
     if (change.put) {
       const find = (other: number, after: boolean): number | undefined => {
         const neighbour = elements[other] as Dot
-        // One that is still to be put in its place is no help.
+        // A neighbour that has yet to be positioned cannot serve as a reference.
         if (changes.get(keyOf(neighbour))?.put === true) return undefined
         const there = into.indexOf(names.of(neighbour))
         return there < 0 ? undefined : there + (after ? 1 : 0)
       }
       const gap = placeBeside(at, at + 1, elements.length, find) ?? Math.min(at, into.length)
-      // Others took out what the writer only moved, so long ago that it is forgotten. Whoever moved it, too, would bring it back once more.
+      // The writer only moved this element, and its deletion by another replica has been compacted. Skip it, or every
+      // writer that moved it would insert a copy.
       const isForgotten = names.isThere(element) && names.into.state.graph.isForgotten(element.rid, element.seq)
       if (now < 0 && !change.back && (isForgotten || names.isAwaited(element))) continue
       if (now < 0 && !names.bringBack(element)) {
@@ -67,10 +68,10 @@ export function redoMovable(names: Names, place: Place, target: Place, ranges: R
     const there = into.indexOf(names.of(element))
     if (!change.set || there < 0) continue
     const set = setBy(target.content as MovableContent, there)
-    // What others have set in the meantime stays.
+    // A value that another replica has set concurrently is kept.
     if (set === undefined || names.isKnown(set)) into.set(there, value)
   }
-  // What is left is no longer in the writer's list.
+  // The remaining elements are no longer in the writer's list.
   for (const { element, taken } of changes.values()) {
     const there = taken ? into.indexOf(names.of(element)) : -1
     // As in a merge, an element that others have moved in the meantime stays.

@@ -1,4 +1,7 @@
-/** The names of things that were made again: nearly everything else has the same name in both documents. */
+/**
+ * Maps ids from the source document of a rebase to the target document. Rebased characters, elements and nodes get new
+ * ids; nearly everything else has the same id in both.
+ */
 import type { Dot, ReplicaId } from '../kernel/dot.ts'
 import { maxSeq } from '../kernel/dot.ts'
 import { nodeId } from '../types/tree-move.ts'
@@ -7,29 +10,29 @@ import { takeBack } from './sequence.ts'
 import type { SequenceContent } from './sequence.ts'
 import type { Place } from './state.ts'
 
-/** Events of the document that takes the changes, from `start` on, make the writer `rid`'s changes up to `last` again. */
+/** The target's events from `start` on are the rebased form of writer `rid`'s changes up to `last`. */
 interface Again {
   readonly start: number
   readonly rid: ReplicaId
   readonly last: number
 }
 
-/** From the document with the changes to the one that they are repeated on. */
+/** The id mapping from the source (`from`) to the target (`into`). */
 export class Names {
-  /** The document as the writer had it after the changes that are being made again. */
+  /** The source document, as it was right after the changes that are being rebased. */
   from: DocCore
   readonly into: DocCore
-  /** By replica and number in `from`: the number of the event that made the same in `into`. */
+  /** By replica and sequence number in `from`, the sequence number of the corresponding event in `into`. */
   private readonly made: Map<number, Map<number, number>>
-  /** What was taken out of `into`, with the edit that did it. */
+  /** The items that the rebase has deleted from `into`, with the edit that did so. */
   private readonly taken: Map<string, LocalEdit>
   /** In the order of their events. */
   private readonly again: Again[]
   private readonly takenFrom: number
 
   /**
-   * The writer's events from `takenFrom` on are not in the other document: what has their names there is another's. `others` are the names
-   * of another writer's changes that are made again on the same document: this writer may have built on them.
+   * From `takenFrom` on, events with the writer's id in the target belong to another process. `others` is the mapping
+   * of another writer's rebase onto the same target, on whose changes this writer may depend.
    */
   constructor(from: DocCore, into: DocCore, takenFrom: number, others?: Names) {
     this.from = from
@@ -40,32 +43,32 @@ export class Names {
     this.again = others?.again ?? []
   }
 
-  /** The writer's changes before the event `end` are about to be made again. */
+  /** Call this before rebasing the writer's changes up to the event `end`, exclusive. */
   begin(end: number): void {
     this.again.push({ start: this.into.state.graph.nextSeq(this.into.replica), rid: this.from.replica, last: end - 1 })
   }
 
-  /** The local version in `from` of the changes that an event of the other document makes again; -1 if there are none. */
+  /** Returns the local version in `from` of the changes that a target event repeats; -1 if there are none. */
   original({ rid, seq }: Dot): number {
     if (rid !== this.into.replica) return -1
     const again = this.again.findLast(({ start }) => start <= seq)
     return again === undefined ? -1 : this.from.state.graph.lvOf(again.rid, again.last)
   }
 
-  /** The name that something has in the other document, if it is there. */
+  /** Returns the id that an item has in the target, if it exists there. */
   of({ rid, seq }: Dot): Dot {
     const made = this.made.get(rid)?.get(seq)
     if (made !== undefined) return { rid: this.into.replica, seq: made }
     return rid === this.from.replica && seq >= this.takenFrom ? { rid, seq: maxSeq - 1 } : { rid, seq }
   }
 
-  /** How many events of a writer the other document has. */
+  /** How many events of a writer the target has. */
   countOf(rid: ReplicaId): number {
     const count = this.into.state.graph.nextSeq(rid)
     return rid === this.from.replica ? Math.min(this.takenFrom, count) : count
   }
 
-  /** Records what the other document's next events make: the n-th of them makes `things[n]`. */
+  /** Records that the target's next events recreate `things`, in order. */
   give(things: readonly Dot[]): void {
     const { state, replica } = this.into
     let next = state.graph.nextSeq(replica)
@@ -79,15 +82,15 @@ export class Names {
     }
   }
 
-  /** Records that something is about to be taken out of the other document, by the event `after` so many others. */
+  /** Records that an item is about to be deleted from the target, by the event that follows `after` others. */
   take({ rid, seq }: Dot, place: Place, after = 0): void {
     const lv = this.into.state.graph.length + after
     this.taken.set(nodeId(rid, seq), { place, sequence: place.content as SequenceContent, lv, length: 1 })
   }
 
   /**
-   * Brings back what was taken out by a change that was made again, and not a copy: others may bring the same back.
-   * False if there is no such change.
+   * Restores an item that a rebased change deleted, by undoing the deletion. A copy would be a duplicate if another
+   * replica restored it too. Returns false if there is no such deletion.
    */
   bringBack({ rid, seq }: Dot): boolean {
     const edit = this.taken.get(nodeId(rid, seq))
@@ -98,25 +101,25 @@ export class Names {
   }
 
   /**
-   * Whether something that the writer brought back is missing in the other document because the writer had taken it out, by the event
-   * `back` before the one with this local version. Else others took it out, or nobody did.
+   * Whether an item that the writer restored at `lv` must be restored in the target too. That is so if the writer's own
+   * deletion, `back` events earlier, took effect there.
    */
   isWanted(thing: Dot, lv: number, back: number): boolean {
     const { rid, seq } = this.from.state.graph.dotOf(lv)
     return this.taken.has(nodeId(thing.rid, thing.seq)) || seq - back < this.countOf(rid)
   }
 
-  /** Whether the other document has an event, or it was made again there. */
+  /** Whether the target has an event, in its original or rebased form. */
   isThere({ rid, seq }: Dot): boolean {
     return seq < this.countOf(rid) || this.made.get(rid)?.has(seq) === true
   }
 
-  /** Whether another writer has made something that the other document lacks. It is left to that writer, who may make it again. */
+  /** Whether an item comes from another writer and is missing in the target. Rebasing it is left to that writer. */
   isAwaited(thing: Dot): boolean {
     return thing.rid !== this.from.replica && !this.isThere(thing)
   }
 
-  /** Whether the writer knew an event of the other document, or the changes that it makes again. */
+  /** Whether the writer had seen an event of the target, or the original of a rebased one. */
   isKnown(dot: Dot): boolean {
     return dot.seq < this.from.state.graph.nextSeq(dot.rid) || this.original(dot) >= 0
   }
@@ -131,8 +134,8 @@ export class Names {
 }
 
 /**
- * Looks for a neighbour of `[start, end)` among `length` things: the nearest one for which `find` knows a place, and of two equally
- * near ones the one before. `after` tells which side of it the stretch is on.
+ * Finds the target position for the items `[start, end)` out of `length`. It uses the nearest neighbour that `find` can
+ * locate, preferring the left one. `after` is true if the items come after that neighbour.
  */
 export function placeBeside(
   start: number,

@@ -1,4 +1,7 @@
-/** Making changes of texts and plain lists again. */
+/**
+ * Rebases a writer's insertions, deletions and marks in a text or plain list onto another copy of the document.
+ * Positions are found through the ids of neighbouring units.
+ */
 import type { Value } from '../../base/index.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Dot } from '../kernel/dot.ts'
@@ -14,7 +17,7 @@ import type { ListContent } from './sequence-types.ts'
 import { TextContent } from './sequence-types.ts'
 import type { Place } from './state.ts'
 
-/** Repeats the operations that own events have on a text or list. */
+/** Rebases the writer's operations on a text or list. */
 export function redoSequence(names: Names, place: Place, target: Place, ranges: Ranges): void {
   new SequenceRedoer(names, place, target).redo(ranges)
 }
@@ -46,13 +49,13 @@ class SequenceRedoer {
       eachTarget(source.log, source.wholeTree(), start, end, (insert, lv, back) => {
         const name = names.from.state.graph.dotOf(insert)
         const at = shownAt(source, name)
-        // What counts is how the writer has left it.
+        // Only the unit's final state in the source matters.
         if (at === undefined) {
           if (this.find(name) !== undefined) gone.set(keyOf(name), name)
         } else if (back > 0 && names.isWanted(name, lv, back)) come.add(at)
       })
     }
-    // What is to go still shows where to put what comes, and on which side of a mark's end.
+    // Delete last: the doomed units still position the insertions, also relative to the ends of marks.
     this.putIn([...come])
     if (source instanceof TextContent)
       for (let i = 0; i < ranges.length; i += 2)
@@ -75,7 +78,7 @@ class SequenceRedoer {
     }
   }
 
-  /** Puts units in that are at these positions, as far as they are missing. */
+  /** Inserts the units at these source positions, unless the target has them. */
   private putIn(positions: number[]): void {
     const missing = new Set(
       positions
@@ -85,7 +88,7 @@ class SequenceRedoer {
     )
     if (missing.size === 0) return
     const { source, into, names } = this
-    // Deleted neighbours are as good as others: the other document may know their places, too.
+    // Include deleted neighbours: the target may know their positions, too.
     const all = allInserts(source.log, source.wholeTree()).map((lv) => names.from.state.graph.dotOf(lv))
     const find = (at: number, after: boolean): number | undefined =>
       into.positionOf({ at: after ? 'after' : 'before', ...names.of(all[at] as Dot) })
@@ -95,7 +98,7 @@ class SequenceRedoer {
       if (end === start) continue
       const units = all.slice(start, end)
       const from = source.positionOf({ at: 'before', ...(units[0] as Dot) }) as number
-      // Without any old neighbour it goes to an end, never into the middle of something.
+      // If no neighbour survives, insert at the start or the end, never inside unrelated content.
       const place = placeBeside(start, end, all.length, find) ?? (from === 0 ? 0 : into.length)
       names.give(units)
       const content: unknown = source.slice(from, from + units.length)
@@ -113,7 +116,7 @@ class SequenceRedoer {
     const last = source.positionOf(end) ?? 0
     const isUndone = source.isTakenBack(lv)
     const made = names.from.state.graph.dotOf(lv)
-    // A mark that never came needs not go.
+    // A mark that the target never got need not be undone.
     if (isUndone && !names.isThere(made)) return
     if (name !== undefined && (value === null || isUndone)) {
       const there = into.spans().some(({ many }) => many.get(key)?.some((one) => isSame(one.name, names.of(name))))
@@ -122,7 +125,7 @@ class SequenceRedoer {
       const removed = comes && !there ? source.named(name) : undefined
       if (removed !== undefined && !source.isTakenBack(removed.lv)) this.mark(source, removed)
     } else if (isUndone) {
-      // The text gets back the marks that the writer sees there.
+      // Restore the marks that the source has in this range.
       for (let at = first; at < last;) {
         const span = source.spans().find((one) => one.end > at)
         const inside = span !== undefined && span.start <= at
@@ -155,12 +158,12 @@ class SequenceRedoer {
     while (first <= last && this.findAt(last) === undefined) last--
     if (first > last) return
     if (made !== undefined) this.names.give([made])
-    // What was made again without its old neighbours may stand in another order.
+    // Units that were rebased without their old neighbours may be in a different order.
     const ends = [this.findAt(first) as number, this.findAt(last) as number]
     into.mark(Math.min(...ends), Math.max(...ends) + 1, key, value, options)
   }
 
-  /** Where a unit is in the other document, if it is there. */
+  /** The position of a unit in the target, if it is visible there. */
   private find(name: Dot): number | undefined {
     return shownAt(this.into, this.names.of(name))
   }
@@ -182,7 +185,7 @@ function isSame(a: Dot, b: Dot): boolean {
   return a.rid === b.rid && a.seq === b.seq
 }
 
-/** The position of a unit that is there. */
+/** The position of a unit; undefined unless it is visible. */
 function shownAt(sequence: Pick<DocText, 'positionOf'>, { rid, seq }: Dot): number | undefined {
   const at = sequence.positionOf({ at: 'before', rid, seq })
   return at !== undefined && sequence.positionOf({ at: 'after', rid, seq }) === at + 1 ? at : undefined

@@ -1,4 +1,7 @@
-/** Making changes of a tree again: they are merged into a copy of the tree, and then nodes are made, moved and set to show the same. */
+/**
+ * Rebases changes of a document's tree. The original operations are merged into a copy of the target tree, and the
+ * target's nodes are then created, moved and set to match the copy.
+ */
 import type { Value } from '../../base/index.ts'
 import { sameValue } from '../codec/values.ts'
 import type { Ranges } from '../graph/walk.ts'
@@ -11,7 +14,7 @@ import { merged } from './redo-cells.ts'
 import type { Names } from './redo-names.ts'
 import type { Place } from './state.ts'
 
-/** Repeats the operations that own events have on a tree. */
+/** Rebases the writer's operations on a tree. */
 export function redoTree(names: Names, place: Place, target: Place, ranges: Ranges): void {
   const { into } = names
   const source = place.content as Tree
@@ -28,7 +31,7 @@ export function redoTree(names: Names, place: Place, target: Place, ranges: Rang
   }
   const isAwaited = (node: string): boolean =>
     tree.place(names.ofNode(node)) === undefined && names.isAwaited(dotOf(node))
-  /** A parent that was never made in the other document is replaced by what it hung under. */
+  /** A parent that does not exist in the target is replaced by its nearest ancestor that does. */
   const knownAbove = (parent: string): string => {
     let at = parent
     while (at !== rootId && at !== trashId && (wanted.place(names.ofNode(at)) === undefined || isAwaited(at)))

@@ -1,18 +1,27 @@
 /**
- * Making changes again. A change that a document can't take in any more, because the history that it builds on is cut off, is repeated
- * on the document as it is now, by another writer. The result is what a merge would have given, as far as that can still be known:
+ * Rebases changes from one copy of a document onto another. When a change can no longer be merged because the history
+ * that it depends on was compacted, a new writer repeats its effect on the current document. The result is as close to
+ * a merge as the remaining data allows:
  *
- *   texts and lists        what was put in comes to stand beside its old neighbours, found by their names; what was taken out is taken
- *                          out if it is still there; marks cover what is left of their range
- *   movable lists, trees   the same; elements and nodes that were moved are moved
- *   registers, map keys    get the value, unless others have changed them in the meantime
- *   counters, sets, flags  change as by a merge: what others did, and the writer did not know, stays
- *   epochs                 are raised, unless they are as high already. Changes under an epoch that is over are left out
- *   bounded counters       grants are made again, and as much is spent as there are rights for: rights belong to a writer
+ *   texts and lists        insertions go next to their old neighbours, found by id; deletions apply to units that still
+ *                          exist; marks cover the remainder of their range
+ *   movable lists, trees   the same, and moves are repeated
+ *   registers, map keys    get the value, unless another replica has changed them concurrently
+ *   counters, sets, flags  change as in a merge: concurrent changes are kept
+ *   epochs                 are raised, unless they are as high already. Changes in an outdated epoch are dropped
+ *   bounded counters       grants are repeated, and spending is limited to the new writer's rights
  *
- * Events that the other document has already are left out, so nothing is there twice. Where that document has forgotten who did what, as
- * after {@link Doc.settle}, a change of a counter, tree, movable list or disable- or remove-wins value counts as later than those of
- * others.
+ * For example, a writer turned "abcd" into "abXc". Meanwhile other replicas prepended "12" and deleted "b", so the
+ * compacted target is "12acd":
+ *
+ * 1. The left neighbour of "X" is "b", whose id the target no longer knows. Its right neighbour "c" is at 3. Inserting
+ *    there gives "12aXcd".
+ * 2. The new "X" has a new id, which `IdMap` records for later changes that refer to it.
+ * 3. "d" is found by its id at 5 and deleted, which gives "12aXc".
+ *
+ * Events that the target already has are skipped, so nothing is duplicated. Where the target no longer knows the
+ * authors of changes, as after {@link Doc.settle}, a rebased change of a counter, tree, movable list, or disable-wins
+ * or remove-wins value counts as the later one.
  */
 import { NitroError } from '../../base/index.ts'
 import { fenceKind } from '../codec/rows.ts'
@@ -30,16 +39,15 @@ import type { Place } from './state.ts'
 import { Tree } from '../types/tree.ts'
 
 /**
- * Repeats on `into` what the writer `from.replica` has changed in `from` since a version, as local changes of `into`. Throws
- * `InvalidArgument` if both documents have the same writer.
+ * Rebases the changes that `from.replica` has made in `from` since a version onto `into`, as local changes of `into`.
+ * Throws `InvalidArgument` if both documents have the same writer.
  */
 export function redo(from: Doc, before: Version, into: Doc): void {
   new Redoer(from, into).redo(before.get(from.replica) ?? 0, from.version().get(from.replica) ?? 0)
 }
 
 /**
- * Repeats some of a writer's changes, one after the other. So one change can be taken out of several: the others are made again without
- * it.
+ * Rebases selected changes of a writer, one at a time. To drop one change out of several, rebase the others.
  *
  *   const redoer = new Redoer(from, into)
  *   redoer.redo(10, 14)                            // events 10 to 13 of from.replica
@@ -52,9 +60,9 @@ export class Redoer {
   private readonly names: Names
 
   /**
-   * Takes the document with the changes, and the document to repeat them on. Events of the writer's id from `takenFrom` on that are in
-   * the other document are somebody else's, who uses the same id. `others` repeats what another writer did on the same document, and this
-   * one may have built on. Throws `InvalidArgument` if both have the same writer.
+   * Takes the source and the target. From `takenFrom` on, events with the writer's id in the target belong to another
+   * process that uses the same id. `others` is the rebase of another writer onto the same target, on whose changes this
+   * writer may depend. Throws `InvalidArgument` if both documents have the same writer.
    */
   constructor(from: Doc, into: Doc, takenFrom = Infinity, others?: Redoer) {
     if (from.replica === into.replica)
@@ -67,7 +75,7 @@ export class Redoer {
     this.names = new Names(from['core'], this.into, takenFrom, others?.names)
   }
 
-  /** Repeats the events `[start, end)` of the writer, as far as the other document lacks them. */
+  /** Rebases the writer's events `[start, end)`, except those that the target has. */
   redo(start: number, end: number): void {
     const { into, names } = this
     const first = Math.max(start, names.countOf(this.from.replica))
@@ -95,7 +103,9 @@ export class Redoer {
     }
   }
 
-  /** The document as it was after the writer's event before `end`: what later changes did to it may not be made again. */
+  /**
+   * Returns the source as it was after the writer's event `end - 1`, so that later changes do not leak into this step.
+   */
   private after(end: number): DocCore {
     const core = this.from['core']
     core.seal()
@@ -104,7 +114,7 @@ export class Redoer {
     return this.from.at(graph.versionVector([graph.lvOf(core.replica, end - 1)]))['core']
   }
 
-  /** Raises epochs, and returns the places of cells with changes that count. */
+  /** Repeats fences, and returns the cells that were changed in their current epoch. */
   private changedCells(ranges: Ranges): ReadonlySet<Place> {
     const { into } = this
     const { from } = this.names

@@ -1,4 +1,4 @@
-/** The handles of texts and lists. */
+/** The handles through which applications read and edit a document's texts and lists. */
 import type { Value } from '../../base/index.ts'
 import { NitroError, OptionRules } from '../../base/index.ts'
 import { ownValues } from '../codec/values.ts'
@@ -19,13 +19,13 @@ export class DocText extends Handle {
     return this.content.length
   }
 
-  /** Puts text in before a position. Throws `InvalidArgument` beyond the end, and for anything that is not a string. */
+  /** Inserts text before a position. Throws `InvalidArgument` beyond the end, and for anything that is not a string. */
   insert(position: number, text: string): void {
     if (typeof text !== 'string') throw new NitroError('InvalidArgument', 'a text takes strings')
     putIn(this.core, this.place, this.content, position, text, text.length)
   }
 
-  /** Takes code units out. Throws `InvalidArgument` beyond the end. */
+  /** Deletes code units. Throws `InvalidArgument` beyond the end. */
   delete(position: number, count: number): void {
     takeOut(this.core, this.place, this.content, position, count)
   }
@@ -56,7 +56,7 @@ export class DocText extends Handle {
     return core.state.graph.dotOf(lv)
   }
 
-  /** Takes away one of many marks of a key, by its name. Throws `NotFound`. */
+  /** Removes a mark that was made with `many`, by its name. Throws `NotFound`. */
   removeMark(name: Dot): void {
     const { content, core, place } = this
     if (content.named(name) === undefined) throw new NitroError('NotFound', 'no mark has this name')
@@ -75,12 +75,14 @@ export class DocText extends Handle {
     return this.content.richText()
   }
 
-  /** A place at a position that survives edits, see {@link Anchor}. Throws `InvalidArgument` beyond the end. */
+  /**
+   * Returns a reference to a position that follows edits, see {@link Anchor}. Throws `InvalidArgument` beyond the end.
+   */
   anchorAt(position: number, side: Side): Anchor {
     return this.content.anchorAt(position, side)
   }
 
-  /** The position of an anchor now; undefined when the item that it stands at has not arrived, or is not of this text. */
+  /** The current position of an anchor; undefined if its character has not arrived, or belongs to another text. */
   positionOf(anchor: Anchor): number | undefined {
     return this.content.positionOf(anchor)
   }
@@ -107,7 +109,7 @@ export class DocList extends Handle {
     return this.content.slice(0)
   }
 
-  /** Puts elements in before a position. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
+  /** Inserts elements before a position. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
   insert(position: number, values: readonly Value[]): void {
     const { core } = this
     putIn(
@@ -120,22 +122,24 @@ export class DocList extends Handle {
     )
   }
 
-  /** Puts elements in at the end. Throws `NotCanonical`. */
+  /** Appends elements. Throws `NotCanonical`. */
   push(...values: readonly Value[]): void {
     this.insert(this.length, values)
   }
 
-  /** Takes elements out. Throws `InvalidArgument` beyond the end. */
+  /** Deletes elements. Throws `InvalidArgument` beyond the end. */
   delete(position: number, count: number = 1): void {
     takeOut(this.core, this.place, this.content, position, count)
   }
 
-  /** A place at a position that survives edits, see {@link Anchor}. Throws `InvalidArgument` beyond the end. */
+  /**
+   * Returns a reference to a position that follows edits, see {@link Anchor}. Throws `InvalidArgument` beyond the end.
+   */
   anchorAt(position: number, side: Side): Anchor {
     return this.content.anchorAt(position, side)
   }
 
-  /** The position of an anchor now; undefined when the item that it stands at has not arrived, or is not of this list. */
+  /** The current position of an anchor; undefined if its element has not arrived, or belongs to another list. */
   positionOf(anchor: Anchor): number | undefined {
     return this.content.positionOf(anchor)
   }

@@ -1,4 +1,4 @@
-/** Texts and lists as contents of a document. */
+/** Adapts the text, list and movable list CRDTs to `SequenceContent`, so that a document can contain them. */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import type { ContentType } from '../kernel/container.ts'

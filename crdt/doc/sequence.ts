@@ -25,18 +25,18 @@ export interface SequenceContent extends Content {
   followMarks?(): void
   /** For texts: the marks, if they do not follow from these edits. */
   marksAfter?(edits: readonly Edit[]): readonly MarkedSpan[] | undefined
-  /** Takes everything out, as a local edit. */
+  /** Deletes everything, as a local edit. */
   takeAll(core: DocCore, place: Place): void
   /** Whether there are operations with LVs in [from, to). */
   hasOperations(from: number, to: number): boolean
   readonly log: OpLog
-  /** The names of all units or elements, in order. */
+  /** The ids of all units or elements, in order. */
   names(): readonly NameRun[]
-  /** Appends all else that a sequence without a past needs. */
+  /** Appends the sequence's snapshot, apart from the ids. */
   writeGround(writer: ByteWriter): void
-  /** Begins an empty sequence with what {@link writeGround} wrote. Throws `NotCanonical` or `MalformedFrame`. */
+  /** Loads a snapshot into an empty sequence. Throws `NotCanonical` or `MalformedFrame`. */
   readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void
-  /** Whether operations with LVs in the ranges take events back. */
+  /** Whether the ranges of LVs contain undo operations. */
   takesBack(ranges: Ranges): boolean
   /** Appends the operations with LVs in the ranges; the n-th event of the ranges, in order, is called n. */
   writeOperations(writer: ByteWriter, ranges: Ranges): void
@@ -58,22 +58,28 @@ export interface SequenceContent extends Content {
   forget?(version: readonly number[], unitsMax: number): number
   /** Brings everything with LVs below `end` into the content and adds the edits to the list. */
   integrate(end: number, edits?: Edit[]): void
-  /** The operations that take own events `[start, end)` back, as far as these events still count. */
+  /** Returns the operations that undo the local events `[start, end)`, as far as those are still in effect. */
   reversals(start: number, end: number): readonly Reversal[]
-  /** Carries out one of the {@link reversals} by events from `lv` on. `saved` is the content to bring back, if it may be forgotten here. */
+  /**
+   * Performs one of the {@link reversals} as events from `lv` on. `saved` is the content to restore, in case compaction
+   * has dropped it.
+   */
   reverse(reversal: Reversal, lv: number, saved?: unknown, edits?: Edit[]): void
-  /** The content that taking own events `[start, end)` back would need; undefined if it needs none, or if none is ever forgotten. */
+  /**
+   * Returns the content needed to undo the local events `[start, end)`; undefined if none is needed, or this type never
+   * drops content.
+   */
   save?(start: number, end: number): string | readonly Value[] | undefined
 }
 
-/** A text or plain list: units that are put in and taken out. */
+/** A text or plain list, whose units can only be inserted and deleted. */
 export interface UnitSequence extends SequenceContent {
   readonly length: number
   /** Empty content. */
   readonly nothing: unknown
-  /** Takes units out by local operations from `lv` on. */
+  /** Deletes units, as local operations from `lv` on. */
   delete(position: number, count: number, lv: number): void
-  /** Puts content in by local operations from `lv` on. */
+  /** Inserts content, as local operations from `lv` on. */
   putIn(position: number, content: unknown, lv: number): void
   /** The content of [start, end). */
   slice(start: number, end: number): unknown
@@ -81,7 +87,7 @@ export interface UnitSequence extends SequenceContent {
   check(position: number, count: number): void
 }
 
-/** Puts content of `length` units into a sequence, as a local edit. Throws `InvalidArgument` beyond its end. */
+/** Inserts content of `length` units, as a local edit. Throws `InvalidArgument` beyond the end. */
 export function putIn(
   core: DocCore,
   place: Place,
@@ -97,7 +103,7 @@ export function putIn(
   if (core.watched) core.edited(place, sequence, lv, length, { position, removed: 0, inserted: content })
 }
 
-/** Takes units out of a sequence, as a local edit. Throws `InvalidArgument` beyond its end. */
+/** Deletes units, as a local edit. Throws `InvalidArgument` beyond the end. */
 export function takeOut(core: DocCore, place: Place, sequence: UnitSequence, position: number, count: number): void {
   sequence.check(position, count)
   if (count === 0) return
@@ -107,12 +113,12 @@ export function takeOut(core: DocCore, place: Place, sequence: UnitSequence, pos
 }
 
 /**
- * Takes a local edit back, so that its events no longer count. If the edit itself took events back, these count again. `saved` is the
- * result of `save`, if the sequence has forgotten content since.
+ * Undoes a local edit. If that edit was itself an undo, the original events take effect again. `saved` is the result of
+ * `save`, if compaction has dropped content since.
  */
 export function takeBack(core: DocCore, edit: LocalEdit, saved?: string | readonly Value[]): void {
   const { place, sequence, lv, length } = edit
-  // A higher epoch has begun since.
+  // The root has been fenced since.
   if (place.content !== sequence) return
   for (const reversal of sequence.reversals(lv, lv + length)) {
     const { offset, length: count } = reversal

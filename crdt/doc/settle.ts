@@ -1,4 +1,7 @@
-/** Forgetting all that lies below a floor: which version can be the floor, and the document that is left. */
+/**
+ * Implements `Doc.settle`, which discards a document's old events: chooses the compaction frontier, and encodes and
+ * loads the document that remains.
+ */
 import type { Update } from '../codec/update.ts'
 import type { CausalGraph, Span, VersionVector } from '../graph/graph.ts'
 import { opKind } from '../text/op-log.ts'
@@ -13,8 +16,8 @@ import type { Pending } from './pending.ts'
 import type { DocState } from './state.ts'
 
 /**
- * The greatest version within a stable one that can be a floor: no event above it takes back an event below it. What is taken back must
- * still be there.
+ * Returns the greatest version within `stable` that can be the compaction frontier. No event after it may undo an event
+ * before it, since an undo needs its target.
  */
 export function floorWithin(state: DocState, pending: Pending, stable: VersionVector): VersionVector {
   const { graph } = state
@@ -29,7 +32,7 @@ export function floorWithin(state: DocState, pending: Pending, stable: VersionVe
   }
 }
 
-/** The first event of a version that is taken back by an event outside of it; the length of the graph when there is none. */
+/** Returns the first event of a version that an event outside it undoes; the length of the graph if there is none. */
 function takenBelow(graph: CausalGraph, log: OpLog, version: VersionVector): number {
   let first = graph.length
   for (let run = 0; run < log.runs; run++) {
@@ -47,7 +50,7 @@ function takenBelow(graph: CausalGraph, log: OpLog, version: VersionVector): num
   return first
 }
 
-/** The update of a document that has forgotten all before a floor. `then` is the document as it was there. */
+/** Encodes the document without its events before the compaction frontier. `then` is the document at the frontier. */
 export function settledUpdate(state: DocState, then: DocState, floor: VersionVector): Uint8Array {
   const ground = writeGround(then)
   const { counts, heads } = readFloor(ground)
@@ -56,8 +59,8 @@ export function settledUpdate(state: DocState, then: DocState, floor: VersionVec
 }
 
 /**
- * The spans that a version lacks. The authors of these had all of it; so an event that builds on others of these spans names no parent
- * below them, and any other one names the last events of the version.
+ * Yields the spans after the frontier. Their authors had seen all of it, so each keeps only its parents after the
+ * frontier, or gets the frontier's heads if it has none.
  */
 function* spansAbove(graph: CausalGraph, floor: VersionVector): Generator<Span> {
   const heads = graph.frontierOf(floor)
@@ -73,7 +76,7 @@ function isWithin(graph: CausalGraph, floor: VersionVector, lv: number): boolean
   return seq < (floor.get(rid) ?? 0)
 }
 
-/** Begins an empty document with the base of an update, and with the ground if it has one. Throws `NotCanonical`. */
+/** Loads an update's base, and its snapshot if it has one, into an empty document. Throws `NotCanonical`. */
 export function beginWith({ base, ground, spans }: Update, state: DocState): Base {
   const bytes = base as Uint8Array
   if (ground === undefined) return readBase(bytes, state)

@@ -61,7 +61,10 @@ export class DocState {
   readonly clock = new HybridClock()
   /** The version at which the document was compacted. */
   floor: Floor | undefined
-  /** Whether an event came with other parents than it has: a new update may be like this, a document that was written can't. */
+  /**
+   * Whether the parents of an incoming event had to be normalized. That is allowed in an update, but not in an encoded
+   * document.
+   */
   amended = false
   readonly addresses: Address[] = []
   readonly journal: Journal
@@ -72,7 +75,7 @@ export class DocState {
   private lone: { readonly address: number; readonly numbering: Numbering } | undefined
   /** By the index of the place: its newest address. */
   private readonly newest: number[] = []
-  /** By address: the one that its place got before; -1 for none. */
+  /** By address, the previous address of the same place; -1 for none. */
   private readonly older: number[] = []
 
   constructor(capacity?: number) {
@@ -121,7 +124,7 @@ export class DocState {
   /** Carries out an operation under the epoch of its address. An older epoch changes nothing; a newer epoch becomes the present one. */
   carryOut(address: number, op: Op, past: Past): void {
     const { place, epoch } = this.address(address)
-    // Also what has no effect: the clock must not depend on the order in which things arrive.
+    // Observe operations without effect too: the clock must not depend on the order of arrival.
     if (op.high !== 0 || op.low !== 0) this.clock.observe(op.high, op.low)
     if (epoch < place.epoch) return
     if (epoch > place.epoch) this.raise(place, epoch)

@@ -1,4 +1,7 @@
-/** The handle of a tree. It names a place by an index instead of a position. */
+/**
+ * The handle through which applications read and edit a document's tree. It translates child indexes into fractional
+ * positions.
+ */
 import type { Value } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
 import { noValue } from '../kernel/op.ts'
@@ -9,7 +12,7 @@ import type { Tree, TreeNode } from '../types/tree.ts'
 import { treeOps } from '../types/tree.ts'
 import { Handle } from './handle.ts'
 
-/** A tree of nodes that can be moved. A node is named by a text; the root, which always is there, by ''. */
+/** A tree of movable nodes. Nodes are named by strings; the root always exists and is named ''. */
 export class DocTree extends Handle {
   /** Whether the node is in the tree. */
   has(node: string): boolean {
@@ -21,7 +24,7 @@ export class DocTree extends Handle {
     return this.cell.get(node)
   }
 
-  /** The node that another one hangs under, '' for the root; undefined when it is not in the tree. */
+  /** The parent of a node, where '' is the root; undefined if the node is not in the tree. */
   parent(node: string): string | undefined {
     return this.has(node) ? this.cell.place(node)?.parent : undefined
   }
@@ -50,8 +53,8 @@ export class DocTree extends Handle {
   }
 
   /**
-   * Hangs a node, with all below it, under another one, by default as its last child; `index` counts without the node itself.
-   * Throws `NotFound`, and `InvalidArgument` when the parent is the node or below it.
+   * Moves a node and its subtree to a parent, by default as the last child; `index` does not count the node itself.
+   * Throws `NotFound`, and `InvalidArgument` if the parent is the node or one of its descendants.
    */
   move(node: string, parent: string, index?: number): void {
     this.mustHave(parent)
@@ -63,7 +66,7 @@ export class DocTree extends Handle {
     this.core.perform(this.place, treeOps.move, node, [parent, position])
   }
 
-  /** Takes a node out, with all below it. Throws `NotFound`. */
+  /** Deletes a node and its subtree. Throws `NotFound`. */
   delete(node: string): void {
     this.mustHave(node)
     this.core.perform(this.place, treeOps.delete, node, noValue)

@@ -1,7 +1,8 @@
 /**
- * Undo in trees. The places and values of a bundle's nodes are recorded before and after it. While no other replica has changed the tree
- * since, the nodes go from one state to the other. Otherwise the tree is computed anew without the bundle, or with it, and the nodes that
- * differ are changed: a move of others that lost against the bundle, or made a cycle with it, then counts.
+ * Undo and redo for a document's trees. The locations and values of a bundle's nodes are recorded before and after it.
+ * If no other replica has changed the tree since, the nodes switch between those states. Otherwise the tree is
+ * recomputed without or with the bundle, and the nodes that differ are changed. A remote move that lost to the bundle,
+ * or formed a cycle with it, then takes effect.
  */
 import type { Value } from '../../base/index.ts'
 import { sameValue } from '../codec/values.ts'
@@ -54,19 +55,19 @@ export class TreeChange {
     for (const node of this.before.keys()) this.after.set(node, stateOf(this.tree, node))
   }
 
-  /** Goes on in another state of the document. */
+  /** Switches to the document's new state after compaction. */
   moveTo(forest: Forest<DocContent>): void {
     const place = forest.at(this.place.path())
-    // A higher epoch that has begun since stays another tree.
+    // If the root has been fenced since, keep the stale tree, so that `toggle` does nothing.
     if (this.place.content === this.tree) this.tree = place.content as Tree
     this.place = place
   }
 
-  /** Takes the change back, or does it again. */
+  /** Undoes or redoes the change. */
   toggle(): void {
     const { tree, place } = this
     this.isDone = !this.isDone
-    // A higher epoch has begun since.
+    // The root has been fenced since.
     if (place.content !== tree) return
     const wanted = this.reckon()
     const nodes =

@@ -1,11 +1,11 @@
 /**
- * A fast reader for the bundles of a user who types: one span, one run of operations on the text that the last update was about, ASCII
- * only, no event missing and none known. Most updates that a document gets are like this, and hold only a handful of numbers. Where only
- * the operations are otherwise, as several runs or other letters, the text reads these itself. Any other update, and any wrong one, is left
- * to the general reader, with nothing done.
+ * A fast path for applying the most common document update, a few keystrokes. It handles one span of new events with no
+ * missing dependencies, holding one run of ASCII edits to the same text as the previous update. If only the operations
+ * differ (several runs, other characters), the text's own decoder reads them. Any other update, including an invalid
+ * one, falls through to the general reader without side effects.
  *
- * The layout is that of `docs/reference/crdt-encoding.md`, with everything but the numbers fixed. A single span names each other replica
- * once, and so always by the last event that is listed for that replica:
+ * The layout is that of `docs/reference/crdt-encoding.md`, with everything but the numbers fixed. A single span names
+ * each other replica once, and so always by the last event that is listed for that replica:
  *
  *   1 0 | replicas: own: id seq+1, others: id 0 seq | 1 place length-1 parents, others: place 0 | 1 0 12 name epoch | 0
  *   size | 1 head cursor 0 0 content 0
@@ -68,7 +68,7 @@ export class TypingReader {
     this.epoch = epoch
   }
 
-  /** Takes an update in, or returns false and does nothing. */
+  /** Applies an update, or returns false and changes nothing. */
   take({ graph, floor }: DocState, bytes: Uint8Array, patcher: Patcher | undefined, touched: Touched): boolean {
     const { place } = this
     if (place === undefined || bytes[0] !== updateVersion || bytes[1] !== 0) return false
@@ -96,7 +96,10 @@ export class TypingReader {
     return true
   }
 
-  /** The operations from `start` on; undefined if they are wrong, take something back, or delete more than there can be. */
+  /**
+   * Decodes the operations from `start` on; undefined if they are invalid, contain an undo, or delete more than was
+   * ever inserted.
+   */
   private readSection(text: TextContent, start: number): ReturnType<TextContent['readOperations']> | undefined {
     try {
       const reader = new ByteReader(this.bytes, start)
@@ -155,7 +158,7 @@ export class TypingReader {
     return true
   }
 
-  /** Whether it was made with all that is forgotten, and does not follow that directly. */
+  /** Whether the update has seen the whole compaction frontier and has no discarded event as a parent. */
   private isAbove(graph: CausalGraph, floor: Floor): boolean {
     const isBelow = this.follows
       ? graph.isForgotten(this.rid, this.seq - 1)

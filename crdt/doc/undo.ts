@@ -1,13 +1,13 @@
 /**
- * Undo and redo of this replica's changes, one bundle at a time. Undoing makes new operations, so it merges like any other change. It takes
- * back only own changes: what others have done meanwhile to the same key, element or text stays.
+ * The undo stack of a document: undoes and redoes this replica's changes, one bundle at a time. An undo consists of new
+ * operations, so it merges like any other change. Changes that other replicas have made to the same key, element or
+ * text are kept.
  *
- *   registers, maps, sets, flags, counters   get the value they would have without the bundle (cell-undo.ts); a multi-value register gets
- *                                            the last of these values
- *   texts and lists of any kind              the bundle's events are taken back, so deleted units return under their own names,
- *                                            with their marks
+ *   registers, maps, sets, flags, counters   get the value they would have without the bundle (cell-undo.ts); a multi-value
+ *                                            register gets the last of these values
+ *   texts and lists of any kind              the bundle's events are cancelled, so deleted units return with their ids and marks
  *   trees                                    the same (tree-undo.ts)
- *   bounded counters, epochs                 stay as they are: the rights may have been handed on
+ *   bounded counters, epochs                 are not undone: the rights may have been transferred
  */
 import type { Value } from '../../base/index.ts'
 import { KeyedCell } from '../kernel/keyed-cell.ts'
@@ -21,7 +21,7 @@ import { isSequence, takeBack } from './sequence.ts'
 import type { DocState, Place } from './state.ts'
 import { TreeChange } from './tree-undo.ts'
 
-/** An edit of a sequence that can be taken back, and the content needed for that if the document has forgotten it. */
+/** An undoable edit of a sequence, with the content to restore if compaction has dropped it. */
 interface Noted {
   readonly edit: LocalEdit
   saved: string | readonly Value[] | undefined
@@ -30,7 +30,7 @@ interface Noted {
 /** The changes of one bundle, the last change first. */
 type Step = (Noted | CellChange | TreeChange)[]
 
-/** See the header. The stack records changes from its creation on. */
+/** Undoes and redoes this replica's changes, one bundle at a time. It records changes from its creation on. */
 export class UndoStack implements Recorder {
   private readonly core: DocCore
   private readonly stepsMax: number
@@ -60,7 +60,10 @@ export class UndoStack implements Recorder {
     return this.redos.length > 0 && this.open.length === 0
   }
 
-  /** Takes the last bundle back by a new bundle, which `commit` gives out as any other; false when there is nothing to undo. */
+  /**
+   * Undoes the last bundle with a new one, which `commit` returns like any other. Returns false if there is nothing to
+   * undo.
+   */
   undo(): boolean {
     return this.run(() => this.undos.pop(), 'undone')
   }
@@ -116,7 +119,9 @@ export class UndoStack implements Recorder {
     this.redos = this.moved(this.redos, old)
   }
 
-  /** The steps after the last one with edits that are forgotten, as they are in the document's new state. */
+  /**
+   * Translates steps to the compacted state. The last step with discarded edits is dropped, along with all before it.
+   */
   private moved(steps: readonly Step[], old: DocState): Step[] {
     const { graph, forest } = this.core.state
     const left: Step[] = []
@@ -130,7 +135,7 @@ export class UndoStack implements Recorder {
         }
         const { edit, saved } = one
         const { rid, seq } = old.graph.dotOf(edit.lv)
-        // A higher epoch has begun since.
+        // The root has been fenced since.
         if (edit.place.content !== edit.sequence) continue
         if (graph.isForgotten(rid, seq)) return left.reverse()
         const place = forest.at(edit.place.path())
@@ -177,7 +182,7 @@ export class UndoStack implements Recorder {
     } finally {
       this.kept = false
       core.seal()
-      // Others may have left nothing to do. It is a step all the same, or redo would redo another bundle than the one that undo took back.
+      // Remote changes may have made the step a no-op. Record it anyway, so that undo and redo stay paired.
       if (!this.kept) this.keep()
       core.origin = 'local'
       this.target = 'new'

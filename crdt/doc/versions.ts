@@ -1,4 +1,4 @@
-/** Checks of the versions that callers give. */
+/** Validates the version vectors that callers pass to `Doc` methods such as `at`, `since` and `compact`. */
 import { NitroError } from '../../base/index.ts'
 import type { CausalGraph, VersionVector } from '../graph/graph.ts'
 import { maxReplicaId } from '../kernel/dot.ts'
@@ -12,8 +12,8 @@ export function checkIsVersion(version: VersionVector): void {
 }
 
 /**
- * Throws `InvalidArgument` unless all events of a version are here, and with each event those that it builds on; `HistoryCompacted` if some
- * of it is forgotten. Returns the version without the writers that are not known any more.
+ * Throws `InvalidArgument` unless the version is causally closed and all its events are present, and `HistoryCompacted`
+ * if it predates the discarded events. Returns it without the writers whose counts were dropped.
  */
 export function knownVersion(graph: CausalGraph, version: VersionVector): VersionVector {
   checkIsVersion(version)
@@ -38,7 +38,10 @@ export function includes(version: VersionVector, other: VersionVector): boolean 
   return true
 }
 
-/** The floor for a version. Throws `InvalidArgument` when an event that is here, or that waits, was made without all of the version. */
+/**
+ * Returns the compaction frontier for a version. Throws `InvalidArgument` if an applied or buffered event outside it
+ * has not seen all of it.
+ */
 export function stableFloor(graph: CausalGraph, pending: Pending, version: VersionVector): Floor {
   const floor = new Floor(graph, version)
   const found = floor.breach() ?? pending.breach(floor)

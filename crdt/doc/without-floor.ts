@@ -1,16 +1,19 @@
-/** The rule of the floor, for whoever has only the counts of a document. */
+/**
+ * Checks incoming events against a document's compaction frontier using only event counts, for callers such as the
+ * `Ledger` that have no event graph.
+ */
 import type { WireSpan } from '../codec/spans.ts'
 import type { Dot } from '../kernel/dot.ts'
 import type { Counts } from './ledger-counts.ts'
 
-/** The first new event that was made without all that lies below the floor, whose last events are `heads`; see `Floor`. */
+/** Returns the first new event that has not seen the whole frontier with these `heads`; see `CompactionFrontier`. */
 export function withoutFloor(
   spans: readonly WireSpan[],
   heads: readonly Dot[],
   counts: Pick<Counts, 'floorOf' | 'nextSeq'>,
 ): Dot | undefined {
   for (const { rid, seq, length, parents } of spans) {
-    // What lies below the floor is known.
+    // Skip the known events, which include all before the frontier.
     const first = Math.max(seq, counts.nextSeq(rid))
     if (first >= seq + length) continue
     const own = first === seq ? parents : [{ rid, seq: first - 1 }]

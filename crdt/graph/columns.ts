@@ -1,9 +1,9 @@
 /**
- * Growable columns of numbers. Everything that has one row per run is kept as columns of typed arrays: no object per run, and
- * nothing for the garbage collector to visit.
+ * Growable integer arrays for the CRDT's run-length tables. Storing tables as typed-array columns needs no object per
+ * run, and leaves nothing for the garbage collector to trace.
  */
 
-/** Room for no numbers; most columns of small updates need none. */
+/** A shared empty array; most columns of small updates stay empty. */
 const nothing = new Int32Array(0)
 
 /** A growable column of 32-bit signed integers. Only `data[0, length)` is meaningful; `data` is replaced when it grows. */
@@ -24,7 +24,7 @@ export class IntColumn {
   reserve(needed: number): void {
     if (needed <= this.data.length) return
     const grown = new Int32Array(Math.max(needed, this.data.length * 2, 8))
-    // A view of the part in use would cost more than the copy: for it a short array first has to leave the heap.
+    // Copy everything: `subarray` would cost more, since it first moves a short array off the V8 heap.
     grown.set(this.data)
     this.data = grown
   }

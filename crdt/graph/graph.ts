@@ -33,7 +33,7 @@ export interface Dot {
 /** For each replica how many of its operations are included: the next `seq` it would use. */
 export type VersionVector = ReadonlyMap<number, number>
 
-/** A run of one replica's operations as it travels: all replicas read it alike. */
+/** A run of consecutive operations of one replica. */
 export interface Span {
   readonly rid: number
   readonly seq: number
@@ -49,10 +49,10 @@ interface Author {
   next: number
 }
 
-/** Stands for the many replicas of the ground; no real one has this id. */
+/** The pseudo-replica that owns the snapshot's run. No real replica has this id. */
 const groundRid = -1
 
-/** See the header. Grows only; nothing is ever removed or renumbered. */
+/** The events of a document and their parents. Append-only: nothing is ever removed or renumbered. */
 export class CausalGraph {
   private readonly starts = new IntColumn()
   private readonly seqs = new IntColumn()
@@ -72,7 +72,7 @@ export class CausalGraph {
   private hint = 0
   /** How many operations there are; the next LV. */
   length = 0
-  /** What is left of operations that were forgotten, and the LV of the first operation that was not. */
+  /** The snapshot that replaces discarded operations. `base` is the LV of the first operation after it. */
   ground: Ground | undefined
   base = 0
 
@@ -304,7 +304,7 @@ export class CausalGraph {
     return { rid: this.ridOfRun(run), seq: this.seqOfRun(run) + lv - this.startOfRun(run) }
   }
 
-  /** The LV of a dot; -1 when it has not arrived. For all that is forgotten it is the last one of the ground. */
+  /** The LV of a dot; -1 if it has not arrived. Discarded events all map to the last LV of the snapshot. */
   lvOf(rid: number, seq: number): number {
     const author = this.authors.get(rid)
     if (author === undefined || seq >= author.next) return -1
@@ -320,7 +320,7 @@ export class CausalGraph {
     return this.startOfRun(run) + seq - this.seqOfRun(run)
   }
 
-  /** The LV of an item by its name, wherever it was made; -1 when it is not here, or no longer. */
+  /** The LV of an item by its id, including items in the snapshot; -1 if it is unknown or was discarded. */
   itemOf(rid: number, seq: number): number {
     return this.isForgotten(rid, seq) ? (this.ground as Ground).names.lvOf(rid, seq) : this.lvOf(rid, seq)
   }
@@ -332,7 +332,7 @@ export class CausalGraph {
     return author === undefined || seq < this.firstOf(author)
   }
 
-  /** Puts the ground under an empty graph. */
+  /** Starts an empty graph from a snapshot. */
   begin(ground: Ground): void {
     this.add(groundRid, 0, ground.length, [])
     this.authors.clear()
@@ -377,7 +377,7 @@ export class CausalGraph {
       for (const [rid, author] of this.authors) vector.set(rid, author.next)
       return vector
     }
-    // To go back from the end is less work than to search the operations of each author, unless the way is long.
+    // Walking back from the heads is cheaper than a search for each author, unless the frontier is far back.
     if (this.runs - this.runAt(frontier[0] ?? 0) < 16 * this.authors.size) return versionAt(this, frontier)
     for (const [rid, author] of this.authors) {
       const count = includedOf(this, rid, this.firstOf(author), author.next, frontier)

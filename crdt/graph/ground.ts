@@ -1,24 +1,25 @@
 /**
- * The ground: what is left of the events that a document has forgotten. All later events have all of them in their past, so a graph needs
- * neither their order nor their parents. It takes them as one run at its beginning, with one LV for each thing that still has a name.
+ * Represents the snapshot of a compacted document in its event graph. All later events have seen all discarded ones, so
+ * the graph needs neither their order nor their parents. The snapshot is a single run at the start, with one local
+ * version (LV) for each surviving item.
  *
  *     LV      0 1 2 3 4 5 | 6 7 8 ...
- *     name    a b b a - c |             a dot, or none
- *             the ground  | events
+ *     id      a b b a - c |             a dot, or none
+ *             snapshot    | events
  */
 import { IntColumn } from './columns.ts'
 import type { CausalGraph, Dot } from './graph.ts'
 
-/** The names of what is left, as runs: LVs that follow each other with numbers that do so. */
+/** Maps the snapshot's LVs to ids and back. It stores runs in which both LVs and sequence numbers are consecutive. */
 export class NameTable {
   private readonly starts = new IntColumn()
   private readonly lengths = new IntColumn()
   private readonly seqs = new IntColumn()
   private readonly rids: number[] = []
-  /** The runs by replica and number; made when the first name is looked up. */
+  /** The runs sorted by replica and sequence number; built on the first lookup by id. */
   private order: Int32Array | undefined
 
-  /** Names LVs from `lv` on, which must be above all that have names. */
+  /** Assigns ids to the LVs from `lv` on, which must be above all LVs added so far. */
   add(lv: number, rid: number, seq: number, length: number): void {
     this.starts.push(lv)
     this.lengths.push(length)
@@ -27,7 +28,7 @@ export class NameTable {
     this.order = undefined
   }
 
-  /** The name of an LV; undefined when it has none. */
+  /** The id of an LV; undefined if it has none. */
   dotOf(lv: number): Dot | undefined {
     const run = this.starts.floor(lv)
     const offset = run < 0 ? 0 : lv - this.starts.at(run)
@@ -35,13 +36,13 @@ export class NameTable {
     return { rid: this.rids[run] as number, seq: this.seqs.at(run) + offset }
   }
 
-  /** How many LVs from this one on are named one after the other. */
+  /** How many LVs remain in the run, counting this one. */
   restAt(lv: number): number {
     const run = this.starts.floor(lv)
     return this.starts.at(run) + this.lengths.at(run) - lv
   }
 
-  /** The LV that has a name; -1 when none has it. */
+  /** The LV with this id; -1 if there is none. */
   lvOf(rid: number, seq: number): number {
     this.order ??= this.sorted()
     const order = this.order
@@ -59,7 +60,7 @@ export class NameTable {
     return this.rids[run] === rid && offset < this.lengths.at(run) ? this.starts.at(run) + offset : -1
   }
 
-  /** Whether no two LVs have the same name. */
+  /** Whether all ids are distinct. */
   get unique(): boolean {
     this.order ??= this.sorted()
     const order = this.order
@@ -80,24 +81,24 @@ export class NameTable {
   }
 }
 
-/** Numbers of one replica that follow each other. */
+/** Consecutive ids of one replica. */
 export interface NameRun extends Dot {
   readonly length: number
 }
 
-/** Gives LVs to what is read from a ground. */
+/** Allocates LVs while a snapshot is read. */
 export class GroundLvs {
   readonly names: NameTable = new NameTable()
-  /** How many are given. */
+  /** How many LVs have been allocated. */
   length = 0
 
-  /** Gives LVs to `count` things without names, and returns the first one. */
+  /** Allocates LVs for `count` items without ids, and returns the first. */
   take(count: number): number {
     this.length += count
     return this.length - count
   }
 
-  /** Gives LVs to things with names, and returns the first one. */
+  /** Allocates LVs for items with these ids, and returns the first. */
   takeNamed(runs: readonly NameRun[]): number {
     const first = this.length
     for (const { rid, seq, length } of runs) this.names.add(this.take(length), rid, seq, length)
@@ -105,7 +106,7 @@ export class GroundLvs {
   }
 }
 
-/** The names of LVs `[lv, lv + count)`, added to those of the things before them. */
+/** Appends the ids of the LVs `[lv, lv + count)` to `runs`. */
 export function addNames(runs: NameRun[], graph: CausalGraph, lv: number, count: number): void {
   for (let at = lv; at < lv + count;) {
     const { rid, seq } = graph.dotOf(at)
@@ -119,13 +120,16 @@ export function addNames(runs: NameRun[], graph: CausalGraph, lv: number, count:
   }
 }
 
-/** What a graph knows of the events that were forgotten. */
+/** The graph's summary of the discarded events. */
 export interface Ground {
-  /** How many LVs it takes; at least one, which stands for all of it. */
+  /** Its number of LVs. There is at least one, so that later events have a parent. */
   readonly length: number
   readonly names: NameTable
-  /** How many events the writers had made whose events are still known, the earliest writer first. */
+  /** The event counts of the writers that are still known, earliest writer first. */
   readonly counts: ReadonlyMap<number, number>
-  /** The events that no other forgotten event includes, by replica. Events that follow the ground directly name all of them as parents. */
+  /**
+   * The heads of the discarded events, sorted by replica. An event directly after the snapshot has all of them as
+   * parents.
+   */
   readonly heads: readonly Dot[]
 }

@@ -1,16 +1,19 @@
-/** What an event has seen, whatever its author says. */
+/**
+ * Normalizes the parents that an incoming event claims, and tests ancestry in a document's event graph, so that
+ * replicas agree on causality even if an author is faulty.
+ */
 import type { CausalGraph } from './graph.ts'
 import { dominators } from './walk.ts'
 
 /**
- * The parents of the event `seq` of a replica, ascending, if its author names these. An honest author names the newest events that it has
- * seen, and has always seen its own last one. Of a wrong list, all replicas make the same right one: else two heads of one replica could
- * come about, for which there are no bytes.
+ * Returns the effective parents, ascending, of an event that claims the parents `named`. An honest author lists only
+ * the latest events that it has seen, and has always seen its own previous one. All replicas correct a wrong list in
+ * the same way. Otherwise one replica could have two heads, which cannot be encoded.
  */
 export function parentsFor(graph: CausalGraph, rid: number, seq: number, named: readonly number[]): readonly number[] {
   const last = seq === 0 ? -1 : graph.lvOf(rid, seq - 1)
   if (named.length === 0) return last < 0 ? named : [last]
-  // Whatever an event names has seen all that is forgotten.
+  // Any parent already includes all discarded events.
   const own = last < graph.base ? -1 : last
   if (named.length === 1 && (own < 0 || named[0] === own)) return named
   if (graph.isFrontier(named)) return named

@@ -1,4 +1,6 @@
-/** Versions that are given as numbers of events: what a frontier includes, and what a version lacks. */
+/**
+ * Version vectors over a document's event graph: computes the vector of a frontier, and the events that a vector lacks.
+ */
 import type { CausalGraph, Span, VersionVector } from './graph.ts'
 import { diff, includes } from './walk.ts'
 
@@ -59,14 +61,14 @@ export function versionAt(graph: CausalGraph, frontier: readonly number[]): Map<
 }
 
 /**
- * How few writers a version has at least whose document has forgotten the earliest ones: it keeps as many as fit into 8 KiB, up to 1,000,
- * and none takes more than 10 bytes.
+ * A lower bound on the writers in a version whose document has dropped old writers. It keeps as many as fit into 8 KiB,
+ * up to 1,000, and none takes more than 10 bytes.
  */
 const fewestKept = 800
 
 /**
- * A version with the writers that it lacks only because its document has forgotten them. Who has an event has all that this event builds
- * on.
+ * Adds the writers that a version lacks only because its document has dropped their counts. Having an event implies
+ * having its ancestors.
  */
 export function completed(graph: CausalGraph, version: VersionVector): VersionVector {
   if (version.size < fewestKept || [...graph.replicas()].every((rid) => version.has(rid))) return version

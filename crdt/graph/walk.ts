@@ -118,7 +118,7 @@ function flip(ranges: Ranges): void {
 
 /** Whether `target` is one of `frontier` or an ancestor of one. */
 export function includes(graph: CausalGraph, frontier: readonly number[], target: number): boolean {
-  // Whoever has an operation from the last critical version on has all before it.
+  // Everything up to the last critical version is an ancestor of every later operation.
   if (target <= graph.criticalBefore(Math.max(...frontier, -1))) return true
   const line = new Frontline()
   for (const version of frontier) {

@@ -1,10 +1,10 @@
 /**
- * The contract of every mergeable type but the sequences.
+ * The interface of a cell: any CRDT type other than texts and lists, such as a register, counter, set, map or tree.
  *
- * A cell is a dot store: a set of dots with payloads. A cell holds no causal context; its owner keeps one context for all cells. `apply` is
- * the operation-based interface: an operation removes the dots that it names and that lie in its past, and adds at most one dot, its own.
- * `join` is the state-based interface. The two agree: applying an operation equals joining its delta. The tests of every type check both as
- * laws.
+ * A cell is a dot store: a set of dots (event ids) with payloads. It has no causal context; its owner keeps one for all
+ * cells. `apply` is the operation-based interface: an operation removes the dots that it targets and has seen, and adds
+ * at most one dot, its own. `join` is the state-based interface. Applying an operation equals joining its delta. The
+ * tests of every type check both as laws.
  */
 import type { Content, ContentType } from './container.ts'
 import type { Context } from './context.ts'
@@ -33,19 +33,21 @@ export function emptyingBy(kind: number): (cell: Cell) => readonly Emptying[] {
   return (cell) => (cell.isEmpty() ? [] : all)
 }
 
-/** A mergeable value; see the module header. */
+/** A CRDT value other than a text or list, stored as dots with payloads. */
 export interface Cell extends Content {
   readonly type: CellType
   /** Carries out an operation; `past` holds the events that the operation had seen. */
   apply(op: Op, past: Past): void
-  /** Takes in another value of the same type: `mine` and `theirs` are the contexts of the two. `other` is left unchanged. */
+  /**
+   * Merges in another value of the same type; `mine` and `theirs` are their causal contexts. `other` is left unchanged.
+   */
   join(other: Cell, mine: Past, theirs: Past): void
   /**
    * Drops the data that no future operation can need. Every future operation has all of `stable` in its past. Changes no value, neither now
    * nor later.
    */
   forget(stable: Past): void
-  /** For cells that add up what their authors did: puts all of it under one dot, which every future operation has in its past. */
+  /** For counters: collapses all contributions into one dot, which every future operation must have seen. */
   addUp?(into: Dot): void
 }
 

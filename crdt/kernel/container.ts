@@ -1,9 +1,10 @@
 /**
- * Places, where values live. A root has a type and a name, and so has each value inside a map. Two replicas that create the same place
- * create the same value, so no value is created twice and merged wrongly. The type of a place never changes.
+ * The tree of containers, also called places, that hold the values of a CRDT document. A container is identified by its
+ * type and name, at the root or inside a map. So two replicas that create the same container create one value, not two
+ * that conflict. Its type never changes.
  *
- * Each root has an epoch. Raising the epoch empties the root and everything below it. An operation made under a lower epoch then has no
- * effect, wherever it arrives (a lexicographic join of epoch and content).
+ * Each root has an epoch. Raising it (a fence) empties the root and everything below. An operation made in a lower
+ * epoch then has no effect on any replica (a lexicographic join of epoch and content).
  */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
@@ -45,7 +46,7 @@ export interface ContentTypes<C extends Content> {
   get(tag: number): ContentType<C> | undefined
 }
 
-/** A step on the way to a place. */
+/** One segment of the path to a value. */
 export interface Step {
   readonly tag: number
   readonly name: string

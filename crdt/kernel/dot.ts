@@ -1,6 +1,6 @@
 /**
- * Dots: the names of events. A replica numbers its operations 0, 1, 2, ... in each document; the pair of replica and number
- * is never used twice, so a replica restored from an old copy must come back under a new id.
+ * Dots, the ids of events in a CRDT document: a replica id and a sequence number. A replica numbers its operations 0,
+ * 1, 2, ... in each document. A dot is never reused, so a replica that is restored from an old copy must take a new id.
  */
 import { NitroError } from '../../base/index.ts'
 

@@ -1,4 +1,7 @@
-/** Cells that are one list of entries: registers and flags. */
+/**
+ * The base class of the register and flag CRDTs, whose state is one list of the writes that no later write has
+ * replaced.
+ */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import type { Cell, CellType } from './cell.ts'
 import type { Past } from './dot.ts'

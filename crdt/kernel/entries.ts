@@ -1,6 +1,6 @@
 /**
- * The dot store that maps dots to payloads, as a linked list in the order of the dots. Nearly always there is one entry, and a list of one
- * entry costs no more than the entry.
+ * The storage behind the register, flag, set and map CRDTs: a sorted linked list that maps dots (event ids) to
+ * payloads. There is nearly always one entry, and a list of one costs no more than that entry.
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'

@@ -43,7 +43,7 @@ export class HybridClock {
     return timeLow(this.wallMs, this.tick)
   }
 
-  /** A time above every earlier one. `wallMs` is what the wall shows, in whole milliseconds. */
+  /** Advances to a time above every earlier one. `wallMs` is the wall clock, in whole milliseconds. */
   advance(wallMs: number): void {
     if (wallMs > this.wallMs && wallMs <= maxWallMs) {
       this.wallMs = Math.floor(wallMs)

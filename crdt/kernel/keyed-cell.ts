@@ -1,4 +1,7 @@
-/** Cells that are a list of entries for each key: sets and maps. */
+/**
+ * The base class of the set and map CRDTs, which keep for each key a list of the writes that no later write has
+ * replaced.
+ */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { checkText, compareTexts, readText, sortTexts, writeText } from '../codec/text.ts'

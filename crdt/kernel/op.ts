@@ -1,4 +1,7 @@
-/** Operations: what a mutator did, as data. The same record is logged, sent, applied and turned into a delta. */
+/**
+ * The record of one operation on a CRDT value, such as setting a key. The same record is logged, sent, applied and
+ * turned into a delta.
+ */
 import type { Value } from '../../base/index.ts'
 import type { Dot } from './dot.ts'
 

@@ -1,5 +1,5 @@
 /**
- * The state-based interface: values with one causal context, their deltas, and the join.
+ * The state-based (delta) interface to the CRDTs: values with one causal context, their deltas, and the join.
  *
  *   join((m, c), (m', c')) = the dots both hold, those of m that c' has not seen, those of m' that c has not seen; c ∪ c'
  *   join of a root         = the higher epoch wins whole; equal epochs join
@@ -37,7 +37,10 @@ export interface Stamp extends Dot {
   readonly low: number
 }
 
-/** See the header. */
+/**
+ * A delta-state CRDT: values with one causal context. Mutators return deltas, which may be joined in any order and more
+ * than once.
+ */
 export class Store {
   readonly context = new Context()
   readonly forest: Forest<Cell>
@@ -81,7 +84,7 @@ export class Store {
     return delta
   }
 
-  /** Takes in another store or a delta, which is left unchanged. */
+  /** Merges in another store or a delta, which is left unchanged. */
   join(other: Store): void {
     for (const place of this.forest.all) {
       if (place.parent === undefined && !other.forest.roots.has(String.fromCharCode(place.tag) + place.name)) {

@@ -1,9 +1,15 @@
-/** What operations did to the elements of a movable list, and who has changed an element last. */
+/**
+ * Queries on the history of a movable list, for rebasing: which elements a range of operations changed, and which
+ * events last moved or set an element.
+ */
 import type { Dot } from '../graph/graph.ts'
 import { eachTarget, isDecidedIn } from '../text/effects.ts'
 import type { MovableSequence } from './movable.ts'
 
-/** What was done to an element: it was made or moved, got another value, was taken out, or was brought back. */
+/**
+ * The element was inserted or moved (`put`), given a value (`set`), deleted (`taken`), or restored by an undo
+ * (`returned`).
+ */
 export type Effect = 'put' | 'set' | 'taken' | 'returned'
 
 /**
@@ -32,14 +38,14 @@ export function eachEffect(
   })
 }
 
-/** The events that put the element at a position where it is, or would be but for later ones. */
+/** Returns the event that placed the element at this position, and any concurrent moves that lost to it. */
 export function movedBy(list: MovableSequence, position: number): Dot[] {
   const slot = list['slots'].slotAt(list['gap'](position))
   const others = list['moved'].get(list['slots'].elementOf(slot)) ?? []
   return [slot, ...others].map((lv) => list['graph'].dotOf(lv))
 }
 
-/** The event that gave the element at a position its value, if that was not the one that made it. */
+/** Returns the event that last set the element at a position; undefined if it has its initial value. */
 export function setBy(list: MovableSequence, position: number): Dot | undefined {
   const set = list['values'].get(list['elementAt'](position))
   return set === undefined ? undefined : list['graph'].dotOf(set.lv)

@@ -1,4 +1,4 @@
-/** List: a sequence of values. It merges like text, element by element. */
+/** The list CRDT: a sequence of values that merges like text, element by element. */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { readValue, writeValue } from '../codec/values.ts'
@@ -29,7 +29,7 @@ export class ListSequence extends Sequence<readonly Value[], readonly Value[], I
     this.logLocalInsert(position, values.length, lv)
   }
 
-  /** Takes in an insertion from another replica, which is still to be integrated. */
+  /** Logs a remote insertion, to be integrated later. */
   receiveInsert(position: number, values: readonly Value[], lv: number): void {
     for (const value of values) this.store.push(value)
     this.log.push(opKind.insert, lv, values.length, position)

@@ -162,7 +162,7 @@ export class MovableSequence {
     return this.slots.hasOperations(start, end) || this.sets.hasIn(start, end)
   }
 
-  /** Whether operations with LVs in the ranges take events back. */
+  /** Whether the ranges of LVs contain undo operations. */
   takesBack(ranges: Ranges): boolean {
     return this.slots.takesBack(ranges)
   }
@@ -188,7 +188,7 @@ export class MovableSequence {
     return this.slots.beyondEnd(slots, known, spanEnds)
   }
 
-  /** Takes in operations from another replica, which are still to be integrated. */
+  /** Logs remote operations, to be integrated later. */
   receive({ slots, sets }: ReadMovable, lvOf: LvOf): void {
     this.slots.receive(slots, lvOf)
     if (slots.runs.takesBack) this.setsArrived = true
@@ -208,9 +208,9 @@ export class MovableSequence {
     if (patches !== undefined && before !== undefined) this.tell(before, patches)
   }
 
-  // --- taking back ---
+  // --- undo ---
 
-  /** The operations that take own events `[start, end)` back; see `Sequence.reversals`. */
+  /** The operations that undo the local events `[start, end)`; see `Sequence.reversals`. */
   reversals(start: number, end: number): readonly Reversal[] {
     return this.slots.reversals(start, end)
   }
@@ -282,7 +282,7 @@ export class MovableSequence {
     })
   }
 
-  // --- the ground ---
+  // --- snapshots ---
 
   /** The names of all elements, in order. */
   names(): NameRun[] {
@@ -291,13 +291,13 @@ export class MovableSequence {
     return names
   }
 
-  /** Appends all that a list without a past needs but the names. */
+  /** Appends the list's snapshot, apart from the ids. */
   writeGround(writer: ByteWriter): void {
     const places = new Map(this.elements().map((element, at) => [element, at]))
     this.slots.writeSlots(writer, new Set(this.hidden), places, (element) => this.valueOfElement(element))
   }
 
-  /** Begins an empty list with what {@link writeGround} wrote. Throws `NotCanonical` or `MalformedFrame`. */
+  /** Loads a snapshot into an empty list. Throws `NotCanonical` or `MalformedFrame`. */
   readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void {
     this.slots.readGround(reader, names, lvs)
   }

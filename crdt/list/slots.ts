@@ -18,7 +18,7 @@ import { ListSequence } from './list.ts'
 export class SlotSequence extends ListSequence {
   /** How much of the store {@link newMoves} has looked at so far. */
   private scanned = 0
-  /** What events name, as far as it was looked up. */
+  /** Caches the results of {@link named}, by LV. */
   private readonly namedBy = new Map<number, number>()
 
   /** LV of the slot at a position. */
@@ -46,7 +46,10 @@ export class SlotSequence extends ListSequence {
     return made >= 0 && this.log.isInsert(made) && this.madeHere(made) ? made : slot
   }
 
-  /** What an event names as an element; -1 if its author can't have seen that, whether it has arrived here or not. */
+  /**
+   * Resolves the element that the event `lv` refers to. Returns -1 if its author cannot have seen it, even if it has
+   * arrived here.
+   */
   named(lv: number, { rid, seq }: Dot): number {
     const known = this.namedBy.get(lv)
     if (known !== undefined) return known
@@ -89,8 +92,9 @@ export class SlotSequence extends ListSequence {
   }
 
   /**
-   * Appends the slots of a list without a past: the value of each element in order, then the hidden slots. Positions to come count these,
-   * so they stay: for each, how many slots are between it and the last one, and which element it is a place of.
+   * Appends the snapshot: the value of each element in order, then the hidden slots, which the positions in future
+   * operations still count. Each is written as the number of slots since the previous hidden one, and the index of its
+   * element.
    */
   writeSlots(
     writer: ByteWriter,

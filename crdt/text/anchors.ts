@@ -1,16 +1,16 @@
 /**
- * Anchors: places in a sequence that survive edits.
+ * Anchors: positions in a collaborative text or list that follow edits, for cursors and the ends of marks.
  *
- * An anchor holds on to an item by its dot, not to a position, and says on which side of the item it stands. When the item is
- * deleted the anchor stays where it was: a deleted item keeps its place in the order. The two ends of the sequence are anchors, too.
+ * An anchor refers to an item by its dot (id), and to one side of it. If the item is deleted, the anchor stays, because
+ * a tombstone keeps its place in the order. The start and the end of the sequence are anchors, too.
  *
- *     a b|c d    "before c": stays at c whatever is typed at its left; "after b": stays at b
+ *     a b|c d    "before c" stays at c whatever is typed to its left; "after b" stays at b
  */
 
 /** The side of its item that an anchor stands at. */
 export type Side = 'before' | 'after'
 
-/** See the header. Plain data: the same in all replicas, and a canonical value. */
+/** A position in a text or list that follows edits. It is plain data, valid on all replicas, and a canonical value. */
 export type Anchor =
   | { readonly at: 'start' }
   | { readonly at: 'end' }

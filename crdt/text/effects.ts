@@ -1,4 +1,7 @@
-/** What operations did to the units of a sequence. The walker must hold the whole tree. */
+/**
+ * Queries on the history of a text or list, for rebasing: which units and marks a range of operations affected. The
+ * walker's tree must cover the whole history.
+ */
 import type { Mark } from './marks.ts'
 import { opKind } from './op-log.ts'
 import type { OpLog } from './op-log.ts'
@@ -6,8 +9,8 @@ import type { RichText } from './rich-text.ts'
 import type { Walker } from './walker.ts'
 
 /**
- * Calls `visit` for the operations with LVs in `[start, end)` that took a unit out or brought one back, with the LV of that unit's
- * insert. `back` tells, for the latter, how many events ago their author took it out; else it is 0.
+ * Calls `visit` for each operation in `[start, end)` that deleted or restored a unit, with the LV of the unit's
+ * insertion. For a restore, `back` is how many events earlier its author deleted the unit; otherwise it is 0.
  */
 export function eachTarget(
   log: OpLog,
@@ -37,13 +40,13 @@ export function allInserts(log: OpLog, { tree }: Walker): number[] {
   return lvs
 }
 
-/** Whether an event with an LV in `[start, end)` decides whether an event counts: that event itself, or the last one that took it back. */
+/** Whether the last undo or redo of the event `lv`, or the event itself if there is none, is in `[start, end)`. */
 export function isDecidedIn(log: OpLog, { takeBacks }: Walker, lv: number, start: number, end: number): boolean {
   const last = log.takesBack ? takeBacks.latest(lv) : lv
   return last >= start && last < end
 }
 
-/** The marks that operations with LVs in `[start, end)` made, removed, took back or brought back. */
+/** The marks that operations with LVs in `[start, end)` created, removed, undid or redid. */
 export function markedBy(text: RichText, start: number, end: number): Mark[] {
   return text.marks.items.filter(({ lv }) => isDecidedIn(text.log, text.wholeTree(), lv, start, end))
 }

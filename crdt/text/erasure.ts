@@ -1,13 +1,13 @@
 /**
- * Forgetting deleted content. Once every replica has a deletion, no replica will ever need the content that it removed. The content is
- * dropped; the operations and their order stay, and so do all anchors.
+ * Tracks and encodes which deleted units of a text or list have had their content erased by compaction. Once every
+ * replica has a deletion, the deleted content is no longer needed. The operations, their order and all anchors stay.
  *
- * The erased units are written as ranges in the order of the inserts, before the content of the other units:
+ * Erased units are written as ranges in insertion order, before the content of the other units:
  *
  *   count, then for each range: units since the last range (or the beginning), length - 1
  *
- * So a few bytes stand for many units, which take room where they are read. Therefore only units that the base of the same update covers
- * may be erased: every document but a new one has these already, and a new one takes in at most {@link maxForgotten}.
+ * So a few bytes can make the reader allocate many units. Therefore only units that the same update's base covers may
+ * be erased: an existing document has them already, and a new one accepts at most {@link maxForgotten}.
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'

@@ -1,4 +1,7 @@
-/** Converts between the log of a sequence, where operations have LVs, and bytes, where operations have event numbers. */
+/**
+ * Converts the operations of a text or list between its local log, which numbers them by local version (LV), and an
+ * update, which numbers them by their position in it.
+ */
 import type { CausalGraph } from '../graph/graph.ts'
 import type { NameRun } from '../graph/ground.ts'
 import { addNames } from '../graph/ground.ts'

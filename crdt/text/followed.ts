@@ -1,9 +1,10 @@
 /**
- * The marks that a listener who is told only the edits of a text expects: text inserted between two characters with the same marks has
- * these marks, too, and text inserted between two that share none has none. Where the marks differ from this, they must be told.
+ * Decides whether a change to a rich text needs a patch for its marks (formatting). A listener infers marks from the
+ * edits: text inserted between two characters with the same marks has those marks, and text between two that share none
+ * has none. A patch is needed only if the real marks differ.
  *
- * They can differ only where text is inserted at the edge of a mark. So the edges are recorded, and move along with the text. As long as no
- * text is inserted at an edge, there is nothing to compute.
+ * Edits can cause that only by inserting at the edge of a mark. So the edges are tracked as the text changes, and
+ * nothing is recomputed until an insertion hits one.
  */
 import type { SequencePatch } from './live-sequence.ts'
 import type { MarkedSpan, PlacedMark } from './marks.ts'
@@ -13,19 +14,19 @@ export interface Marked {
   /** Grows with every operation on the text; `markings` grows with every operation that can change marks. */
   readonly made: number
   readonly markings: number
-  /** All marks that count, also marks without text and marks that others replace. */
+  /** All marks that are not undone, including empty and overridden ones. */
   placed(): readonly PlacedMark[]
   spansOf(placed: readonly PlacedMark[]): readonly MarkedSpan[]
 }
 
-/** With more steps than this, telling the marks is less work than computing whether they must be told. */
+/** Beyond this many steps, reporting the marks is cheaper than checking whether that is needed. */
 const stepsMax = 100_000
 
 export class FollowedMarks {
   private made = 0
   private markings = 0
   private spans: readonly MarkedSpan[] = []
-  /** The present start and end of each span, in turns. */
+  /** The current start and end of each span, interleaved. */
   private places = new Int32Array(0)
   private edges = new Int32Array(0)
 

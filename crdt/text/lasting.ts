@@ -1,13 +1,14 @@
 /**
- * Marks that outlast a ground: those that can still be seen, now or in text that is yet to come.
+ * Selects and encodes the marks (formatting) that the snapshot of a compacted text must keep: the ones that affect
+ * existing text or could affect future insertions.
  *
- * With the deleted text gone, an end of a mark lies in one of the gaps between the units that are left, and holds on to the unit on one
- * side of the gap. What is inserted into the gap comes to stand between the two sides:
+ * With the deleted text gone, each end of a mark is in a gap between the remaining units, attached to one side of that
+ * gap. Text inserted into the gap goes between the two sides:
  *
  *        a     b     c           unit p: "before" is 2p + 1, "after" is 2p + 2
  *     0 1   2 3   4 5   6 7      0 is the start, 2n + 1 the end
  *
- * A mark is dropped when nothing lies between its ends, when later marks cover all of it, or when it only takes away what is not there.
+ * A mark is dropped if it is empty, if later marks cover all of it, or if it is an unmark with nothing to remove.
  */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
@@ -22,11 +23,11 @@ export interface GapMark {
   readonly value: Value
   readonly start: number
   readonly end: number
-  /** For keys that may be there many times. */
+  /** Set for marks made with `many`. */
   readonly name: Dot | undefined
 }
 
-/** The marks that last, in the same order: the last writer's is the last one. */
+/** Returns the marks that survive. Input and result are in last-writer-wins order, the winner last. */
 export function lastingMarks(marks: readonly GapMark[]): GapMark[] {
   const slots = new Map<string, GapMark[]>()
   for (const mark of marks) {
@@ -55,7 +56,10 @@ export function writeGapMarks(writer: ByteWriter, marks: readonly GapMark[]): vo
   }
 }
 
-/** Reads what {@link writeGapMarks} wrote; no mark may end behind `last`, and all must last. Throws `NotCanonical` or `MalformedFrame`. */
+/**
+ * Reads what {@link writeGapMarks} wrote. No mark may end after `last` or be redundant. Throws `NotCanonical` or
+ * `MalformedFrame`.
+ */
 export function readGapMarks(reader: ByteReader, last: number): GapMark[] {
   const marks: GapMark[] = []
   for (let count = reader.uint(); count > 0; count--) {
@@ -71,7 +75,7 @@ export function readGapMarks(reader: ByteReader, last: number): GapMark[] {
   return marks
 }
 
-/** Those of marks that compete with each other. The time is that of sorting them. */
+/** Returns the survivors among competing marks, in O(n log n). */
 function lastingOf(marks: readonly GapMark[]): GapMark[] {
   const [only] = marks
   if (only !== undefined && marks.length === 1) return only.value === null ? [] : [only]
@@ -85,7 +89,7 @@ function lastingOf(marks: readonly GapMark[]): GapMark[] {
     const { start, end } = marks[i] as GapMark
     taken.fill(placeOf(start), placeOf(end), (stretch) => owned[i]?.push(stretch))
   }
-  // What takes marks away lasts only where there are earlier ones.
+  // An unmark survives only where it overrides an earlier mark.
   const covered = new Stretches(edges.length)
   return marks.filter(({ start, end, value }, i) => {
     const own = owned[i] as number[]
@@ -95,9 +99,9 @@ function lastingOf(marks: readonly GapMark[]): GapMark[] {
   })
 }
 
-/** A set of numbers below a limit that only grows; a range is filled in the time that its free numbers take. */
+/** A grow-only set of bounded integers. Filling a range takes time in proportion to the numbers that are new. */
 class Stretches {
-  /** For each number a free one at or after it may be found from here on; itself if it is free. */
+  /** A union-find link towards the next free number; a free number links to itself. */
   private readonly next: Int32Array
 
   constructor(limit: number) {
@@ -108,7 +112,7 @@ class Stretches {
     return this.next[number] !== number
   }
 
-  /** Adds `[from, to)` and tells which numbers are new. */
+  /** Adds `[from, to)` and calls `added` for each new number. */
   fill(from: number, to: number, added?: (number: number) => void): void {
     for (let at = this.free(from); at < to; at = this.free(at)) {
       this.next[at] = at + 1

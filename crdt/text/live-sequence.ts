@@ -1,9 +1,9 @@
 /**
- * The live part of a sequence: its operations, its present content, and the walker that turns operations into edits of the content.
+ * The base class of the text and list CRDTs: logs their operations and keeps their current content up to date.
  *
- * An operation that follows all known operations is an edit as it stands. It is only logged, as part of the last run if it continues that
- * run, and reaches the rope with the next read. So typing costs next to nothing, and a replica that edits alone never needs more than the
- * log and the rope. Only concurrent operations go through the walker.
+ * An operation that has seen all known operations needs no transformation. It is only logged, extending the last run if
+ * possible, and reaches the rope on the next read. So typing costs next to nothing, and a replica that edits alone
+ * needs only the log and the rope. Only concurrent operations go through the walker (`walker.ts`).
  */
 import { NitroError, assert } from '../../base/index.ts'
 import type { CausalGraph } from '../graph/graph.ts'
@@ -15,7 +15,7 @@ import type { Units } from './rope.ts'
 import { Walker } from './walker.ts'
 import type { EditSink } from './walker.ts'
 
-/** An edit of the content as it stands after the edits before it: first `removed` units at `position` go, then `inserted` comes. */
+/** An edit relative to the result of the previous edits: replaces `removed` units at `position` with `inserted`. */
 export interface SequencePatch<Content> {
   readonly position: number
   readonly removed: number
@@ -92,8 +92,8 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
   }
 
   /**
-   * Takes own events back by `count` events from `lv` on, which follow all known events. Each of them takes back the event of its author
-   * that is `back` events before it. Content that a restore brings back must be in the store already. The edits are appended to `patches`.
+   * Logs `count` local undo events from `lv` on. Each undoes its author's event `back` events earlier. The content for
+   * a restore must already be in the store. The edits are appended to `patches`.
    */
   protected takeBack(
     kind: OpKind,
@@ -106,7 +106,7 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
     this.integrate(lv + count, patches)
   }
 
-  /** Takes in deletions from another replica, which are still to be integrated. */
+  /** Logs remote deletions, to be integrated later. */
   receiveDelete(kind: OpKind, position: number, count: number, lv: number): void {
     this.log.push(kind, lv, count, position)
   }
@@ -160,7 +160,7 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
     return end
   }
 
-  /** Counts operations that are edits as they stand. They are written to the rope at the next read. */
+  /** Counts operations that need no transformation. They are written to the rope on the next read. */
   private follow(start: number, end: number): void {
     this.counting = true
     this.edit(start, end)
@@ -168,7 +168,7 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
     this.integrated = end
   }
 
-  /** Brings the rope up to an LV. The operations that it lacks are edits as they stand. */
+  /** Brings the rope up to an LV. The operations that it lacks need no transformation. */
   private sync(end: number): void {
     if (this.synced >= end) return
     this.writing = true

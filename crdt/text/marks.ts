@@ -1,21 +1,21 @@
 /**
- * Marks: attributes of ranges of a text, such as bold. The rules are those of Peritext (G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg,
- * 2022).
+ * Resolves and encodes marks: attributes of text ranges, such as bold. The rules are those of Peritext (G. Litt, S.
+ * Lim, M. Kleppmann, P. van Hardenberg, 2022).
  *
  * | Concurrently | Result |
  * | --- | --- |
  * | same key on overlapping ranges | on the overlap the last writer wins: causally later, then deeper, then greater replica |
  * | mark and unmark | the same, an unmark is a mark with the value null |
  * | different keys | both |
- * | a key that may be there many times (comments) | all of them; each is removed by its own name |
+ * | a key with `many` marks (comments) | all of them; each is removed by its own name |
  * | text inserted in a marked range | is marked |
- * | text inserted at the edge of one | as `expand` says: `after` (bold), `none` (links, comments), `before`, `both` |
+ * | text inserted at the edge of one | depends on `expand`: `after` (bold), `none` (links, comments), `before`, `both` |
  *
- * Each stretch has a list of all its marks, so thousands of marks on one another would take a reader millions of steps. So the number of
- * marks that a stretch tells of is limited when a text has very many of them, see {@link toldMax}; all others stay where they are.
+ * Each span lists all its marks, so thousands of overlapping marks would cost a reader millions of steps. Therefore a
+ * span reports a limited number of marks, see {@link reportedMarksMax}. The others remain stored.
  *
- * A mark holds on to characters with anchors, so it keeps its range whatever happens around it. `expand` decides which side of
- * which character each end holds on to.
+ * The ends of a mark are anchors, so it keeps its range through edits. `expand` decides to which side of which
+ * character each end is attached.
  */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
@@ -24,14 +24,14 @@ import { readValue, writeValue } from '../codec/values.ts'
 import type { Dot } from '../graph/graph.ts'
 import type { Anchor } from './anchors.ts'
 
-/** At which edges a mark takes in text that is inserted there. */
+/** The edges at which a mark grows to include inserted text. */
 export type Expand = 'none' | 'before' | 'after' | 'both'
 
 /** One operation on marks. */
 export interface Mark {
   readonly lv: number
   readonly key: string
-  /** Null takes the mark away. */
+  /** Null removes the mark. */
   readonly value: Value
   readonly start: Anchor
   readonly end: Anchor
@@ -66,8 +66,8 @@ export function slotOf({ key, name }: Pick<Mark, 'key' | 'name'>): string {
 }
 
 /**
- * How many marks a stretch tells of, at most, in a text with so many marks: those with the first keys, and of one key the oldest. It is 500
- * for up to 1,000 marks, and never less than 16.
+ * The most marks that a span reports in a text with this many marks. The first keys are preferred, and within a key the
+ * oldest marks. The limit is 500 for up to 1,000 marks, and never less than 16.
  */
 export function toldMax(marks: number): number {
   return Math.max(16, Math.floor(500_000 / Math.max(1_000, marks)))

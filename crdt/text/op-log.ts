@@ -1,16 +1,16 @@
 /**
- * The operations of one sequence, as runs in columns, in order of local versions (LVs).
+ * The operation log of one text or list, run-length encoded in columns, in order of local version (LV).
  *
- *   kind           what unit i of a run does, in the state that its own parents make
- *   insert         puts the next unit of content before position `pos + i`
- *   delete         removes the unit at `pos`: the unit after it then stands there and goes next (the delete key, or a range)
- *   deleteBack     removes the unit at `pos - i` (the backspace key)
- *   hide           takes back the author's own event that is `pos` events before it, and that put in or marked something
- *   restore        takes back the author's own event that is `pos` events before it, and that took a unit out; has that unit's content
+ *   kind           what unit i of a run does, at the version of its parents
+ *   insert         inserts the next unit of content at `pos + i`
+ *   delete         deletes the unit at `pos`, so that a run deletes forwards (the delete key, or a range)
+ *   deleteBack     deletes the unit at `pos - i` (the backspace key)
+ *   hide           undoes the author's event `pos` events earlier, which inserted or marked something
+ *   restore        undoes the author's event `pos` events earlier, which deleted a unit; carries that unit's content
  *
- * A unit is one operation: a UTF-16 code unit, or an element of a list. Besides its LV a unit has an *ordinal*: its number among the
- * operations of this sequence. Ordinals are dense even when other values of the document take LVs in between, and have the same order as
- * LVs, so tables are indexed by ordinal.
+ * One operation affects one unit: a UTF-16 code unit or a list element. Besides its LV an operation has an *ordinal*,
+ * its index among the operations of this sequence. Ordinals have the same order as LVs but stay dense when other values
+ * of the document use LVs in between, so tables are indexed by ordinal.
  */
 import { assert } from '../../base/index.ts'
 import { IntColumn } from '../graph/columns.ts'
@@ -41,7 +41,7 @@ export function continued(had: OpKind, at: number, size: number, kind: OpKind, p
   return -1
 }
 
-/** Content is kept beside it, in the order of the inserts. */
+/** The inserted content is stored separately, in insertion order. */
 export class OpLog {
   readonly lvs = new IntColumn()
   readonly kinds = new IntColumn()

@@ -1,7 +1,7 @@
 /**
- * Hides and restores in the walker's tree. A hide counts as one more deletion of an item, a restore as one less, so versions can still be
- * visited in any order. In the end an item is there when none of its deletions is left. This class counts the deletions that are left, for
- * documents in which events were taken back.
+ * Applies the undo operations of a text or list (hide and restore) to the walker's tree. A hide counts as one more
+ * deletion of an item and a restore as one fewer, so versions can still be visited in any order. An item is visible
+ * when its count is zero. The counts are kept only for sequences that contain an undo.
  */
 import { IntColumn } from '../graph/columns.ts'
 import { opKind } from './op-log.ts'
@@ -10,7 +10,7 @@ import type { SpanTree } from './span-tree.ts'
 import type { TakeBacks } from './take-backs.ts'
 import type { EditSink } from './walker.ts'
 
-/** The tree must be whole. */
+/** The tree must cover the whole history. */
 export class Returns {
   private readonly tree: SpanTree
   private readonly log: OpLog

@@ -1,22 +1,25 @@
-/** How own events of a sequence are taken back, or redone after that: by which kinds of operation, and in which stretches. */
+/** Plans an undo or redo in a text or list: finds the runs of operations that reverse a range of local events. */
 import type { CausalGraph } from '../graph/graph.ts'
 import { opKind } from './op-log.ts'
 import type { OpKind, OpLog } from './op-log.ts'
 import type { SpanTree } from './span-tree.ts'
 import type { TakeBacks } from './take-backs.ts'
 
-/** Events that one run of operations takes back. */
+/** Events that one run of operations undoes. */
 export interface Reversal {
   /** The kind of the run: an ordinary deletion for inserted units that are still there. */
   readonly kind: OpKind
-  /** LV of the first event that is taken back. */
+  /** The LV of the first event to undo. */
   readonly start: number
   readonly length: number
   /** Where these events begin in the range that was asked for. */
   readonly offset: number
 }
 
-/** The runs that take own events with LVs in `[start, end)` back, as far as these still count. The tree must be whole. */
+/**
+ * Returns the runs that undo the local events in `[start, end)` that are still in effect. The tree must cover the whole
+ * history.
+ */
 export function reversalsOf(
   graph: CausalGraph,
   log: OpLog,

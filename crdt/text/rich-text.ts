@@ -1,4 +1,6 @@
-/** Text with marks: see text.ts and marks.ts. */
+/**
+ * The rich text CRDT: adds marks such as bold, links and comments (`marks.ts`) to plain collaborative text (`text.ts`).
+ */
 import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
 import { checkText } from '../codec/text.ts'
@@ -21,11 +23,11 @@ import type { SideOperation } from './side-log.ts'
 import { SideLog, readSide } from './side-log.ts'
 import { TextSequence } from './text.ts'
 
-/** How to mark. */
+/** Options of `mark`. */
 export interface MarkOptions {
-  /** Which edges take in text that is inserted there; `after` unless said. */
+  /** The edges at which the mark grows to include inserted text. Default `after`. */
   readonly expand?: Expand
-  /** Whether marks of this key stand beside each other (comments); each is removed by its name. */
+  /** Whether marks of this key coexist, like comments, instead of replacing each other. Each is removed by its name. */
   readonly many?: boolean
 }
 
@@ -99,7 +101,7 @@ export class RichText extends TextSequence implements Marked {
     return this.spansOf(this.placed())
   }
 
-  /** All marks that count, with their present places; a mark without text begins and ends at one place. */
+  /** All marks that are not undone, with their current ranges. A mark whose text was deleted has an empty range. */
   placed(): PlacedMark[] {
     const placed: PlacedMark[] = []
     for (const mark of this.marks.items) {
@@ -172,7 +174,7 @@ export class RichText extends TextSequence implements Marked {
     }
   }
 
-  /** All marks that count, the last writer's last. */
+  /** All marks that are not undone, in last-writer-wins order. */
   private gapMarks(): GapMark[] {
     const counting = this.marks.items.filter(({ lv }) => !this.isTakenBack(lv))
     counting.sort((a, b) => this.graph.compareWriters(a.lv, b.lv))
@@ -186,8 +188,8 @@ export class RichText extends TextSequence implements Marked {
   }
 
   /**
-   * The ends of a mark. Who removes a mark by its name repeats its ends, which may be at text that is forgotten here: but not the mark's
-   * own.
+   * The ends of a mark. A removal by name repeats the original anchors, whose text may have been compacted away here.
+   * The anchors of the removed mark itself are then used, since the snapshot has kept them valid.
    */
   private rangeOf(mark: Mark): Pick<Mark, 'start' | 'end'> {
     if (mark.name === undefined || mark.value !== null) return mark
@@ -195,7 +197,9 @@ export class RichText extends TextSequence implements Marked {
     return isHere ? mark : (this.named(mark.name) ?? mark)
   }
 
-  /** The side of a gap that an anchor holds on to, see `lasting.ts`. At deleted text nothing can be inserted but in front of it. */
+  /**
+   * The side of a gap to which an anchor is attached, see `lasting.ts`. New text always goes in front of deleted text.
+   */
   private gapOf(anchor: Anchor): number | undefined {
     if (anchor.at === 'start') return 0
     const position = this.positionOf(anchor)

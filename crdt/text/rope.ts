@@ -1,5 +1,5 @@
 /**
- * The current content of a sequence: a B+ tree of chunks with the sizes of the subtrees in the inner nodes, so that inserting,
+ * The current content of a text or list: a B+ tree of chunks with the sizes of the subtrees in the inner nodes, so that inserting,
  * deleting and reading at a position take logarithmic time. A text keeps code units in it, a list the places of its elements in
  * the store of everything ever inserted.
  */

@@ -1,15 +1,16 @@
 /**
- * The operations of a sequence as bytes, column by column.
+ * Encodes and decodes the operations of a text or list in a document update, column by column.
  *
  *   count     number of runs
  *   heads     for each run: (length - 1) * 4 + kind
  *   cursors   for each run: where it begins, as the difference from where the run before left the cursor, zigzag
- *             a run that takes events back has kind 3: how many of its author's events ago, times 2, plus 1 for a restore
+ *             an undo run has kind 3, and here: how many of its author's events ago, times 2, plus 1 for a restore
  *   gaps      number of gaps; for each: runs since the last gap, events between the run before and this one
  *
- * Events are the operations of a whole bundle or document. Some events may belong to other values: a gap is a stretch of those. Integers
- * are varints. Runs are as long as they can be (op-log.ts), so the same operations have the same bytes, and a decoder refuses any other
- * bytes. The cursor stands behind inserted units, and where units were deleted; a backspace begins before the cursor.
+ * Events are numbered across the whole update; a gap is a range of events that belong to other values. Integers are
+ * varints. Runs are maximal (op-log.ts), so the same operations have the same bytes, and the decoder refuses any
+ * others. A run leaves the cursor after the units that it inserted, or where it deleted; a backspace begins before the
+ * cursor.
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
@@ -32,7 +33,7 @@ export class RunColumns {
   /** Of runs counted by {@link admit}, each taken as one author's: the furthest end of a deletion, or the most units that one hides. */
   furthest = 0
 
-  /** Forgets everything and keeps the room. */
+  /** Empties the columns but keeps their memory. */
   clear(): void {
     this.runs = 0
     this.inserted = 0
@@ -40,7 +41,10 @@ export class RunColumns {
     this.furthest = 0
   }
 
-  /** Calls `visit` for each hide or restore with its events `[start, end)` and how many events of their author before they name. */
+  /**
+   * Calls `visit` for each hide or restore run, with its events `[start, end)` and the distance back to the events that
+   * it undoes.
+   */
   eachTakeBack(visit: (start: number, end: number, back: number) => void): void {
     for (let run = 0; run < this.runs; run++) {
       const start = this.events[run] as number

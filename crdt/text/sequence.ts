@@ -1,4 +1,7 @@
-/** A sequence of a document. To the live part it adds reading and writing bytes, items by name, taking back, and the past. */
+/**
+ * The shared implementation of the text and list CRDTs. It extends `LiveSequence` with encoding, anchors, undo,
+ * compaction and reading past versions.
+ */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { assert } from '../../base/index.ts'
 import type { GroundLvs, NameRun } from '../graph/ground.ts'
@@ -60,7 +63,7 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
     return run < this.log.runs && this.log.lvs.at(run) < end
   }
 
-  /** Whether operations with LVs in the ranges take something back. */
+  /** Whether the ranges of LVs contain undo operations. */
   takesBack(ranges: Ranges): boolean {
     return this.log.takesBack && pairs(ranges).some(([start, end]) => this.log.takeBackFrom(start, end) < end)
   }
@@ -110,7 +113,7 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
     return beyond
   }
 
-  /** Takes in operations, which are still to be integrated. */
+  /** Logs remote operations, to be integrated later. */
   receive({ runs, erased, stored }: ReadOperations<Stored>, lvOf: LvOf): void {
     const last = runs.runs - 1
     if (last < 0) return
@@ -160,8 +163,9 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
   }
 
   /**
-   * Forgets the content that deletions of a version took out, of `unitsMax` units at most, and returns of how many. Every replica must
-   * have these deletions, because older versions can't be read any more. A replica that takes such a deletion back sends the content.
+   * Erases the content of at most `unitsMax` units that are deleted at a version, and returns how many. Every replica
+   * must have these deletions, because older versions become unreadable. A replica that undoes such a deletion sends
+   * the content along.
    */
   forget(version: readonly number[], unitsMax: number): number {
     const { log } = this
@@ -229,13 +233,13 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
       return side === 'before' ? endAnchor : startAnchor
     const { tree } = this.wholeTree()
     tree.seekEnd(side === 'before' ? position : position - 1)
-    // Callers without a compiler leave the side out.
+    // JavaScript callers may omit the side.
     return { at: side === 'before' ? side : 'after', ...this.graph.dotOf(this.log.lvOf(tree.id)) }
   }
 
   /** The position of an anchor now; undefined when its item has not arrived, or is none of this sequence. */
   positionOf(anchor: Anchor): number | undefined {
-    // A cursor is whatever another process has shown.
+    // An anchor may come from a peer's presence, so it can be any value.
     if (anchor?.at === 'start') return 0
     if (anchor?.at === 'end') return this.length
     if (!Number.isSafeInteger(anchor?.seq)) return undefined
@@ -285,14 +289,14 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
     return namesOf(this.graph, this.log, this.shown())
   }
 
-  /** Appends all that a sequence without a past needs but the names. */
+  /** Appends the sequence's snapshot, apart from the ids. */
   writeGround(writer: ByteWriter): void {
     const { log } = this
     const places = this.shown().flatMap(([start, end]) => [log.contentOf(start), log.contentOf(start) + end - start])
     this.writeStored(writer, places)
   }
 
-  /** Begins an empty sequence with what {@link writeGround} wrote. Throws `NotCanonical` or `MalformedFrame`. */
+  /** Loads a snapshot into an empty sequence. Throws `NotCanonical` or `MalformedFrame`. */
   readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void {
     const count = names.reduce((sum, { length }) => sum + length, 0)
     const stored = this.readStored(reader, count)
@@ -302,9 +306,9 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
     this.log.push(opKind.insert, lv, count, 0)
   }
 
-  // --- taking back ---
+  // --- undo ---
 
-  /** The runs that take own events `[start, end)` back. Each is given to {@link reverse} with as many new events. */
+  /** The runs that undo the local events `[start, end)`. Pass each to {@link reverse} with as many new events. */
   reversals(start: number, end: number): Reversal[] {
     const { tree, takeBacks } = this.wholeTree()
     return reversalsOf(this.graph, this.log, tree, takeBacks, start, end)
@@ -329,17 +333,17 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
     this.takeBack(kind, this.graph.dotOf(lv).seq - this.graph.dotOf(start).seq, length, lv, patches)
   }
 
-  /** Whether an event that concerns this sequence is taken back and no longer counts: now, or at a version that includes the event. */
+  /** Whether an event of this sequence is undone: now, or at a version that includes it. */
   isTakenBack(lv: number, version?: readonly number[]): boolean {
     return this.log.takesBack && this.wholeTree().takeBacks.isTakenBack(lv, version)
   }
 
-  /** The content that comes back when own events `[start, end)`, all of one kind, are taken back; undefined when none does. */
+  /** The content that undoing the local events `[start, end)`, all of one kind, would restore; undefined for none. */
   save(start: number, end: number): Content | undefined {
     return this.wholeTree().takeBacks.kindFor(start) === opKind.restore ? this.taken(start, end) : undefined
   }
 
-  /** The content of the units that deletions and hides `[start, end)` took out, in the order of these. */
+  /** The content that the deletions and hides `[start, end)` removed, in the order of those operations. */
   taken(start: number, end: number): Content {
     const { log } = this
     const { tree } = this.wholeTree()

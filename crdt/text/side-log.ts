@@ -1,8 +1,8 @@
 /**
- * Single operations beside the inserts and deletions of a sequence: marks of a text, new values of list elements. They take local versions
- * of the same graph, and are sent in the same section.
+ * The log of a text's or list's operations other than insertions and deletions: marks, and new values of list elements.
+ * They take local versions from the same graph, and are encoded in the same section of an update.
  *
- *   count, then for each: events since the one before (or since the beginning), and what the owner writes
+ *   count, then for each: events since the previous one (or since the beginning), and the owner's encoding of the item
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'

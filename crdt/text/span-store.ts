@@ -1,6 +1,7 @@
 /**
- * The bare B+ tree under span-tree.ts, in typed arrays: leaves of rows, inner nodes with sums, and the table that finds the leaf of
- * an item. Rows are never removed from the sequence, only joined; so nodes never become empty and never have to be merged.
+ * The storage layer of the B+ tree that merges concurrent edits of texts and lists (`span-tree.ts`). Typed arrays hold
+ * leaves of rows, inner nodes with sums, and an index from item to leaf. Rows are only joined and never removed, so
+ * nodes never become empty and need no merging.
  */
 import { IntColumn } from '../graph/columns.ts'
 
@@ -157,7 +158,7 @@ export class SpanStore {
     this.nodeParents = grown(this.nodeParents, this.nodes)
     this.nodeSlots = grown(this.nodeSlots, this.nodes)
     this.nodeParents[node] = parent
-    // The sums of unused children are endless, so a search for a position never goes behind the last child.
+    // Unused children have the maximum sum, so a search for a position never runs past the last child.
     this.currents.fill(0x7fff_ffff, node * fanOut, (node + 1) * fanOut)
     this.ends.fill(0x7fff_ffff, node * fanOut, (node + 1) * fanOut)
     return node
@@ -214,7 +215,7 @@ export class SpanStore {
     this.adopt(parent, slot + 1, leaf)
   }
 
-  /** Tells the children of a node, from an index on, where they are. */
+  /** Updates the parent links of a node's children, from an index on. */
   private adopt(node: number, from: number, leaf: boolean): void {
     const parents = leaf ? this.leafParents : this.nodeParents
     const slots = leaf ? this.leafSlots : this.nodeSlots

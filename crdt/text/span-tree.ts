@@ -1,21 +1,26 @@
 /**
- * The items of a sequence in their final order, tombstones included, as runs in a B+ tree.
+ * The B+ tree with which the walker merges concurrent edits of a text or list. It holds all items in their final order,
+ * including tombstones, as runs.
  *
- * Each item has two states at once. Its *current* state is what it is at the version that the walker stands at:
- *   0 not inserted yet, 1 there, 1 + n deleted n times (by concurrent deletions).
- * Its *end* state is what it is once all known operations are applied: there, or deleted by a deletion that was not taken back.
- * Inner nodes hold two sums for each subtree: how many items are there in the current state, and how many in the end state. The first sum
- * finds the item at the position of an operation. The second gives the position of that item in the document.
+ * Each item has two states:
  *
- * A row is a run of items with consecutive ids, each after the first with the one before it as left origin:
+ * - The *current* state is at the version that the walker is visiting: 0 not inserted yet, 1 visible, 1 + n deleted n
+ *   times (concurrently).
+ * - The *end* state is after all known operations: visible, or deleted by a deletion that was not undone.
+ *
+ * Inner nodes count the visible items of each subtree in both states. The first count finds the item at an operation's
+ * position. The second gives that item's position in the document.
+ *
+ * A row is a run of items with consecutive ids, each of which is the left origin of the next:
+ *
  *   id of the first, length, left origin of the first, right origin of all, state (current * 2 + 1 if deleted in the end)
  *
- * The items before the beginning of the tree, a critical version, are one long run of ids from `placeholder` on. Its true length need not
- * be known.
+ * The tree starts at a critical version. All older items are one long run of ids from `placeholder` on, whose true
+ * length need not be known.
  */
 import { SpanStore, column, placeholder, stride } from './span-store.ts'
 
-/** The tree stands at a place: `offset` items into row `row` of leaf `leaf`. The methods move this place. */
+/** The tree has one cursor, which the methods move: `offset` items into row `row` of leaf `leaf`. */
 export class SpanTree extends SpanStore {
   private leaf = 0
   private row = 0
@@ -24,7 +29,7 @@ export class SpanTree extends SpanStore {
   private savedRow = 0
   private savedOffset = 0
   private savedEnd = 0
-  /** How many items before the place are there in the end. */
+  /** How many items before the cursor are visible in the end state. */
   endPosition = 0
 
   /** Goes to the item at a current position, which must exist. */
@@ -113,7 +118,7 @@ export class SpanTree extends SpanStore {
     }
   }
 
-  /** Sets `endPosition` for the place it stands at: how many items before it are there in the end. */
+  /** Computes `endPosition` for the cursor. */
   locateEnd(): void {
     const { rows } = this
     let end = 0
@@ -150,13 +155,13 @@ export class SpanTree extends SpanStore {
     return this.inRow || (this.row < (this.counts[this.leaf] as number) && this.toNextRow())
   }
 
-  /** Goes to the gap behind the item it stands at. */
+  /** Moves the cursor to the gap after its item. */
   stepItem(): void {
     this.offset++
     if (!this.deleted) this.endPosition++
   }
 
-  /** Whether it stands at an item, not behind a row. */
+  /** Whether the cursor is on an item, and not past the end of a row. */
   get inRow(): boolean {
     return this.row < (this.counts[this.leaf] as number) && this.rest > 0
   }
@@ -165,12 +170,12 @@ export class SpanTree extends SpanStore {
     return (this.leaf * this.leafRows + this.row) * stride
   }
 
-  /** Id of the item it stands at. */
+  /** The id of the item at the cursor. */
   get id(): number {
     return (this.rows[this.at] as number) + this.offset
   }
 
-  /** How many items are left in the row it stands in. */
+  /** How many items are left in the cursor's row. */
   get rest(): number {
     return (this.rows[this.at + column.length] as number) - this.offset
   }
@@ -221,7 +226,7 @@ export class SpanTree extends SpanStore {
     }
   }
 
-  /** Remembers the place, to come back with {@link restore}. No change may happen in between. */
+  /** Saves the cursor for {@link restore}. The tree must not change in between. */
   save(): void {
     this.savedLeaf = this.leaf
     this.savedRow = this.row
@@ -245,7 +250,7 @@ export class SpanTree extends SpanStore {
 
   // --- changes ---
 
-  /** Inserts a run at the place: in a row, at its beginning, or behind it. The items are there in both states. */
+  /** Inserts a run at the cursor. Its items are visible in both states. */
   insert(id: number, length: number, left: number, right: number): void {
     this.ensureRoom()
     if (this.offset > 0 && this.row < (this.counts[this.leaf] as number)) {
@@ -272,8 +277,8 @@ export class SpanTree extends SpanStore {
   }
 
   /**
-   * Changes the state of the item it stands at and of the following ones of its row, at most `count`, and returns how many. `by` is added
-   * to the current state; `last` is the end state: there (0), deleted (1), or unchanged (2).
+   * Changes the state of at most `count` items from the cursor on, within its row, and returns how many. `by` is added
+   * to the current state; `last` is the end state: visible (0), deleted (1), or unchanged (2).
    */
   change(count: number, by: number, last: 0 | 1 | 2): number {
     this.ensureRoom()
@@ -297,7 +302,7 @@ export class SpanTree extends SpanStore {
     return changed
   }
 
-  /** Sees to it that two rows can be added to the leaf. */
+  /** Makes room for two more rows in the leaf. */
   private ensureRoom(): void {
     if ((this.counts[this.leaf] as number) + 2 <= this.leafRows) return
     const right = this.splitLeaf(this.leaf)
@@ -308,7 +313,7 @@ export class SpanTree extends SpanStore {
     }
   }
 
-  /** Makes a free row at the place. */
+  /** Opens a free row at the cursor. */
   private openRow(): void {
     const count = this.counts[this.leaf] as number
     const at = this.at
@@ -316,7 +321,7 @@ export class SpanTree extends SpanStore {
     this.counts[this.leaf] = count + 1
   }
 
-  /** Splits the row before the item it stands at, and goes to the second half. */
+  /** Splits the row at the cursor, and moves to the second half. */
   private splitRow(): void {
     const { offset, leaf } = this
     this.row++
@@ -331,7 +336,7 @@ export class SpanTree extends SpanStore {
     if (id >= placeholder) this.placeRow(id, leaf)
   }
 
-  /** Joins the row it stands at with the one before it in the leaf, if one row can hold both. */
+  /** Joins the cursor's row with the previous one in the leaf, if they form one run. */
   private joinWithPrevious(): void {
     if (this.row === 0) return
     const { rows, at } = this

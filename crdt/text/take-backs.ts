@@ -1,23 +1,24 @@
 /**
- * Which events of a sequence were taken back, and by which other events. A hide or restore (op-log.ts) names an earlier event of its own
- * author. An author's events arrive in order, so all replicas agree whether a hide or restore is allowed, and which one was first.
+ * An index of which events of a text or list were undone, and by which events. A hide or restore (op-log.ts) targets an
+ * earlier event of the same author. An author's events arrive in order, so all replicas agree on whether an undo is
+ * valid, and which one came first.
  *
- * An event that was taken back no longer counts. Taking it back was an event, too, and can be taken back in turn: that is a redo. So each
- * event has a chain of other events behind it, and counts if their number is even.
+ * An undo is itself an event and can be undone, which is a redo. So each event has a chain of undos, and is in effect
+ * if the length of that chain is even.
  *
- *   named              may be taken back by
+ *   target             is undone by
  *   insert             hide
  *   delete             restore
- *   hide               restore; a hide of neither an insert nor a deletion, as of a mark, by another hide
+ *   hide               restore; or another hide, if it hid neither an insert nor a deletion but, say, a mark
  *   restore            hide
- *   an event of another value, or one taken back before: nothing happens
+ *   an event of another value, or one that is already undone: nothing happens
  */
 import { IntColumn } from '../graph/columns.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import { opKind } from './op-log.ts'
 import type { OpLog } from './op-log.ts'
 
-/** Is called for events `[taker, taker + length)` that take back the events from `named` on. */
+/** Called for the events `[undo, undo + length)`, which undo the events from `named` on. */
 export type TakeBackVisit = (taker: number, named: number, length: number) => void
 
 export class TakeBacks {
@@ -25,13 +26,13 @@ export class TakeBacks {
   private readonly log: OpLog
   /** All operations of the log with smaller LVs have been looked at. */
   private seen = 0
-  /** Stretches in order of the takers: the LV of the first taker, the LV of the first event that it names, and the length. */
+  /** Ranges in order of the undo events: the LV of the first undo, the LV of its target, and the length. */
   private readonly takers = new IntColumn()
   private readonly named = new IntColumn()
   private readonly lengths = new IntColumn()
-  /** 1 for stretches that take back neither inserts nor deletions. */
+  /** 1 for ranges that undo neither inserts nor deletions. */
   private readonly aside = new IntColumn()
-  /** The same stretches in order of the named events: the LV of the first, and the index in the columns above. */
+  /** The same ranges in order of their targets: the LV of the first target, and the index in the columns above. */
   private readonly names = new IntColumn()
   private readonly places = new IntColumn()
 
@@ -40,7 +41,7 @@ export class TakeBacks {
     this.log = log
   }
 
-  /** Calls `visit` for the events that hides and restores with LVs in `[start, end)` take back, in order of the latter. */
+  /** Calls `visit` for the valid hides and restores with LVs in `[start, end)`, in order. */
   visit(start: number, end: number, visit: TakeBackVisit): void {
     this.catchUp()
     const { takers, named, lengths } = this
@@ -51,7 +52,7 @@ export class TakeBacks {
     }
   }
 
-  /** The event that took another event back; -1 for none. */
+  /** The event that undid this one; -1 for none. */
   takerOf(lv: number): number {
     const index = this.names.floor(lv)
     if (index < 0) return -1
@@ -60,7 +61,7 @@ export class TakeBacks {
     return offset < this.lengths.at(place) ? this.takers.at(place) + offset : -1
   }
 
-  /** Whether an event no longer counts, at present or at a version that includes it. */
+  /** Whether an event is undone: now, or at a version that includes it. */
   isTakenBack(lv: number, version?: readonly number[]): boolean {
     this.catchUp()
     let taken = false
@@ -71,7 +72,7 @@ export class TakeBacks {
     return taken
   }
 
-  /** The event to name for taking an event back, or for redoing it: the last one in its chain. */
+  /** The last event in an event's chain, which the next undo or redo must target. */
   latest(lv: number): number {
     this.catchUp()
     let last = lv
@@ -79,14 +80,14 @@ export class TakeBacks {
     return last
   }
 
-  /** The kind that can take an event back. */
+  /** The kind of operation that can undo an event. */
   kindFor(lv: number): typeof opKind.hide | typeof opKind.restore {
     const kind = this.log.kindOf(lv)
     if (kind === opKind.hide) return this.isAside(lv) ? opKind.hide : opKind.restore
     return kind === opKind.delete || kind === opKind.deleteBack ? opKind.restore : opKind.hide
   }
 
-  /** Whether a hide takes back only marks and the like. */
+  /** Whether a hide undoes only marks and the like. */
   private isAside(lv: number): boolean {
     const index = this.takers.floor(lv)
     return index >= 0 && lv < this.takers.at(index) + this.lengths.at(index) && this.aside.at(index) === 1
@@ -100,7 +101,7 @@ export class TakeBacks {
       const run = log.firstRunFrom(lv)
       const stop = log.lvs.at(run) + log.lengthOf(run)
       while (lv < stop) {
-        // A stretch in which both the takers and the events that they name are in one piece here.
+        // A range in which both the undo events and their targets have consecutive LVs.
         const { rid, seq } = graph.dotOf(lv)
         const back = log.positions.at(run)
         const named = back > seq ? -1 : graph.lvOf(rid, seq - back)
@@ -119,7 +120,7 @@ export class TakeBacks {
     const { names } = this
     for (let done = 0; done < count;) {
       const from = named + done
-      // A stretch of events of one kind, either all taken back or none.
+      // A range of events of one kind, of which either all or none are undone.
       let length = Math.min(count - done, this.endOfKind(from) - from)
       const next = names.floor(from) + 1
       if (next < names.length) length = Math.min(length, names.at(next) - from)
@@ -131,7 +132,7 @@ export class TakeBacks {
     }
   }
 
-  /** The end of the events that can be taken back in the same way as the one with this LV. */
+  /** The end of the range of events that are undone in the same way as this one. */
   private endOfKind(lv: number): number {
     const { log, takers } = this
     const run = log.firstRunFrom(lv)

@@ -1,4 +1,4 @@
-/** Text: a sequence of UTF-16 code units, as JavaScript counts positions in strings. */
+/** The plain text CRDT: a sequence of UTF-16 code units, so that positions match JavaScript string indexes. */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { CausalGraph } from '../graph/graph.ts'
 import { opKind } from './op-log.ts'
@@ -27,13 +27,13 @@ export class TextSequence extends Sequence<string, Uint8Array | Uint16Array, Uin
     this.logLocalInsert(position, text.length, lv)
   }
 
-  /** Takes in an insertion from another replica, which is still to be integrated. */
+  /** Logs a remote insertion, to be integrated later. */
   receiveInsert(position: number, text: string, lv: number): void {
     this.store.append(text)
     this.log.push(opKind.insert, lv, text.length, position)
   }
 
-  /** Takes in an insertion of code units `[start, end)` of an array from another replica, which is still to be integrated. */
+  /** Logs a remote insertion of the code units `[start, end)` of an array, to be integrated later. */
   receiveUnits(position: number, units: Uint8Array | Uint16Array, start: number, end: number, lv: number): void {
     this.store.appendUnits(units, start, end)
     this.log.push(opKind.insert, lv, end - start, position)

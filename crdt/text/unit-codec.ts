@@ -1,6 +1,7 @@
 /**
- * UTF-16 code units as bytes: UTF-8, except that a surrogate that stands alone has the three bytes its number would have. A pair is
- * always written as the character it is, so that there is one form for any units (this is known as WTF-8).
+ * Encodes the content of collaborative text as WTF-8: UTF-8 in which a lone surrogate takes the three bytes of its code
+ * point. A surrogate pair is always written as one character, so any sequence of UTF-16 code units has exactly one
+ * encoding.
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'

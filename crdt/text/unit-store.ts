@@ -1,6 +1,6 @@
 /**
- * The text that was ever inserted, in order of the inserts: UTF-16 code units, one byte each for as long as all of them are
- * below 256.
+ * An append-only buffer of everything ever inserted into a collaborative text, in insertion order. It stores UTF-16
+ * code units, in one byte each as long as all are below 256.
  */
 
 /** Up to here a loop is faster than a call that takes a part of an array. */

@@ -1,18 +1,37 @@
 /**
- * The event graph walker: turns operations that were made at other versions into edits of the document as it is now.
+ * Merges concurrent edits of a text or list: transforms operations that were made at other versions into edits of the
+ * current document (J. Gentle, M. Kleppmann: Collaborative text editing with Eg-walker, 2025).
  *
- * An operation names a position in the document that its author saw. The walker keeps all items since some critical version in a tree
- * (span-tree.ts), and moves the tree's current version to the parents of the operation: it *retreats* over operations that the author did
- * not know, and *advances* over those that the author knew. There the position means what the author meant. The item goes to its place
- * among concurrent items, and the tree gives its position in the document (J. Gentle, M. Kleppmann: Collaborative text editing with
- * Eg-walker, 2025).
+ * An operation's position refers to the document that its author saw. The walker keeps all items since a critical
+ * version in a tree (span-tree.ts), and moves that tree to the operation's parents: it *retreats* over operations that
+ * the author had not seen, and *advances* over the ones that it had. There the position identifies the author's
+ * neighbours, the new item's left and right *origins*.
  *
- * The place among concurrent items is that of FugueMax (M. Weidner, M. Kleppmann: The art of the Fugue, 2023). The scan of Yjs over left
- * and right origins finds it, and gives the same order: runs typed forwards or backwards never interleave, wherever that is possible.
- * Concurrent items at the very same place stand in order of their replicas.
+ * Concurrent items between the origins are ordered as in FugueMax (M. Weidner, M. Kleppmann: The art of the Fugue,
+ * 2023), using the scan of Yjs. Runs typed forwards or backwards do not interleave, wherever that is possible. Items
+ * with the same origins are ordered by replica id.
  *
- * A position beyond the end of the document that its author saw can't come from a correct author. It has a meaning all the same, so that
- * all replicas agree: an insert goes to the end, a deletion deletes nothing.
+ * For example, replica 1 types "ab" into "[]", while replica 2 types "xy" at the same position:
+ *
+ *     item   replica   position   left origin   right origin
+ *     a      1         1          [             ]
+ *     b      1         2          a             ]
+ *     x      2         1          [             ]
+ *     y      2         2          x             ]
+ *
+ * Replica 1 has "[ab]" and receives x:
+ *
+ * 1. It retreats over a and b. The tree now shows "[]", where position 1 is between "[" and "]".
+ * 2. It scans the items between these origins. a has the same origins as x and a smaller replica id, so x goes after
+ *    it.
+ * 3. The left origin of b is a, which x has passed, so x goes after b too. The edit is "insert x at 3", and y follows
+ *    x.
+ *
+ * Replica 2 has "[xy]" and receives a. Its scan stops at x, whose replica id is greater, so a goes in at 1 and b
+ * follows it. Both get "[abxy]", never "[axby]".
+ *
+ * A correct author never uses a position beyond the end of the document that it saw. Such a position still has a
+ * meaning, so that all replicas agree: an insertion goes to the end, and a deletion deletes nothing.
  */
 import { assert } from '../../base/index.ts'
 import { CausalGraph } from '../graph/graph.ts'
@@ -26,7 +45,7 @@ import { TakeBacks } from './take-backs.ts'
 
 /** Receives the edits that operations result in. */
 export interface EditSink {
-  /** Units `[place, place + count)` of everything ever inserted now stand before `position`. */
+  /** The units `[place, place + count)` of the content store were inserted at `position`. */
   inserted(position: number, place: number, count: number): void
   /** The units in `[position, position + count)` were deleted. */
   deleted(position: number, count: number): void
@@ -72,7 +91,7 @@ export class Walker {
     this.log = log
   }
 
-  /** Which events were taken back. Created on demand: in most sequences no event was. */
+  /** The index of undone events. Created on demand, since most sequences have none. */
   get takeBacks(): TakeBacks {
     return (this.known ??= new TakeBacks(this.graph, this.log))
   }
@@ -82,11 +101,11 @@ export class Walker {
    * at a critical version at or before `oldest`.
    */
   prepare(oldest: number, end: number, documentLength: number): void {
-    // The document's length at a later base is derived from its present length, which is right only if all positions are valid.
-    // An event that is taken back may be as old as the document.
+    // The document's length at a later base is derived from its current length, which is right only if all positions
+    // are valid. An undo may target an event of any age. Both cases need the whole history.
     const whole = this.keepAll || this.log.beyondEnd || this.log.takesBack
     const base = whole ? -1 : this.graph.criticalBefore(oldest)
-    // A tree is kept as long as nothing looks behind its base, and catching up is less work than beginning anew.
+    // Reuse the tree if no operation reaches back before its base, and catching up is cheaper than rebuilding.
     const stands = this.base === -1 || (this.base >= 0 && this.graph.criticalBefore(this.base) === this.base)
     const counts = this.returns !== undefined || !this.log.takesBack
     if (!stands || !counts || base < this.base || this.applied <= base) this.begin(base)
@@ -218,8 +237,8 @@ export class Walker {
   }
 
   /**
-   * Finds and returns the right origin of an item, and goes to the item's place between its origins. The tree must stand behind the left
-   * origin. Between the two there can be only items that the author did not know.
+   * Returns an item's right origin, and moves the cursor to where the item belongs. The cursor must be just after the
+   * left origin. Only items that the author had not seen can be between the origins.
    */
   private findPlace(left: number, ordinal: number): number {
     const { tree } = this
@@ -237,7 +256,10 @@ export class Walker {
     return right
   }
 
-  /** The next item behind the tree's place that the author knew; -1 for none. Many insertions at one place look for the same item. */
+  /**
+   * The next item after the cursor that the author had seen; -1 for none. Cached, since many insertions at one position
+   * need the same item.
+   */
   private rightOrigin(left: number): number {
     const { tree, version, atVersion, sought } = this
     if (atVersion && sought.left === left && sameFrontier(sought.version, version)) return sought.right

@@ -1,4 +1,4 @@
-/** Amounts of counters: exact integers of any size, cheap while they are small. */
+/** Exact integer arithmetic for the counter CRDTs: numbers while the values are small, bigints beyond. */
 import type { Value } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Counter with an exact reset.
+ * The counter CRDT, with an exact reset. Below, ∥ means concurrent and → means followed by.
  *
  *   add ∥ add      both count
  *   add ∥ reset    the add counts; the additions that the reset had seen do not

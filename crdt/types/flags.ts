@@ -1,5 +1,5 @@
 /**
- * Flags, false at first.
+ * The boolean flag CRDTs, initially false. Below, ∥ means concurrent and → means followed by.
  *
  *   enable ∥ disable   enable-wins flag: true; disable-wins flag: false
  *   enable → disable   both: false; the other way round, both: true

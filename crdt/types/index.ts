@@ -1,4 +1,4 @@
-/** All mergeable types that are cells, by tag. */
+/** The registry of all CRDT types other than texts and lists, by their tag in encodings. */
 import type { CellType } from '../kernel/cell.ts'
 import { boundedCounterType } from './bounded-counter.ts'
 import { counterType } from './counter.ts'

@@ -1,5 +1,5 @@
 /**
- * Map of registers. (A map also holds other typed values, each under its name and type; they are cells of their own, and
+ * The map CRDT: a register per key. (A map also holds other typed values, each under its name and type; they are cells of their own, and
  * removing one resets it.)
  *
  *   set(k) ∥ set(k)      the later time wins; equal times: the larger (replica, number)

@@ -1,5 +1,5 @@
 /**
- * Multi-value register.
+ * The multi-value register CRDT, which keeps concurrent writes. Below, ∥ means concurrent and → means followed by.
  *
  *   set ∥ set      both values stay, in the order of their dots, until a later set replaces the values that it has seen
  *   set → set      the later one

@@ -1,4 +1,4 @@
-/** How the payloads of entries are written. */
+/** Codecs for the payloads that the register, map, flag and set CRDTs store with each write. */
 import type { Value } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { readValue, writeValue } from '../codec/values.ts'
@@ -10,7 +10,7 @@ export const timedValue: Payload<Value> = { time: true, write: writeValue, read:
 /** A value without a time. */
 export const plainValue: Payload<Value> = { time: false, write: writeValue, read: readValue }
 
-/** Nothing: the dot is all. */
+/** No payload: only the presence of the dot matters. */
 export const onlyDot: Payload<true> = { time: false, write: () => undefined, read: () => true }
 
 /** True for an operation that adds an element or enables a flag, false for one that removes or disables. */

@@ -1,5 +1,5 @@
 /**
- * Register, last writer wins.
+ * The last-writer-wins register CRDT. Below, ∥ means concurrent and → means followed by.
  *
  *   set ∥ set      the later time wins; equal times: the larger (replica, number)
  *   set → set      the later one, whatever the clocks say: causality beats clocks

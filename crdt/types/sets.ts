@@ -1,5 +1,5 @@
 /**
- * Sets of values.
+ * The add-wins and remove-wins set CRDTs. Below, ∥ means concurrent.
  *
  *   add(x) ∥ remove(x)   add-wins set: x is in; remove-wins set: x is out
  *   add(x) ∥ reset       both: x is in

@@ -1,13 +1,13 @@
 /**
- * Where in its gap a new sibling should stand, so that positions stay short: the part of the gap on the side where no more siblings come is
- * lost. People and programs append, insert at the front, or go on around a place in a steady pattern. So the next sibling is expected on
- * the side where the next one went the last time that the siblings before had come in the same pattern.
+ * A heuristic that keeps the fractional positions of a tree's siblings short. It predicts on which side of a new
+ * sibling the next one will be inserted, and leaves most of the gap there. Insertions tend to follow a pattern, so the
+ * prediction is the direction that followed the same run of directions last time.
  *
  *   each after the one before      a 1 2 3 | b        the rest of the gap is kept for the next siblings
- *   each in the middle of all      a 1 3 | 4 2 b      on either side in turn
+ *   each in the middle of all      a 1 3 | 4 2 b      the sides alternate
  *
- * The names of the siblings tell the order in which they came. The log of moves knows more, but compaction forgets it, and a document must
- * choose the same positions with and without compaction.
+ * The order of insertion is taken from the siblings' ids. The move log has more detail, but compaction discards it, and
+ * a document must choose the same positions with and without compaction.
  */
 import type { TreeLog } from './tree-log.ts'
 import type { Sibling, Siblings } from './tree-siblings.ts'
@@ -16,10 +16,10 @@ import type { Sibling, Siblings } from './tree-siblings.ts'
 const siblingsAround = 18
 /** How many of the siblings found there are used, the latest ones. */
 const latestSeen = 22
-/** How many turns in a row are compared, and for how many turns it is checked whether they could have been predicted. */
+/** How many consecutive directions are matched, and how many past predictions are checked. */
 const turnsAlike = 8
 const turnsChecked = 16
-/** After at least this many predicted turns, all of them right, the next prediction is taken as certain. */
+/** After this many predictions without a miss, the next one is treated as certain. */
 const turnsSure = 4
 
 /** The share of its gap to leave before a new sibling that a replica puts in at an index. */
@@ -67,7 +67,7 @@ function shareBefore(turns: readonly boolean[], little: number): number {
   return nextTurn(turns, turns.length) ? against : 1 - against
 }
 
-/** Predicts the turn after the first `end` turns: the one that last followed the longest stretch of the same turns. */
+/** Predicts the direction after the first `end` ones: the direction that last followed the longest matching run. */
 function nextTurn(turns: readonly boolean[], end: number): boolean {
   let longest = 0
   let next = turns[end - 1] as boolean

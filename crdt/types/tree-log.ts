@@ -1,4 +1,7 @@
-/** The moves of a tree in their order, and where they have brought the nodes. */
+/**
+ * The move log of the tree CRDT. It applies moves in timestamp order, skips the ones that would form a cycle, and
+ * tracks each node's parent and position. A late move causes the later ones to be undone and reapplied.
+ */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { compareTexts, readText, sortTexts, writeText } from '../codec/text.ts'

@@ -1,4 +1,7 @@
-/** The moves of a tree: each says who put which node where, and when. */
+/**
+ * The move operation of the tree CRDT, which also represents creation and deletion: its fields, its total order and its
+ * encoding.
+ */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { readText, writeText } from '../codec/text.ts'

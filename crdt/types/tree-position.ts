@@ -1,9 +1,9 @@
 /**
- * Positions among siblings: texts over a small alphabet, compared as texts. There is always room between two positions. A position never
- * ends in the smallest digit, or there would be no room before it.
+ * Fractional indexing for the siblings in a tree. A position is a string of digits that sorts as text, and there is
+ * always room between two positions. It never ends in the smallest digit, or there would be no room before it.
  *
- * A position is a fraction between 0 and 1, written without its zero. A new position is the shortest one near a wanted share of the gap.
- * Where the next positions are expected on one side of it, nearly all of the gap is left on that side, and positions stay short.
+ * A position stands for a fraction between 0 and 1. A new position is the shortest one near a requested share of the
+ * gap. Leaving most of the gap on the side where further siblings are expected keeps positions short.
  */
 import type { Value } from '../../base/index.ts'
 import { assert } from '../../base/index.ts'

@@ -9,7 +9,10 @@ import { timedValue } from './payloads.ts'
 import { isNodeId } from './tree-move.ts'
 import { mapType } from './map.ts'
 
-/** A register for each node, last writer wins. Not a type of its own: a part of the tree. */
+/**
+ * The values of the nodes in the tree CRDT: one last-writer-wins register for each node. It is part of the tree, not a
+ * separate type.
+ */
 export class TreeValues extends KeyedCell<Value> {
   readonly type: CellType = mapType
   protected readonly payload = timedValue

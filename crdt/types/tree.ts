@@ -1,5 +1,5 @@
 /**
- * Tree of nodes that can be moved, without cycles.
+ * The tree CRDT, whose nodes can be moved without forming cycles. Below, ∥ means concurrent.
  *
  *   move(n) ∥ move(n)         the later time wins; equal times: the larger (replica, number)
  *   move(a under b) ∥ move(b under a)   the one that comes second in that order does nothing
