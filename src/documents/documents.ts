@@ -21,6 +21,7 @@ import { checkDocumentOptions, checkListOptions } from './checks.ts'
 import { forget } from './forget.ts'
 import { initialOf } from './initial.ts'
 import { Opening } from './live.ts'
+import type { OpeningParts } from './live.ts'
 import { DocumentLog, beginningOf } from './log.ts'
 import { DocumentPresence } from './presence.ts'
 import { Rooms } from './rooms/rooms.ts'
@@ -80,7 +81,7 @@ export class Documents implements DocumentStore {
     const { log, ports } = this
     let opening: Opening
     const closed = (): void => void this.openings.delete(opening)
-    const parts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: () => this.openRooms() }
+    const parts: OpeningParts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: () => this.openRooms() }
     try {
       const kept = shelf && (await this.upkeep?.begin(name, shelf, filling, options))
       opening = new Opening(parts, kept ?? beginningOf(await log.read(name, 0, options)))

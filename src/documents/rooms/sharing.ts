@@ -9,6 +9,7 @@ import { spansIn } from '../../../crdt/internal.ts'
 import type { Anchoring, PeerSharing } from '../anchoring.ts'
 import { countOf, markShared } from '../shared.ts'
 import { Exchange, lateMs } from './exchange.ts'
+import type { ExchangeOwner } from './exchange.ts'
 import { LogFloor } from './floor.ts'
 import type { Lobby } from './lobby.ts'
 
@@ -30,7 +31,12 @@ export class Sharing implements PeerSharing {
     const id = lobbies.length === 0 ? '' : hex(anchoring.parts.ports.random.bytes(8))
     const floor = new LogFloor(anchoring)
     this.floor = floor
-    const owner = { floor, release: () => this.release(), look: () => this.look(), taken: () => this.taken() }
+    const owner: ExchangeOwner = {
+      floor,
+      release: () => this.release(),
+      look: () => this.look(),
+      taken: () => this.taken(),
+    }
     this.exchanges = lobbies.map((lobby) => new Exchange(anchoring, lobby, id, owner))
     this.look()
   }
