@@ -51,7 +51,7 @@ export function openEnvelope(bytes: Uint8Array, how: Decompress | undefined): Ui
   if (length > maxUpdateBytes) throw notCanonical(`a document of ${length} bytes`)
   const body = reader.raw(reader.remaining)
   if (method !== '' && how?.method !== method) {
-    throw new NitroError('InvalidArgument', `the document is compressed with ${method}: give a way back from that`)
+    throw new NitroError('InvalidArgument', `the document is compressed with ${method}: pass a decompressor for it`)
   }
   const update = method === '' ? body : inflate(body, length, how as Decompress)
   if (update.length !== length) throw notCanonical('another length than the envelope says')

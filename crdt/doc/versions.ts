@@ -27,7 +27,7 @@ export function knownVersion(graph: CausalGraph, version: VersionVector): Versio
   }
   if (graph.ground !== undefined && !includes(known, graph.ground.counts)) throw compacted()
   if (!includes(known, graph.versionVector(graph.frontierOf(known)))) {
-    throw new NitroError('InvalidArgument', 'the version has an event without what that builds on')
+    throw new NitroError('InvalidArgument', 'the version has an event without its dependencies')
   }
   return known
 }

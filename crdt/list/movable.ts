@@ -152,7 +152,7 @@ export class MovableSequence {
     if (Number.isSafeInteger(position) && Number.isSafeInteger(count) && position >= 0 && count >= 0) {
       if (position + count <= this.length) return
     }
-    throw new NitroError('InvalidArgument', `${position} + ${count} is no place in a list of ${this.length}`)
+    throw new NitroError('InvalidArgument', `${position} + ${count} is out of range in a list of ${this.length}`)
   }
 
   // --- operations of other replicas ---

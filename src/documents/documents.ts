@@ -140,7 +140,7 @@ export class Documents implements DocumentStore {
   }
 
   keepDocs({ prefix }: { readonly prefix: BytesLike }): KeptDocuments {
-    if (this.upkeep === undefined) throw new NitroError('InvalidArgument', 'only a device keeps documents')
+    if (this.upkeep === undefined) throw new NitroError('InvalidArgument', 'keepDocs needs the option storage')
     return this.upkeep.keep(latin1(toBytes(prefix)))
   }
 

@@ -44,6 +44,6 @@ export async function forget(
 
 /** The cluster gave up, for example because the document is too large without its history, too. */
 function notForgotten(): NitroError {
-  const message = 'the history of the document could not be cut off; the log of the leader says why'
+  const message = 'the history of the document could not be discarded; see the log output of the leader'
   return new NitroError('Unavailable', message, { executed: 'no' })
 }

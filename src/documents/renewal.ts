@@ -212,12 +212,12 @@ function tellRefused(anchoring: Anchoring, old: Doc, change: OpenChange, error: 
 
 function withOthers(error: Error): Error {
   if (!isNitroError(error)) return error
-  const message = `${error.message}; others have got this change already, and may still bring it into the log`
+  const message = `${error.message}; peers already have this change, and may still commit it`
   return new NitroError(error.code, message, { details: error.details, executed: 'maybe' })
 }
 
 function inDoubt(): NitroError {
   const message =
-    'the change was sent without an answer long ago, and the log no longer knows whether it came: compare, and try again if it is missing'
+    'the change got no response, and compaction has erased whether it was committed: check the document, and retry if it is missing'
   return new NitroError('HistoryCompacted', message, { executed: 'maybe' })
 }

@@ -65,7 +65,7 @@ export class WorkingCopy {
   change(run: (doc: Doc) => unknown): Made | undefined {
     const doc = this.present
     if (this.isChanging)
-      throw new NitroError('InvalidArgument', 'a change within a change: use what the function is given')
+      throw new NitroError('InvalidArgument', 'changes cannot be nested: edit the argument of the outer change')
     const before = doc.events
     this.isChanging = true
     doc.core.frozen = false

@@ -142,7 +142,7 @@ test('whoever names another mesh is denied, and whoever finds nobody hears why',
   const stranger = await shed.mesh('x', { name: 'barn' })
   await expect(time.until(stranger.joined())).rejects.toMatchObject({ code: 'PermissionDenied' })
   const lonely = await shed.mesh('y', { join: ['nobody:1'] })
-  await expect(time.until(lonely.joined({ timeoutMs: 100 }))).rejects.toThrow(/was met; nobody:1: /)
+  await expect(time.until(lonely.joined({ timeoutMs: 100 }))).rejects.toThrow(/was reached; nobody:1: /)
   expect(a.members()).toHaveLength(2)
 })
 

@@ -68,7 +68,7 @@ export function open(
       asked.addEventListener('upgradeneeded', () => {
         for (const store of stores) asked.result.createObjectStore(store)
       })
-      const blocked = 'another tab has an older form of it open; close that tab'
+      const blocked = 'another tab has an older version of it open; close that tab'
       asked.addEventListener('blocked', () => fail('DirectoryUnusable', blocked))
       asked.addEventListener('error', () => end(() => reject(databaseError(asked.error, name))))
       asked.addEventListener('success', () => {
@@ -93,7 +93,7 @@ export function transact<T>(
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     const transaction = database.transaction(stores, mode, { durability })
-    let failure = new Error('the browser gave it up')
+    let failure = new Error('the transaction was aborted')
     const done = work(...stores.map((store) => transaction.objectStore(store)))
     transaction.addEventListener('complete', () => resolve(done))
     transaction.addEventListener('abort', () => reject(transaction.error ?? failure))

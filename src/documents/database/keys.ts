@@ -51,7 +51,7 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
       sign: async (message) => new Uint8Array(await subtle.sign(signing, privateKey, message)),
     }
   } catch (error) {
-    throw new NitroError('Unavailable', `this browser keeps no key: ${messageOf(error)}`, { cause: error })
+    throw new NitroError('Unavailable', `this browser cannot store a key: ${messageOf(error)}`, { cause: error })
   }
 }
 

@@ -97,7 +97,7 @@ export class Device {
     const failed = (error: unknown): void => {
       this.logger.error(
         { reason: messageOf(error) },
-        'this device could not keep a change of a document; it is sent all the same',
+        'this device could not store a change of a document; it is sent anyway',
       )
     }
     const journal = new Journal(await storage.begin(name), failed)

@@ -94,7 +94,7 @@ export class MeshLinks {
     if (!equalBytes(extra, this.hello.extra))
       return new NitroError('PermissionDenied', 'the two ends name different meshes')
     if (formatMin > this.hello.formatMax || formatMax < this.hello.formatMin || startId.length !== idBytes)
-      return new NitroError('UnsupportedVersion', 'the two ends have releases whose meshes do not meet')
+      return new NitroError('UnsupportedVersion', 'the two ends run incompatible versions of the mesh protocol')
     return this.gossip.refusal(hex(startId))
   }
 

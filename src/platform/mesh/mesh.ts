@@ -155,7 +155,7 @@ class OpenMesh implements Mesh {
       if (reasons[0] !== undefined && reasons.every(isRefusal)) throw reasons[0]
       if (clock.monotonicMs() >= untilMs) {
         const lines = others.map((address, at) => `; ${address}: ${reasons[at]?.message ?? 'no answer yet'}`)
-        throw new NitroError('Unavailable', `no other member of the mesh was met${lines.join('')}`)
+        throw new NitroError('Unavailable', `no other member of the mesh was reached${lines.join('')}`)
       }
       await pause(scheduler, lookMs)
     }

@@ -28,7 +28,7 @@ export class MeshTrust {
       read().then(
         (renewed) => (this.identity = renewed),
         (error: unknown) =>
-          settings.logger.warn({ reason: messageOf(error) }, 'the identity of the mesh was not read again'),
+          settings.logger.warn({ reason: messageOf(error) }, 'the identity of the mesh could not be reloaded'),
       )
     }
     this.timer = settings.scheduler.after(rereadMs, reread)
