@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter, NitroError, plainBytes } from '../../base/index
 import { decoding, notCanonical } from '../codec/errors.ts'
 import { checkText, readText, writeText } from '../codec/text.ts'
 
-/** A way to make bytes shorter; `method` is its name in the envelope, for example `deflate`. */
+/** A compression function; `method` is its name in the envelope, for example `deflate`. */
 export interface Compress {
   readonly method: string
   readonly compress: (bytes: Uint8Array) => Uint8Array
@@ -51,7 +51,7 @@ export function openEnvelope(bytes: Uint8Array, how: Decompress | undefined): Ui
   if (length > maxUpdateBytes) throw notCanonical(`a document of ${length} bytes`)
   const body = reader.raw(reader.remaining)
   if (method !== '' && how?.method !== method) {
-    throw new NitroError('InvalidArgument', `the document is compressed with ${method}: give a way back from that`)
+    throw new NitroError('InvalidArgument', `the document is compressed with ${method}: pass a decompressor for it`)
   }
   const update = method === '' ? body : inflate(body, length, how as Decompress)
   if (update.length !== length) throw notCanonical('another length than the envelope says')

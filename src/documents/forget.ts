@@ -1,4 +1,4 @@
-/** Has the history of a document cut off at once. */
+/** Implements `forgetDoc`: asks the cluster to discard a document's whole edit history now, and waits until it has. */
 import { ByteReader, NitroError, fromLatin1 } from '../../base/index.ts'
 import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { RequestOptions } from '../api/index.ts'
@@ -44,6 +44,6 @@ export async function forget(
 
 /** The cluster gave up, for example because the document is too large without its history, too. */
 function notForgotten(): NitroError {
-  const message = 'the history of the document could not be cut off; the log of the leader says why'
+  const message = 'the history of the document could not be discarded; see the log output of the leader'
   return new NitroError('Unavailable', message, { executed: 'no' })
 }

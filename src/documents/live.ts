@@ -1,6 +1,7 @@
 /**
- * An open document: the copy that a program reads and changes, its way into the log (`anchoring.ts`), and others' changes, which come from
- * there (`follower.ts`).
+ * The handle that `store.doc()` returns for a collaborative document. It connects the working copy that the application
+ * reads and edits to the pipeline that commits local changes (`anchoring.ts`), the watch for remote changes
+ * (`follower.ts`), local storage and presence.
  */
 import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
@@ -25,7 +26,7 @@ import { Events } from './events.ts'
 import { Exclusive } from './exclusive.ts'
 import { Follower } from './follower.ts'
 import type { Initial } from './initial.ts'
-import type { Keeping } from './device/keeping.ts'
+import { Keeping } from './device/keeping.ts'
 import { openState } from './log.ts'
 import type { Beginning, DocumentLog } from './log.ts'
 import { openBytesMax } from './open-changes.ts'
@@ -33,8 +34,9 @@ import { Persistence, within } from './patience.ts'
 import { DocumentPresence } from './presence.ts'
 import { Reading } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
-import { readAnew } from './renewal.ts'
+import { readAnew, recover } from './renewal.ts'
 import type { Rooms } from './rooms/rooms.ts'
+import type { Sharing } from './rooms/sharing.ts'
 import type { DocumentPorts } from './sender.ts'
 import type { Shelf } from './device/shelf.ts'
 import { FollowedValues } from './values.ts'
@@ -44,11 +46,11 @@ export interface OpeningParts {
   readonly key: string
   readonly log: DocumentLog
   readonly ports: DocumentPorts
-  /** The lease with which a new document ends; 0 for none. */
+  /** The lease to attach if the document has to be created; 0 for none. */
   readonly lease: number
-  /** Where a device keeps the document. */
+  /** The document in local storage, if the client has any. */
   readonly shelf: Shelf | undefined
-  /** Whether a device has opened it by itself, to bring it up to date. */
+  /** Whether background sync opened the document, and not an application. */
   readonly isQuiet: boolean
   readonly closed: () => void
   readonly rooms: () => Rooms
@@ -61,7 +63,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private readonly events = new Events()
   private readonly anchoring: Anchoring
   private readonly follower: Follower
-  /** Up to where others' changes are here. */
+  /** The revision up to which the working copy has all committed changes. */
   private reached: number
   private readonly reading: Persistence
   private catchingUp: Promise<void> | undefined
@@ -69,6 +71,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private closing: Promise<void> | undefined
   /** Undefined before the start and after closing. */
   private rooms: Rooms | undefined
+  private sharing: Sharing | undefined
   private shown: DocumentPresence | undefined
   private alone: Exclusive | undefined
   private readonly keeping: Keeping | undefined
@@ -91,11 +94,12 @@ export class Opening extends FollowedValues implements LiveDocument {
         owner: {
           isQuiet: parts.isQuiet,
           revision: () => this.reached,
+          recover: (parcel, error) => recover(this.anchoring, parcel, error),
           refused: (refused) => this.events.emit('refused', refused),
           gone: () => this.gone(),
           advanced: () => this.keeping?.saveLater(),
           renewed: (at) => {
-            // What came after that moment was in the copy that is gone.
+            // Changes after that revision were only in the discarded copy, so fetch them again.
             if (at < this.reached) this.follower.follow(at)
             this.reached = at
             this.keeping?.rewritten()
@@ -108,7 +112,7 @@ export class Opening extends FollowedValues implements LiveDocument {
       open,
     )
     const lost = (copy: Doc): void => this.tellGone(copy, goneError())
-    this.keeping = shelf?.keep(this.anchoring, ports, parts.isQuiet, lost)
+    this.keeping = shelf && new Keeping(this.anchoring, shelf, ports, parts.isQuiet, lost)
     this.follower = new Follower(log.engine, name, {
       merged: (updates, at) => this.merged(updates, at),
       created: (at) => this.anchoring.cameInto(at, () => undefined),
@@ -123,7 +127,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     })
   }
 
-  /** Begins to follow and to send. Not before this is called anything leaves. */
+  /** Starts watching and sending. Nothing is sent before this call. */
   start(initial: Initial | undefined): void {
     this.keeping?.start()
     if (initial !== undefined) this.anchoring.fill(initial)
@@ -131,7 +135,8 @@ export class Opening extends FollowedValues implements LiveDocument {
     else this.follower.follow(this.reached)
     if (this.anchoring.ended !== undefined) return
     this.rooms = this.parts.rooms()
-    this.anchoring.sharing = this.rooms.share(this.anchoring)
+    this.sharing = this.rooms.share(this.anchoring)
+    this.anchoring.sharing = this.sharing
   }
 
   /** The presence joins the document's room when it is first used. */
@@ -157,7 +162,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     return this.anchoring.changes.size
   }
 
-  // --- changes of this program ---
+  // --- local changes ---
 
   change(run: (doc: DocumentChanges) => void): Receipt {
     const { copy, changes } = this.anchoring
@@ -193,7 +198,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     options: RequestOptions = {},
   ): Promise<{ readonly revision: number }> {
     requestRules.check(options, 'exclusive')
-    this.alone ??= new Exclusive(this.parts, this.anchoring, {
+    this.alone ??= new Exclusive(this.anchoring, {
       revision: () => this.reached,
       reached: (at) => this.hasReached(at),
       checkOpen: () => this.checkOpen(),
@@ -203,26 +208,26 @@ export class Opening extends FollowedValues implements LiveDocument {
     return this.alone.change(run, options)
   }
 
-  // --- changes of others ---
+  // --- remote changes ---
 
   private merged(updates: readonly Uint8Array[], revision: number): void {
-    if (this.anchoring.sharing?.holdsBack(updates) === true) return this.catchUp()
+    if (this.sharing?.holdsBack(updates) === true) return this.catchUp()
     try {
       this.anchoring.hear(updates, revision)
     } catch {
-      // The copy lacks what they build on: an older state of the device.
+      // The copy lacks their dependencies, because it came from an older state of the device.
       return this.catchUp()
     }
     this.hasReached(revision)
     this.keeping?.saveLater()
   }
 
-  /** Everything up to this revision is here. */
+  /** Records that the working copy is complete up to this revision. */
   hasReached(revision: number): void {
     this.reached = Math.max(this.reached, revision)
   }
 
-  /** Reads what is missing, then follows from there. */
+  /** Reads the missing changes, then resumes the watch. */
   private catchUp(): void {
     this.follower.close()
     this.catchingUp ??= this.reading
@@ -243,8 +248,8 @@ export class Opening extends FollowedValues implements LiveDocument {
   private async readOn(options: ReadOptions): Promise<void> {
     const created = this.createRevision
     const state = await this.parts.log.read(this.parts.name, this.reached, options)
-    if ((await this.anchoring.sharing?.clear(state.revision)) === false) return
-    // Our first change has overtaken the answer, which may know of no document yet.
+    if ((await this.sharing?.clear(state.revision)) === false) return
+    // Our first commit has overtaken this response, which may predate the document.
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)
     this.hasReached(state.revision)
@@ -265,11 +270,11 @@ export class Opening extends FollowedValues implements LiveDocument {
     } else {
       try {
         const log = openState(state, { replica: 0 })
-        anchoring.sharing?.read(log.version(), state.revision)
+        this.sharing?.read(log.version(), state.revision)
         anchoring.hear([log.since(copy.doc.version())], state.revision)
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted')) throw error
-        // The log has forgotten what would lead from here to there.
+        // The log has compacted the events between our version and its own.
         await anchoring.sender.alone(() => readAnew(anchoring))
       }
     }
@@ -285,7 +290,7 @@ export class Opening extends FollowedValues implements LiveDocument {
     const lost = changes.all.flatMap(({ receipts }) => receipts)
     const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.keeping?.untaken() ?? [])]
     if (copies.length > 0 && this.parts.isQuiet) {
-      // Somebody who opens the document is to get the copy.
+      // Leave the changes on the device, so that the next application to open the document gets them.
       this.anchoring.end(error)
       return this.follower.close()
     }
@@ -295,13 +300,14 @@ export class Opening extends FollowedValues implements LiveDocument {
     this.follower.close()
     const forgotten = this.keeping?.forget()
     for (const one of copies) this.tellGone(one, error)
-    // A page may reload when it hears of it. What the device had then would count as refused.
+    // Clean the device first. A page may reload on this event, and anything still stored would then be reported as
+    // refused.
     const tell = (): void => this.events.emit('deleted')
     if (forgotten === undefined) tell()
     else void forgotten.then(tell)
   }
 
-  /** Tells of changes that were made in a document that was deleted. */
+  /** Reports changes that were lost because their document was deleted. */
   private tellGone(copy: Doc, error: NitroError): void {
     const retry = (): never => {
       throw error
@@ -314,7 +320,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   private readonly tellChange = (change: DocumentChange): void => this.events.emit('change', change)
 
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
-    // What a change has done to the values is only worked out when somebody listens.
+    // Patches are computed only once there is a listener.
     if (name === 'change') this.anchoring.copy.onChange = this.tellChange
     return this.events.on(name, listener)
   }
@@ -343,28 +349,28 @@ export class Opening extends FollowedValues implements LiveDocument {
     return within(ports, timeoutMs ?? ports.defaultTimeoutMs ?? 10_000, signal, work)
   }
 
-  // --- the end, and the device ---
+  // --- background sync and closing ---
 
-  /** Resolves when everything that is here is in the log, and what the log had is here and on the device. */
+  /** Resolves when the copy has reached `revision`, all pending changes are committed, and the record is saved. */
   async refresh(revision: number): Promise<void> {
     await this.reach(revision, { timeoutMs: timerMsMax })
     await this.anchoring.drained()
     await this.keeping?.save()
   }
 
-  /** The log can be reached again. */
+  /** Retries at once, because the log is reachable again. */
   retryNow(): void {
     this.reading.hurry()
     this.anchoring.sender.hurry()
     this.anchoring.sender.wake()
   }
 
-  /** Another opening of this device has ended, and has left changes. */
+  /** Adopts the changes that another handle on this device left behind when it ended. */
   async takeMore(): Promise<void> {
     if (this.end === undefined && this.closing === undefined) await this.keeping?.takeMore()
   }
 
-  /** Nothing more is sent. What is open stays on the device. */
+  /** Stops sending. Pending changes stay on the device. */
   stop(): void {
     this.anchoring.end(new NitroError('Closed', 'the document was closed'))
   }

@@ -1,4 +1,7 @@
-/** What documents use of IndexedDB (https://w3c.github.io/IndexedDB), as promises. */
+/**
+ * A small promise wrapper around IndexedDB (https://w3c.github.io/IndexedDB), for storing documents and device keys in
+ * browsers.
+ */
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 
@@ -43,7 +46,7 @@ export type Durability = 'strict' | 'relaxed'
 const version = 1
 const openMs = 10_000
 
-/** Opens a database with these stores. It ends in an error, not in waiting, whatever other tabs and the browser do. */
+/** Opens a database with these object stores. Rejects instead of hanging if another tab or the browser blocks it. */
 export function open(
   databases: IndexedDatabases,
   name: string,
@@ -65,7 +68,7 @@ export function open(
       asked.addEventListener('upgradeneeded', () => {
         for (const store of stores) asked.result.createObjectStore(store)
       })
-      const blocked = 'another tab has an older form of it open; close that tab'
+      const blocked = 'another tab has an older version of it open; close that tab'
       asked.addEventListener('blocked', () => fail('DirectoryUnusable', blocked))
       asked.addEventListener('error', () => end(() => reject(databaseError(asked.error, name))))
       asked.addEventListener('success', () => {
@@ -81,7 +84,7 @@ export function open(
   })
 }
 
-/** Does a piece of work as one step: all of it is stored, or nothing. The work may wait for answers of the stores alone. */
+/** Runs `work` in one atomic transaction. `work` may await only requests on these stores. */
 export function transact<T>(
   database: Database,
   stores: readonly string[],
@@ -90,7 +93,7 @@ export function transact<T>(
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     const transaction = database.transaction(stores, mode, { durability })
-    let failure = new Error('the browser gave it up')
+    let failure = new Error('the transaction was aborted')
     const done = work(...stores.map((store) => transaction.objectStore(store)))
     transaction.addEventListener('complete', () => resolve(done))
     transaction.addEventListener('abort', () => reject(transaction.error ?? failure))
@@ -99,7 +102,7 @@ export function transact<T>(
       try {
         transaction.abort()
       } catch {
-        // It has ended already, with the same error.
+        // The transaction has already aborted with the same error.
       }
     })
   })
@@ -112,7 +115,7 @@ export function answerOf<Result>(asked: Asked<Result>): Promise<Result> {
   })
 }
 
-/** An error of the browser as `DiskFull`, `DirectoryUnusable`, or `DiskFailed` for all others. */
+/** Maps a browser error to `DiskFull`, `DirectoryUnusable` or, by default, `DiskFailed`. */
 export function databaseError(error: unknown, name: string): NitroError {
   if (error instanceof NitroError) return error
   const kind = error instanceof Object && 'name' in error ? String(error.name) : ''
