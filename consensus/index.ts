@@ -1,4 +1,4 @@
-/** The ordering protocols: one public list of what drivers and tools use. */
+/** The public exports of `nitrostate/consensus`: the Raft core, with its types, codecs and inspection functions. */
 export type { Peer } from './raft/bootstrap.ts'
 export { applyChange, changeSimple, enterJoint, leaveJoint, restoreConfiguration } from './raft/changer.ts'
 export type { ChangeBase, ChangeResult } from './raft/changer.ts'

@@ -1,5 +1,6 @@
 /**
- * The first entries of a group: one configuration change per founding member, equal on all of them.
+ * Bootstraps a Raft group by writing its first log entries: one configuration change per founding member, identical on
+ * all of them.
  */
 import { NitroError, emptyBytes } from '../../base/index.ts'
 import { asV2 } from './confchange.ts'

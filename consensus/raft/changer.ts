@@ -24,7 +24,7 @@ import type { ConfState, Index, NodeId } from './types.ts'
 export interface ChangeBase {
   readonly config: Configuration
   readonly progress: ProgressMap
-  /** The leader begins here to probe a new member. */
+  /** The index at which the leader starts probing a new member. */
   readonly lastIndex: Index
   readonly maxInflight: number
   readonly maxInflightBytes: number
@@ -63,7 +63,7 @@ class Draft {
 
   apply(changes: readonly ConfChangeSingle[]): string {
     for (const change of changes) {
-      // Node 0 marks a step that the application struck out.
+      // Node 0 marks a step that the application cancelled.
       if (change.nodeId === 0) continue
       if (change.type === 'addNode') this.makeVoter(change.nodeId)
       else if (change.type === 'addLearner') this.makeLearner(change.nodeId)

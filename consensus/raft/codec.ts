@@ -1,15 +1,16 @@
 /**
- * The bytes of a message between peers.
+ * Encodes and decodes the Raft messages that peers exchange.
  *
  * ```
  *   format u8 = 1 | type u8 | flags u8 | to uint | from uint | term uint
- *   then as the flags say: logTerm, index, commit, rejectHint, round (uint each) | context blob | entries | snapshot
+ *   then, depending on the flags: logTerm, index, commit, rejectHint, round (uint each) | context blob | entries | snapshot
  *   entries  = count uint, first index uint, then per entry: term uint, type u8, data blob
  *   snapshot = index uint, term uint, confState, data blob
  * ```
  *
- * Decoding is strict: unknown numbers, absurd counts, entries that do not follow the anchor of their append, and bytes
- * left over are refused. Payloads are views into the input. Local messages and storage messages have no bytes.
+ * Decoding is strict. It rejects unknown enum values, oversized counts, entries that do not follow the previous index
+ * of their append, and trailing bytes. Payloads are views into the input. Local messages and storage messages are never
+ * encoded.
  */
 import { NitroError, assert } from '../../base/index.ts'
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
@@ -41,7 +42,10 @@ const hasContext = 32
 const hasEntries = 64
 const hasSnapshot = 128
 
-/** Takes the data of an entry whose place is at the present end of the bytes. Returns false if the data must be written there instead. */
+/**
+ * Lets the caller send an entry's data without copying it. The data belongs at the writer's current position. Returns
+ * false if the encoder must write the data itself.
+ */
 export type SetAside = (data: Uint8Array) => boolean
 
 /** Appends the bytes of a message, without the entry data that `aside` takes. Asserts that messages of this type are sent to peers. */
@@ -106,7 +110,7 @@ export function decodeMessage(reader: ByteReader): Message {
 /** Refuses messages that no correct peer sends, and messages that would break an assertion in the core. */
 function check(m: Message): void {
   if (m.to === 0 || m.from === 0) throw malformed('a message without sender or target')
-  // The limit leaves room to count on from a number that a peer sends.
+  // The limit leaves room to increment a peer's number without leaving the safe integers.
   if (m.term > countMax || m.index > countMax) throw malformed('a term or index beyond 2^52')
   const forwarded = m.type === 'MsgProp' || m.type === 'MsgReadIndex'
   if (forwarded !== (m.term === 0)) throw malformed(`${m.type} of term ${m.term}`)
@@ -146,7 +150,7 @@ function readEntries(reader: ByteReader): readonly Entry[] {
     const term = reader.uint()
     const type = entryTypes[reader.u8()]
     if (type === undefined) throw malformed('unknown entry type')
-    // Proposals have no place yet: all their indexes are 0.
+    // Proposals have no log position yet: all their indexes are 0.
     entries.push({ term, index: first === 0 ? 0 : first + i, type, data: reader.blob() })
   }
   return entries.length === 0 ? noEntries : entries

@@ -1,7 +1,8 @@
 /**
- * The bytes of a configuration change in an entry: format number, transition, steps, context.
+ * Encodes and decodes a Raft configuration change as the data of a log entry: format number, transition, steps,
+ * context.
  *
- * Leaving a joint configuration is encoded as no bytes at all, so that proposing it can never be refused for its size.
+ * Leaving a joint configuration is encoded as zero bytes, so that proposing it can never be refused for its size.
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes } from '../../base/index.ts'
 import { leaveJointChange } from './confchange.ts'

@@ -1,5 +1,6 @@
 /**
- * The options of a core. The comments say what goes wrong when an option is set too high or too low.
+ * The options of a Raft node, with their defaults and validation. Each comment explains what goes wrong when the option
+ * is too high or too low.
  */
 import { NitroError } from '../../base/index.ts'
 import type { RaftStorage } from './storage.ts'

@@ -1,5 +1,6 @@
 /**
- * Text for people: messages, entries, Readys, progress and configurations, in the format of etcd/raft's transcripts.
+ * Formats Raft messages, entries, Readys, progress and configurations as text, in the format of etcd/raft's
+ * transcripts.
  */
 import { isNitroError, messageOf } from '../../base/index.ts'
 import { asV2 } from './confchange.ts'

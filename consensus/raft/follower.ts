@@ -1,6 +1,4 @@
-/**
- * What followers and candidates do with a message of their own term.
- */
+/** Message handling of a Raft follower or candidate, for messages of its current term. */
 import { NitroError } from '../../base/index.ts'
 import { restoreConfiguration } from './changer.ts'
 import { campaign, hup, poll } from './election.ts'
@@ -211,7 +209,7 @@ function handleSnapshot(raft: Raft, m: Message): void {
   raft.send(answer)
 }
 
-/** Replaces the log by a snapshot, unless the snapshot tells nothing new. */
+/** Replaces the log with a snapshot, unless the log already covers the snapshot. */
 function restore(raft: Raft, snapshot: Snapshot): boolean {
   const { index, term, confState } = snapshot.meta
   const { log } = raft
@@ -220,7 +218,7 @@ function restore(raft: Raft, snapshot: Snapshot): boolean {
     raft.config.logger?.('warn', `${hex(raft.id)} refused a snapshot of a group without voters`)
     return false
   }
-  // The snapshot need not have this node as a member: the node may have been added by an entry behind the snapshot.
+  // The snapshot need not have this node as a member: an entry after the snapshot may have added the node.
   const ours = (): string => `[commit: ${log.committed}, lastindex: ${log.lastIndex()}, lastterm: ${log.lastTerm()}]`
   if (log.matches(index, term)) {
     // The log has all entries of the snapshot; only the commit index was behind.

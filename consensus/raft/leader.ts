@@ -1,5 +1,6 @@
 /**
- * What a leader does with a message of its own term.
+ * Message handling of a Raft leader, for messages of its current term: proposals, responses of followers, quorum checks
+ * and leadership transfer.
  */
 import { emptyBytes, isNitroError } from '../../base/index.ts'
 import { asV2 } from './confchange.ts'
@@ -106,8 +107,8 @@ function refusalOfEntry(raft: Raft, entry: Entry, pending: number): string | und
 
 function handleAppendResponse(raft: Raft, m: Message, progress: Progress): void {
   if (!m.reject && m.index > raft.log.lastIndex()) {
-    // This log has no entry there in this term, so this log or the follower's is not what it was. To count the acknowledgement would
-    // commit entries that the follower does not have.
+    // This leader never sent that index in this term, so one of the two logs has lost or changed entries. Counting the
+    // acknowledgement would commit entries that the follower does not have.
     raft.config.logger?.(
       'error',
       `${hex(raft.id)} ignores an acknowledgement of ${m.index} from ${hex(m.from)}: ` +
@@ -120,8 +121,8 @@ function handleAppendResponse(raft: Raft, m: Message, progress: Progress): void 
     handleAppendRefusal(raft, m, progress)
     return
   }
-  // Go on if the answer tells something new, or shows that a probed follower is complete. In `snapshot` the latter means nothing: a
-  // follower at `match` still lacks entries that the log no longer has.
+  // Continue if the response advances `match`, or confirms the `match` of a probed follower. In `snapshot` the latter
+  // means nothing: a follower at `match` still lacks entries that the log no longer has.
   if (!progress.maybeUpdate(m.index) && !(progress.match === m.index && progress.state === 'probe')) return
   if (progress.state === 'probe') {
     progress.becomeReplicate()
@@ -141,7 +142,7 @@ function handleAppendResponse(raft: Raft, m: Message, progress: Progress): void 
     releaseReads(raft)
     broadcastAppend(raft)
   } else if (m.from !== raft.id && progress.canBumpCommit(raft.log.committed)) {
-    // Heartbeats tell the commit index, too, but later.
+    // Heartbeats carry the commit index too, but later.
     sendAppend(raft, m.from)
   }
   // The window may have room for several messages now.

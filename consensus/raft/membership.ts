@@ -1,6 +1,4 @@
-/**
- * Changing the members: which proposals are refused, and what happens when a configuration takes effect.
- */
+/** Raft membership changes: validates a proposed configuration change, and applies a committed one. */
 import { applyChange } from './changer.ts'
 import type { ChangeBase } from './changer.ts'
 import { isLeaveJoint } from './confchange.ts'

@@ -1,6 +1,6 @@
 /**
- * Storage in memory: for tests, for in-memory nodes, and as the reading side of a driver that keeps the whole live log
- * in memory while it writes to disk.
+ * In-memory Raft storage. Used by tests, by in-memory nodes, and as the read side of a driver that keeps the whole live
+ * log in memory while it writes to disk.
  */
 import { NitroError, assert } from '../../base/index.ts'
 import type { InitialState, RaftStorage, StorageFault } from './storage.ts'

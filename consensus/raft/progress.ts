@@ -61,7 +61,7 @@ export class Progress {
     this.inflights.reset()
   }
 
-  /** Falls back to probing. If a snapshot was sent and not lost, probing starts right behind the snapshot. */
+  /** Falls back to probing. If a snapshot was sent and not lost, probing starts right after the snapshot. */
   becomeProbe(): void {
     const behindSnapshot = this.state === 'snapshot' ? this.pendingSnapshot + 1 : 0
     this.reset('probe')
@@ -102,7 +102,7 @@ export class Progress {
     return commit > this.sentCommit && this.sentCommit < this.next - 1
   }
 
-  /** Takes an acknowledgement up to `index`. Returns false when it tells nothing new. */
+  /** Records an acknowledgement up to `index`. Returns false if it is stale. */
   maybeUpdate(index: Index): boolean {
     if (index <= this.match) return false
     this.match = index

@@ -1,6 +1,6 @@
 /**
- * The state of one node and its transitions: roles, terms, timers, and the sorting of messages by term. What a leader,
- * a follower or a candidate does with a message of its own term is in the files named after them.
+ * The state of one Raft node and its transitions: roles, terms, timers, and dispatching messages by term. Messages of
+ * the current term are handled in `leader.ts` and `follower.ts`.
  */
 import { NitroError, assert, emptyBytes } from '../../base/index.ts'
 import { restoreConfiguration } from './changer.ts'

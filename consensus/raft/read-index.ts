@@ -1,5 +1,6 @@
 /**
- * The leader's side of reads: holds a read while no answer can be safe, and otherwise answers by lease or by a heartbeat round.
+ * Handles ReadIndex requests on a Raft leader. A read is held while no answer can be safe, and otherwise confirmed by
+ * the lease or by a heartbeat round.
  */
 import { newMessage } from './message.ts'
 import type { Message } from './message.ts'

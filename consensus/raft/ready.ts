@@ -47,7 +47,7 @@ function mustSync(now: HardState, before: HardState, entries: number): boolean {
   return entries !== 0 || now.vote !== before.vote || now.term !== before.term
 }
 
-/** What is new since the last hand-out. */
+/** Collects the work that is new since the last Ready. */
 export function collectReady(raft: Raft, before: SoftState, persisted: HardState): Ready {
   const async = raft.config.asyncStorageWrites
   const hardState = raft.hardState()

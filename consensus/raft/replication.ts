@@ -1,5 +1,6 @@
 /**
- * The leader's side of the log: taking entries in, sending appends, snapshots and heartbeats, advancing the commit mark.
+ * Log replication on a Raft leader: appending proposals, sending appends, snapshots and heartbeats, and advancing the
+ * commit index.
  */
 import { assert } from '../../base/index.ts'
 import { describeProgress } from './describe.ts'

@@ -1,6 +1,4 @@
-/**
- * What a node can tell about itself.
- */
+/** The status that a Raft node reports: its role, log positions, configuration and the progress of its followers. */
 import type { Raft } from './raft.ts'
 import { leaseTrusted } from './read-index.ts'
 import type { Configuration, ProgressMap } from './tracker.ts'

@@ -1,5 +1,6 @@
 /**
- * The active configuration together with what is known about each member, and the votes of the running election.
+ * Tracks a Raft group's active configuration, each member's replication progress, and the votes of the current
+ * election.
  */
 import { Inflights } from './inflights.ts'
 import type { Progress } from './progress.ts'

@@ -1,5 +1,5 @@
 /**
- * The nouns of Raft: ids, entries, hard state, configuration, snapshot.
+ * The basic types of Raft: ids, entries, hard state, configuration, snapshot.
  *
  * Ids, indexes and terms are safe non-negative integers. 0 is "none": no node has id 0, the log starts at index 1, and
  * a node that has never heard of an election is at term 0.
@@ -66,12 +66,12 @@ export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === none && state.commit === 0
 }
 
-/** True when two hard states say the same. */
+/** Whether two hard states are equal. */
 export function equalHardState(a: HardState, b: HardState): boolean {
   return a.term === b.term && a.vote === b.vote && a.commit === b.commit
 }
 
-/** Where a node stands in the election. */
+/** A node's role in its current term. */
 export type Role = 'follower' | 'candidate' | 'leader' | 'preCandidate'
 
 /** Volatile facts the application may want to react to. */
@@ -116,13 +116,13 @@ export interface Snapshot {
   readonly data: Uint8Array
 }
 
-/** The snapshot of nothing. */
+/** The empty snapshot, at index 0. */
 export const emptySnapshot: Snapshot = Object.freeze({
   meta: Object.freeze({ index: 0, term: 0, confState: emptyConfState }),
   data: emptyBytes,
 })
 
-/** True for a snapshot of nothing. */
+/** Whether a snapshot is the empty one. */
 export function isEmptySnapshot(snapshot: Snapshot): boolean {
   return snapshot.meta.index === 0
 }

@@ -1,4 +1,7 @@
-/** Whether a member may vote for a block: by its place in the chain, by its time, and by what it names. */
+/**
+ * Decides whether a Simplex member may vote for a proposed block, by validating its position in the chain, its
+ * timestamp and its content.
+ */
 import type { Chain } from './chain.ts'
 import type { Clocks } from './clocks.ts'
 import { staleMs } from './options.ts'

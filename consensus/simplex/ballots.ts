@@ -1,16 +1,16 @@
-/** The votes and certificates of all views that are not final, and whether signatures are right. */
+/** Stores the Simplex votes and certificates of all views that are not finalized, and verifies their signatures. */
 import type { SimplexPorts } from './options.ts'
 import { Round } from './round.ts'
 import { quorumOf, voteIn } from './types.ts'
 import type { Base, Certificate, MemberId, Message, Note, Vote } from './types.ts'
 
-/** Votes of so many views that are over are known without verifying them again. */
+/** The votes of this many finalized views are cached, so that they need not be verified again. */
 const viewsKept = 2
 
 export class Ballots {
-  /** Views up to here are over. */
+  /** The latest finalized view. It and all earlier views are decided. */
   finalView: number
-  /** In earlier views this member does not vote, as it may have done so without knowing it. */
+  /** This member does not vote in earlier views, because it may have voted there and lost the record. */
   firstView = 0
   readonly quorum: number
   private readonly epoch: number
@@ -26,7 +26,7 @@ export class Ballots {
     this.ports = ports
   }
 
-  /** The round of a view, made if there is none. */
+  /** Returns the round of a view, and creates it if needed. */
   of(view: number): Round {
     let round = this.rounds.get(view)
     if (round === undefined) {
@@ -36,36 +36,39 @@ export class Ballots {
     return round
   }
 
-  /** The round of a view, if anything is known of it. */
+  /** Returns the round of a view, if it exists. */
   known(view: number): Round | undefined {
     return this.rounds.get(view)
   }
 
-  /** No later view is one that this member has voted to finalize. */
+  /** An upper bound on the views that this member has voted to finalize. */
   get promisedView(): number {
     const views = [...this.rounds.values()].filter(({ own }) => own.finalize !== undefined).map(({ view }) => view)
     return Math.max(this.finalView, this.firstView - 1, ...views)
   }
 
-  /** Whether a block has a certificate and is not final. */
+  /** Whether a block is notarized but not yet final. */
   get isUnfinished(): boolean {
     for (const { certified, view } of this.rounds.values())
       if (view > this.finalView && certified !== undefined) return true
     return false
   }
 
-  /** What this member has signed, and others may have heard of. Who goes on with another core must remember it. */
+  /** This member's votes that peers may have received. A core that replaces this one must be restored with them. */
   get ownVotes(): readonly Note[] {
     return this.newest(Infinity).flatMap(({ counted }) => counted.map((vote) => ({ type: 'vote', vote }) as const))
   }
 
-  /** The newest rounds up to a view, `most` of them. */
+  /** Returns up to `most` of the newest undecided rounds at or below view `upTo`, oldest first. */
   newest(most: number, upTo = Infinity): readonly Round[] {
     const open = [...this.rounds.values()].filter(({ view }) => view > this.finalView && view <= upTo)
     return open.sort((a, b) => a.view - b.view).slice(-most)
   }
 
-  /** Views up to this one are over. Their votes are soon forgotten: the next proposal has the last ones in its proof. */
+  /**
+   * Marks all views up to this one as decided, and drops old rounds. The last ones stay, because the next proposal's
+   * proof repeats their votes.
+   */
   finish(view: number): void {
     this.finalView = view
     for (const known of this.rounds.keys()) if (known <= view - viewsKept) this.rounds.delete(known)
@@ -81,8 +84,8 @@ export class Ballots {
   }
 
   /**
-   * Looks at a message for a vote of its sender that comes too late to count. It is worth verifying only if it contradicts another one:
-   * nobody pays for the late votes of honest members.
+   * Checks a sender's vote for equivocation when it arrives too late to count. Such a vote is worth verifying only if
+   * it contradicts another one, so late votes of honest members cost no signature check.
    */
   overhear(from: MemberId, message: Message): void {
     const vote = voteIn(message)

@@ -1,4 +1,4 @@
-/** The blocks that a member has, and how far they are final without a gap. */
+/** Stores a Simplex member's blocks, and delivers the finalized ones in order and without gaps. */
 import { NitroError } from '../../base/index.ts'
 import type { FinalBlock } from './effects.ts'
 import { nextIndexOf } from './types.ts'
@@ -8,15 +8,15 @@ import type { Base, Block, Certificate } from './types.ts'
 export type Tip = Omit<Base, 'certificate'>
 
 export class Chain {
-  /** The newest final block, and what made it final. */
+  /** The hash of the newest final block. `certificate` is its finalization. */
   final: string
   certificate: Certificate | undefined
-  /** The last final block whose ancestors are all here. */
+  /** The newest final block that has been delivered, with all its ancestors. */
   delivered: Tip
-  /** The block that has ended the epoch: nothing is delivered behind it. */
+  /** The block that ended the epoch. No later block is delivered. */
   end: FinalBlock | undefined
   private readonly blocks = new Map<string, Block>()
-  /** Told of blocks that are missing. */
+  /** Called with the hash of a block that is needed but missing. */
   private readonly missing: (hash: string) => void
 
   constructor(delivered: Tip, certificate: Certificate | undefined, missing: (hash: string) => void) {
@@ -26,7 +26,7 @@ export class Chain {
     this.missing = missing
   }
 
-  /** Whether all that is final is here. */
+  /** Whether every block known to be final has been delivered. */
   get isWhole(): boolean {
     return this.delivered.hash === this.final
   }
@@ -39,7 +39,7 @@ export class Chain {
     if (block.view > this.delivered.view) this.blocks.set(hash, block)
   }
 
-  /** The end of the chain at a block; undefined if that is missing. */
+  /** Returns the tip of the chain that ends at this block, or undefined if the block is missing. */
   tipOf(hash: string): Tip | undefined {
     if (hash === this.delivered.hash) return this.delivered
     const block = this.blocks.get(hash)
@@ -51,7 +51,10 @@ export class Chain {
     return { epoch, view, hash, nextIndex: nextIndexOf(block), logTime, wallTime }
   }
 
-  /** Whether a block is here with all its ancestors. Without them nobody can tell which batches come before it. */
+  /**
+   * Whether a block and all its ancestors are stored. The ancestors are needed to know which batches are already
+   * ordered.
+   */
   hasAllUpTo(hash: string): boolean {
     for (let at = hash; at !== this.delivered.hash;) {
       const block = this.blocks.get(at)
@@ -64,7 +67,7 @@ export class Chain {
     return true
   }
 
-  /** What made the newest block final by votes of this epoch. */
+  /** The finalization of the newest final block, if its votes belong to the current epoch. */
   get proof(): Certificate | undefined {
     return this.certificate?.epoch === this.delivered.epoch ? this.certificate : undefined
   }
@@ -76,7 +79,7 @@ export class Chain {
     return false
   }
 
-  /** The batches of a block and of its ancestors, as far as they are not delivered. */
+  /** Returns the ids of the batches in a block and its undelivered ancestors. */
   takenUpTo(hash: string): ReadonlySet<string> {
     const taken = new Set<string>()
     for (let at = this.blocks.get(hash); at !== undefined && at.view > this.delivered.view;) {
@@ -87,8 +90,8 @@ export class Chain {
   }
 
   /**
-   * The blocks up to a final one, by default the newest, in order; none if one of them is missing. Throws `StateDiverged` if it does not
-   * follow from the last one.
+   * Returns the undelivered blocks up to a final one (by default the newest) in order, or none if one is missing.
+   * Throws `StateDiverged` if that block does not descend from the last delivered one.
    */
   deliver(upTo?: Certificate): readonly FinalBlock[] {
     const certificate = upTo ?? this.certificate

@@ -1,17 +1,19 @@
 /**
- * Whether times of the log are right by this member's clock, and whether that clock is ahead of the others'.
+ * Clock checks of a Simplex member: detects stale block timestamps, and detects that the local log clock is ahead of
+ * its peers'.
  *
- * A clock that stays ahead is dangerous: with the votes of liars it becomes the median, log time jumps, and leases end early. So a member
- * sets its clock back as soon as f + 1 peers, one of which is honest, are behind it. A clock can then stay ahead only together with f
- * other honest ones, and these members are enough to refuse every block with an old time.
+ * A clock that stays ahead is dangerous: together with Byzantine votes it becomes the median, log time jumps, and
+ * leases expire early. So a member sets its clock back as soon as f + 1 peers, at least one of them honest, are behind
+ * it. A clock can then stay ahead only together with f other honest clocks, and those members are enough to reject
+ * every block with a stale timestamp.
  *
- * A peer's clock is read when its vote arrives. The votes of a certificate can't be compared with each other, because the leader decides
- * when each member gets to vote.
+ * A peer's clock is sampled when its vote arrives. The votes of a certificate can't be compared with each other,
+ * because the leader controls when each member gets to vote.
  */
 import type { SimplexPorts } from './options.ts'
 import type { Block, MemberId, Vote } from './types.ts'
 
-/** A reading of a peer's clock counts for so long. */
+/** A sample of a peer's clock expires after this time. */
 const readingLifeMs = 1_000
 
 interface Reading {
@@ -23,7 +25,7 @@ interface Reading {
 
 export class Clocks {
   private readonly ports: Pick<SimplexPorts, 'middle' | 'times'>
-  /** How many members may lie. */
+  /** f, the number of Byzantine members tolerated. */
   private readonly faulty: number
   private readonly readings = new Map<MemberId, Reading>()
 
@@ -32,12 +34,18 @@ export class Clocks {
     this.faulty = faulty
   }
 
-  /** Whether a time of the log lies too far back: what is granted then would end too early. */
+  /**
+   * Whether a log time is more than `limitMs` behind the local clock. A lease granted at that time would expire too
+   * early.
+   */
   isOld({ logTime }: Pick<Block, 'logTime'>, limitMs: number): boolean {
     return this.ports.times().clock - logTime > limitMs
   }
 
-  /** A vote has arrived from the peer that signed it. */
+  /**
+   * Samples the clock in a vote that came directly from its signer, and reports the (f + 1)-th lowest peer clock to
+   * `ports.middle`.
+   */
   compare({ clock, kind, signer, view }: Vote, nowMs: number): void {
     const sequence = 2 * view + (kind === 'nullify' ? 1 : 0)
     // A vote to finalize has waited for the disk, and a retransmitted vote has its original time.

@@ -1,10 +1,11 @@
 /**
- * The bytes of votes, blocks, messages and notes. All integers are little-endian, hashes have 32 bytes, signatures 64.
+ * Encodes and decodes Simplex votes, blocks, messages and vote log records. Integers are little-endian, hashes have 32
+ * bytes, signatures 64.
  *
  *   vote         u8 kind, uint epoch, u64 view, [hash], u64 clock, u64 wall, uint signer, signature       a `nullify` has no hash
  *   certificate  u8 kind, uint epoch, u64 view, [hash], u8 count, {u64 clock, u64 wall, uint signer, signature}*
  *   block        u8 format, uint epoch, u64 view, u64 parentView, parentHash, u64 index, u64 logTime, u64 wallTime, u8 count, {id}*,
- *                blob change of members, empty for none, [uint heir]; the format is 3 with an heir, else 2
+ *                blob membership change, empty for none, [uint sticky leader]; the format is 3 with a sticky leader, else 2
  *   signed text  text `nitrostate simplex 1`, 32 bytes of the cluster's id, then the vote without signer and signature
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
@@ -13,7 +14,10 @@ import type { Block, Certificate, Message, Note, Proposal, Vote, VoteKind } from
 const hashBytes = 32
 const signatureBytes = 64
 const blockFormats = { plain: 2, withHeir: 3 } as const
-/** A proposal skips so many views at most: more of them are nullified only while no quorum is there. */
+/**
+ * The most certificates in a proposal's proof, which bounds the views it can skip. More are nullified only while no
+ * quorum is available.
+ */
 const proofMax = 4096
 export const batchesMax = 64
 const votesMax = 100
@@ -24,7 +28,7 @@ const voteKinds: readonly VoteKind[] = ['notarize', 'nullify', 'finalize']
 const messageTypes: readonly Message['type'][] = ['vote', 'certificate', 'proposal', 'want', 'chain', 'batch']
 const noteTypes: readonly Note['type'][] = ['vote', 'certificate', 'proposal', 'reserve']
 
-/** What the signer of a vote signs. */
+/** Returns the bytes that a vote's signature covers. */
 export function voteText(clusterId: Uint8Array, vote: Omit<Vote, 'signer' | 'signature'>): Uint8Array {
   const writer = new ByteWriter(160)
   writer.string(domain)

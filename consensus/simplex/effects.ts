@@ -1,25 +1,30 @@
-/** What follows from a call of the core: what to tell, to keep and to apply. */
+/**
+ * The output of the Simplex core, like Raft's Ready: messages to send, records to persist, and final blocks to apply.
+ */
 import type { Block, Certificate, MemberId, Message, Note, Vote } from './types.ts'
 
-/** A message and who gets it; 0 stands for all others. */
+/** A message and its recipient; 0 means all peers. */
 export interface Outgoing {
   readonly to: MemberId
   readonly message: Message
 }
 
-/** A block that nobody can undo any more. */
+/** A finalized block, ready to apply. */
 export interface FinalBlock {
   readonly block: Block
   readonly hash: string
-  /** What made it final; undefined for a block that is final because a later one is. */
+  /** The finalization; undefined for a block that is final because a descendant is. */
   readonly certificate: Certificate | undefined
-  /** If the block ends its epoch: the empty blocks behind it, the last of which has the certificate. They are not in the log. */
+  /**
+   * If the block ends its epoch: the empty blocks after it, the last of which the certificate refers to. They are not
+   * in the log.
+   */
   readonly tail: readonly Block[]
 }
 
 /**
- * The driver sends `messages` at once, and applies the `final` blocks in order. It makes the `notes` durable, then sends what is `held` and
- * calls {@link Simplex.saved}: only then the `votes` count.
+ * The driver sends `messages` at once and applies the `final` blocks in order. It writes `notes` to the vote log. Once
+ * they are durable, it sends the `held` messages and calls {@link Simplex.saved}, which counts this member's `votes`.
  */
 export class Effects {
   readonly messages: Outgoing[] = []

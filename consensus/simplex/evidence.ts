@@ -1,12 +1,15 @@
-/** What proves that a member lies: two of its votes of which an honest member gives only one. */
+/**
+ * Detects equivocation in Simplex: two votes of one member that no honest member would both sign. Such a pair proves
+ * that the signer is Byzantine.
+ */
 import type { Vote } from './types.ts'
 
-/** Two votes of one member in one view of an epoch that exclude each other. */
+/** Two conflicting votes of one member in the same epoch and view. */
 export type Contradiction = readonly [Vote, Vote]
 
 /**
- * Whether a member lies that has signed both: two blocks of one view, or a block and that the view has none. To `notarize` a block and to
- * `nullify` its view later is right.
+ * Whether two votes of one signer in one view conflict: the same kind for different blocks, or `finalize` and
+ * `nullify`. It is legal to `notarize` a block and to `nullify` its view later.
  */
 export function excludeEachOther(one: Vote, other: Vote): boolean {
   if (one.epoch !== other.epoch || one.view !== other.view) return false

@@ -1,4 +1,7 @@
-/** Simplex, which orders a log although some members lie. A process that runs Raft loads nothing of it. */
+/**
+ * The exports of Simplex, the Byzantine fault tolerant (BFT) consensus core. A process that runs Raft never loads this
+ * module.
+ */
 export { decodeBlock, decodeCertificate, decodeNote, encodeBlock, encodeCertificate, encodeNote } from './codec.ts'
 export { readMessage, voteText, writeMessage } from './codec.ts'
 export type { Ballots } from './ballots.ts'

@@ -1,6 +1,10 @@
 /**
- * Votes for a block leave before the disk knows them. So when the power fails for all, a certificate may be all that is left of a block,
- * for example at a member that lies: the block itself and its batches are lost. Nobody builds on such a block, and its view is given up.
+ * Tracks whether notarized Simplex blocks are available locally with their batches, and which of them still have to be
+ * written to the vote log.
+ *
+ * Notarize votes are sent before they are durable. After a power failure of the whole cluster, a block and its batches
+ * may be lost while its certificate survives, for example on a Byzantine member. No member builds on such a block, and
+ * its view is nullified.
  */
 import type { Ballots } from './ballots.ts'
 import type { Chain } from './chain.ts'
@@ -20,7 +24,10 @@ export class Losses {
     this.content = content
   }
 
-  /** The views before this one that are not over and have no block here, or not all before it, the newest first; 64 at most. */
+  /**
+   * Returns the undecided, unnullified views before `view` whose block, ancestors or batches are missing locally.
+   * Newest first, at most 64.
+   */
   before(view: number): readonly number[] {
     const { ballots } = this
     const lost: number[] = []
@@ -36,18 +43,21 @@ export class Losses {
     return block === undefined || this.content.lacks(block.batches)
   }
 
-  /** The notes for a vote to notarize: the proposal, after those of its ancestors that are not noted yet. */
+  /** Returns the vote log records for a notarize vote: the ancestors that are not logged yet, then the proposal. */
   notesFor(proposal: Proposal): readonly Note[] {
     this.ballots.of(proposal.block.view).noted = proposal.vote.hash
     return [...this.notesUpTo(proposal.block.parentHash), { type: 'proposal', proposal }]
   }
 
-  /** Whether a certified block and its ancestors are here with all their batches. Missing ones are requested. */
+  /** Whether a certified block and its ancestors are available with all their batches. Requests the missing ones. */
   isComplete(hash: string): boolean {
     return this.chain.hasAllUpTo(hash) && !this.content.lacks([...this.chain.takenUpTo(hash)])
   }
 
-  /** The notes for a certified block and its ancestors, oldest first, as far as they are here and not noted yet. */
+  /**
+   * Returns vote log records for a certified block and its ancestors, oldest first. Skips blocks that are unavailable
+   * or already logged.
+   */
   notesUpTo(newest: string): readonly Note[] {
     const { chain } = this
     const notes: Note[] = []
@@ -69,7 +79,10 @@ export class Losses {
   }
 }
 
-/** A note has the hash of its block in a vote. This one is for an ancestor whose certificate is not here; it never counts or leaves. */
+/**
+ * A proposal record stores its block's hash in a vote. This placeholder is for an ancestor whose certificate is
+ * missing. It is never counted or sent.
+ */
 function placeholderVote({ epoch, view }: Block, hash: string): Vote {
   return { kind: 'notarize', epoch, view, hash, clock: 0, wall: 0, signer: 0, signature: new Uint8Array(64) }
 }

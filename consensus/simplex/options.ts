@@ -1,10 +1,13 @@
-/** What Simplex takes from outside. */
+/**
+ * The options of the Simplex core, and the interfaces through which it gets signatures, clocks and batches of commands.
+ */
 import type { Judgement } from './succession.ts'
 import type { Base, Block, MemberId, Vote } from './types.ts'
 
 /**
- * No block with commands is voted for whose time lies further back than this, by the member's own clock. It can't follow the configured
- * delay, because the fixed grace of leases, which is part of the state machine, must cover it.
+ * A member does not vote for a non-empty block whose timestamp is older than this by its own clock. The value can't
+ * scale with the configured delay, because the fixed grace period of leases, which is part of the state machine, must
+ * cover it.
  */
 export const staleMs = 1_000
 
@@ -12,29 +15,32 @@ export interface SimplexPorts {
   hashOf(block: Block): string
   /** Signs a vote as this member. */
   sign(vote: Omit<Vote, 'signer' | 'signature'>): Uint8Array
-  /** Whether the signer of a vote has signed it. */
+  /** Verifies a vote's signature. */
   verify(vote: Vote): boolean
-  /** Two votes that one member may not give both. The signatures of those that came late are not verified. */
+  /** Reports two conflicting votes of one member. The signatures of votes that arrived late have not been verified. */
   suspect(one: Vote, other: Vote): void
-  /** The log time as this member's clock tells it, and its wall clock. */
+  /** Returns this member's current log time and wall time. */
   times(): Pick<Vote, 'clock' | 'wall'>
-  /** More peers than may lie have clocks that show `clock` or less, while this member's shows `own`. */
+  /** Reports that f + 1 peers have clocks at or below `clock`, while this member's clock shows `own`. */
   middle(clock: number, own: number): void
 }
 
 /** The batches of commands that wait to be ordered. */
 export interface Content {
-  /** Whether there is any that is not final. */
+  /** Whether any content is still waiting to become final. */
   readonly isWaiting: boolean
-  /** A change of members that waits. */
+  /** The pending membership change, if any. */
   readonly change: Uint8Array | undefined
-  /** Batches for a block of this view whose ancestors have those in `taken`. */
+  /** Selects the batches for a block of this view. `taken` has the batches of its ancestors. */
   next(view: number, taken: ReadonlySet<string>): readonly string[]
-  /** Whether a block may come into the log behind blocks with the batches in `taken`, all of which must be here. */
+  /**
+   * Validates the content of a block whose ancestors have the batches in `taken`. All of those must be available
+   * locally.
+   */
   judge(block: Block, taken: ReadonlySet<string>): Judgement
-  /** Whether one of these batches of certified blocks is not here. */
+  /** Whether any of these batches of certified blocks is missing locally. */
   lacks(batches: readonly string[]): boolean
-  /** A block is final: no other may have its batches. */
+  /** Called when a block is final. No other block may include its batches. */
   ordered(block: Block): void
 }
 
@@ -43,7 +49,7 @@ export interface SimplexOptions {
   /** All members of the epoch that the base is in, ascending. */
   readonly members: readonly MemberId[]
   readonly base: Base
-  /** Twice this without a proposal gives a view up, in ms. */
+  /** The expected bound on message delay, in ms. A view without a proposal times out after twice this. */
   readonly delayMs: number
   readonly ports: SimplexPorts
   readonly content: Content

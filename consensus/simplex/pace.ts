@@ -1,13 +1,16 @@
-/** How long a member waits in a view before it gives the view up. Each view in a row that was given up doubles the time, up to a limit. */
+/**
+ * The view timeout of Simplex: how long a member waits before it votes to nullify a view. Each consecutive nullified
+ * view doubles the timeout, up to a limit. The timer runs only while there is work to order.
+ */
 const doublingsMax = 2
 
 export class Pace {
-  /** When this member came into its view. */
+  /** When this member entered its current view. */
   enteredAtMs = -Infinity
-  /** When something was last final, or there was nothing to do. */
+  /** When a block was last finalized, or the member was last idle. */
   progressAtMs: number
   private readonly delayMs: number
-  /** Since when there is something to do in the view. */
+  /** Since when work has been pending in this view. */
   private busySinceMs: number | undefined
   private givenUp = 0
 
@@ -21,12 +24,12 @@ export class Pace {
     this.busySinceMs = isBusy ? nowMs : undefined
   }
 
-  /** There is something to do. */
+  /** Starts the timer unless it is running. */
   busy(nowMs: number): void {
     this.busySinceMs ??= nowMs
   }
 
-  /** There is nothing to do. */
+  /** Stops the timer, because no work is pending. */
   rests(nowMs: number): void {
     this.busySinceMs = undefined
     this.progressAtMs = nowMs
@@ -41,12 +44,12 @@ export class Pace {
     this.givenUp++
   }
 
-  /** How long the view has had something to do. */
+  /** How long work has been pending in this view. */
   waitedMs(nowMs: number): number {
     return nowMs - (this.busySinceMs ?? nowMs)
   }
 
-  /** Whether the view takes too long. One with a proposal may take longer. */
+  /** Whether the view has timed out. A view with a proposal gets more time. */
   isLate(hasProposal: boolean, nowMs: number): boolean {
     const limitMs = this.delayMs * 2 ** Math.min(this.givenUp, doublingsMax)
     return this.waitedMs(nowMs) >= (hasProposal ? 3 : 2) * limitMs

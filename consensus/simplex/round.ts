@@ -1,4 +1,4 @@
-/** What a member knows about one view: the leader's proposal, everybody's votes, and the certificates that came of them. */
+/** The state of one Simplex view: the leader's proposal, all members' votes, and the certificates formed from them. */
 import { excludeEachOther } from './evidence.ts'
 import type { Certificate, MemberId, Proposal, Vote, VoteKind } from './types.ts'
 
@@ -9,15 +9,15 @@ const voteKinds: readonly VoteKind[] = ['notarize', 'nullify', 'finalize']
 export class Round {
   readonly view: number
   proposal: Proposal | undefined
-  /** The leader has signed two blocks, so none of them is voted for. */
+  /** The leader has equivocated by signing two blocks, so this member votes for neither. */
   isSplit = false
-  /** The hash of the block that is in this member's notes with all its batches, or on its way there. */
+  /** The hash of the block that is written to the vote log with all its batches, or queued for it. */
   noted: string | undefined
-  /** What this member has signed. */
+  /** The votes that this member has signed. */
   readonly own: ByKind<Vote> = {}
   readonly certificates: ByKind<Certificate> = {}
   private readonly votes = new Map<string, Vote>()
-  /** Votes that came when they did not count any more, and were not verified. */
+  /** Unverified votes that arrived too late to count, kept to detect equivocation. */
   private readonly late = new Map<string, Vote>()
 
   constructor(view: number) {
@@ -35,14 +35,14 @@ export class Round {
   }
 
   /**
-   * Whether a vote counts, and may be told again. An own vote that waits for the disk does not count yet, nor one that a proposal in the
-   * notes lacks, because this member died while it wrote.
+   * Whether a vote has been counted and may be retransmitted. This excludes an own vote that is waiting for the disk,
+   * and the vote of a logged proposal if this member crashed before it logged the vote itself.
    */
   has({ hash, kind, signer }: Vote): boolean {
     return this.voteOf(kind, signer)?.hash === hash
   }
 
-  /** The own votes that count. */
+  /** This member's votes that have been counted. */
   get counted(): readonly Vote[] {
     return Object.values(this.own).filter((vote) => this.has(vote))
   }
@@ -53,7 +53,7 @@ export class Round {
     if (!this.late.has(key)) this.late.set(key, vote)
   }
 
-  /** What the signer of a vote has said that excludes it. */
+  /** Returns an earlier vote of the same signer that conflicts with this one. */
   against(vote: Vote): Vote | undefined {
     for (const kind of voteKinds) {
       const known = this.voteOf(kind, vote.signer) ?? this.late.get(`${kind}${vote.signer}`)
@@ -68,7 +68,7 @@ export class Round {
     return count
   }
 
-  /** Keeps a certificate, and knows its votes from then on. */
+  /** Stores a certificate and its votes. */
   certify(certificate: Certificate): void {
     this.certificates[certificate.kind] = certificate
     for (const vote of certificate.votes) {

@@ -1,15 +1,54 @@
 /**
- * Simplex for one member: it takes messages, ticks and news of batches, and says what to tell, to keep and to apply (`effects.ts`). It is
- * pure: clocks and signatures come in as ports.
+ * One member of the Simplex BFT consensus protocol as a pure state machine. Its inputs are messages, ticks and
+ * notifications of new batches. Its output is messages to send, records to persist and blocks to apply (`effects.ts`).
+ * Clocks and signatures are ports. `types.ts` defines the terms.
  *
- * What a member signs keeps two blocks from ever becoming final side by side:
+ * ## Voting rules
  *
- * - In a view it notarizes one block at most, and it never both finalizes and nullifies.
- * - It notarizes a block only if all views between the block and its parent were nullified by a quorum.
- * - It never forgets that it has voted to finalize, nor in which views it may have voted otherwise (`voter.ts`).
+ * Of n members, f = floor((n - 1) / 3) may be Byzantine, and a quorum is n - f. Two quorums share at least f + 1
+ * members, so at least one honest member. Every honest member follows these rules:
  *
- * Nothing happens while there is nothing to order. The time of a block is the median of the clocks in the votes that opened its view, so a
- * view that has rested for long has an old time: then its leader gives the view up, and the next one opens with new votes.
+ * - Rule 1: In a view it notarizes at most one block, and it never votes both to finalize and to nullify.
+ * - Rule 2: It notarizes a block only if the parent is certified and a quorum has nullified every view between the two.
+ * - Rule 3: It remembers across restarts its finalize votes, and the views in which it may have cast other votes
+ *   (`voter.ts`).
+ *
+ * ## A view that finalizes
+ *
+ * Take members A, B, C and D, so f = 1 and a quorum is 3. B leads view 5, and C is down.
+ *
+ *   A             B (leader)    C   D
+ *                 propose X                       the proposal is also B's notarize vote
+ *   notarize X                  -   notarize X    3 votes: X is notarized, the members enter view 6
+ *   finalize X    finalize X    -   finalize X    3 votes: X and its ancestors are final
+ *
+ * ## A view that is skipped
+ *
+ * C leads view 6. Commands are pending but no proposal arrives, so the others time out.
+ *
+ *   A             B             C   D
+ *   nullify 6     nullify 6     -   nullify 6     3 votes: view 6 is nullified, the members enter view 7
+ *
+ * D leads view 7 and proposes Y with parent X. Its proof is the certificate of X and the nullification of view 6.
+ *
+ *   view    5        6         7
+ *           X <-- (skipped) -- Y
+ *
+ * ## Why a view cannot be both
+ *
+ * Suppose that {A, B, D} finalized view 5 and {B, C, D} nullified it. Then B and D signed both votes, which rule 1
+ * forbids, and only one member may be Byzantine. Any other two quorums also share two members. For the same reason no
+ * second block of view 5 can be notarized. So once X is final, view 5 never gets a nullification, rule 2 lets no later
+ * block skip it, and every block notarized in a later view descends from X.
+ *
+ * A view can be both *notarized* and nullified, if members time out after their notarize votes. It then gets no
+ * finalization of its own, so a later block may safely extend its block or skip it.
+ *
+ * ## Idle views and time
+ *
+ * Views advance only while there is something to order. A block's timestamp is the median of the clocks in the votes
+ * that opened its view, so after an idle period it would be stale. The leader then nullifies its own view, and the next
+ * view opens with fresh votes.
  */
 import { Admission } from './admission.ts'
 import { Ballots } from './ballots.ts'
@@ -28,7 +67,7 @@ import { epochOf, faultyOf, voteIn } from './types.ts'
 import type { Block, Certificate, MemberId, Message, Note, Proposal, Vote } from './types.ts'
 import { Voter } from './voter.ts'
 
-/** Votes are kept for so many views ahead. */
+/** Votes are accepted for at most this many views ahead of the current one. */
 const viewsAhead = 2
 
 export class Simplex {
@@ -46,10 +85,10 @@ export class Simplex {
   private readonly voter: Voter
   private readonly clocks: Clocks
   private readonly losses: Losses
-  /** The newest notarization, until its block is here and this member can vote to finalize it. */
+  /** The newest notarization, held until its block is available and this member can vote to finalize it. */
   private toFinalize: Certificate | undefined
 
-  /** `notes` are what this member has kept since `base`, in order. */
+  /** `notes` are this member's vote log records since `base`, in order. */
   constructor(options: SimplexOptions, notes: readonly Note[], nowMs: number) {
     const { base, delayMs, members, ports, self } = options
     const { certificate, ...tip } = base
@@ -77,7 +116,7 @@ export class Simplex {
     if (note.type === 'certificate') return this.certified(note.certificate)
     if (note.type === 'proposal') {
       const { block, proof, vote } = note.proposal
-      // Release 0.2.0 noted proofs with certificates that it had not verified.
+      // Vote logs written by release 0.2.0 can contain unverified certificates.
       for (const certificate of proof) this.verifyAndAccept(certificate)
       if (block.view <= this.finalView) return
       this.chain.add(vote.hash, block)
@@ -91,13 +130,13 @@ export class Simplex {
     this.count(vote)
   }
 
-  // ---- what the driver sees
+  // ---- state for the driver
 
   get hasEffects(): boolean {
     return !this.effects.isEmpty
   }
 
-  /** Hands out what has gathered. */
+  /** Returns the accumulated effects and clears them. */
   take(): Effects {
     const { effects } = this
     this.effects = new Effects()
@@ -112,7 +151,7 @@ export class Simplex {
     return this.options.base.epoch
   }
 
-  /** The final block that has ended the epoch. Then this core does nothing more: another one goes on behind that block. */
+  /** The final block that ended the epoch. This core then stops, and a new core continues after that block. */
   get end(): FinalBlock | undefined {
     return this.chain.end
   }
@@ -122,20 +161,20 @@ export class Simplex {
     return this.ballots.finalView
   }
 
-  /** Whether there is something to order or to finish, here or at somebody who gives the view up. */
+  /** Whether work is pending: content to order, a block to finalize or fetch, or a nullify vote in the current view. */
   get isBusy(): boolean {
     const { ballots, chain, options, view } = this
     const isGivenUp = (ballots.known(view)?.countOf('nullify') ?? 0) > 0
     return options.content.isWaiting || isGivenUp || ballots.isUnfinished || !chain.isWhole
   }
 
-  /** Passes over earlier views, where this member may have voted without knowing it. */
+  /** Skips the views before `view`, in which this member may have voted and lost the record. */
   skipTo(view: number): void {
     this.ballots.firstView = Math.max(this.view, view)
     this.view = this.ballots.firstView
   }
 
-  // ---- calls
+  // ---- inputs
 
   tick(nowMs: number): void {
     if (this.end !== undefined) return
@@ -156,7 +195,7 @@ export class Simplex {
     this.countOwn()
   }
 
-  /** A message of another member. */
+  /** Handles a message from a peer. */
   step(from: MemberId, message: Message, nowMs: number): void {
     this.nowMs = nowMs
     const epoch = epochOf(message)
@@ -170,22 +209,23 @@ export class Simplex {
     else if (message.type === 'chain') this.learn(message.blocks, message.certificate)
     else if (message.type === 'certificate') {
       const { certificate } = message
-      // Who tells of an old block as the newest one is behind.
+      // A peer that sends an old finalization is lagging.
       if (certificate.kind === 'finalize' && certificate.view < this.finalView) this.teller.help(from, nowMs)
       this.verifyAndAccept(certificate)
     }
     this.countOwn()
   }
 
-  /** A message of another epoch has come, so either its sender is behind or this member is. */
+  /** Handles a message of another epoch, which means that either its sender or this member lags. */
   private meet(from: MemberId, { type }: Message, epoch: number): void {
     const { delivered, proof } = this.chain
     if (epoch > this.epoch) return this.want(delivered.hash)
-    // Whoever tells of the end of the last epoch may know all that this member knows.
+    // A peer that sends the last certificate of the previous epoch may be as far as this member, and then needs no
+    // reply.
     if (type !== 'certificate' || proof !== undefined) this.teller.help(from, this.nowMs)
   }
 
-  /** Batches, or a change of members, have come. */
+  /** Call when batches or a membership change have arrived. */
   contentChanged(nowMs: number): void {
     if (this.end !== undefined) return
     this.nowMs = nowMs
@@ -194,7 +234,7 @@ export class Simplex {
     this.countOwn()
   }
 
-  /** The notes of these effects are durable. */
+  /** Call when the vote log records of these effects are durable. */
   saved({ notes, votes }: Effects, nowMs: number): void {
     this.voter.saved(notes)
     if (this.end !== undefined) return
@@ -203,7 +243,7 @@ export class Simplex {
     this.countOwn()
   }
 
-  /** Tells a member what is final; whoever knows more answers that. */
+  /** Sends our latest finalization to a peer. A peer that has a newer one replies with it. */
   greet(to: MemberId): void {
     this.teller.greet(to)
   }
@@ -226,7 +266,10 @@ export class Simplex {
 
   // ---- proposing
 
-  /** Proposes a block if this member leads and has batches; with `finishes` also an empty one, which ends all views before. */
+  /**
+   * Proposes a block if this member leads and has content. With `allowEmpty` it also proposes an empty block, whose
+   * finalization decides all earlier views.
+   */
   private tryPropose(finishes: boolean): void {
     const { content, delayMs, ports, self } = this.options
     const { view } = this
@@ -250,12 +293,12 @@ export class Simplex {
     this.notarize(proposal, vote, { type: 'proposal', proposal })
   }
 
-  /** A leader's proposal has come. */
+  /** Validates and stores a proposal, and votes for it if possible. */
   private consider(from: MemberId, proposal: Proposal): void {
     const { block, proof, vote } = proposal
     const { view } = block
     const isFitting = vote.kind === 'notarize' && vote.view === view && this.turns.mayBeLeader(proposal)
-    // Whoever is far behind comes into the present view by its proof.
+    // A member that lags far behind jumps to the proposal's view by way of its proof.
     const isReached = view <= this.view + viewsAhead || proof.at(-1)?.view === view - 1
     if (!isFitting || view <= this.finalView || !isReached) return
     const known = this.ballots.known(view)
@@ -263,7 +306,8 @@ export class Simplex {
     if (vote.hash !== this.options.ports.hashOf(block) || !this.ballots.isSigned(vote)) return
     const verified = this.acceptProof(proof)
     if (verified === undefined || view <= this.finalView || !this.turns.isLeader(proposal)) return
-    // The proof is not signed. Whoever passes a proposal on with another one must not make this member vote against the leader.
+    // The leader's signature does not cover the proof. A peer that relays the proposal with a different proof must not
+    // be able to make this member vote against the leader.
     if (from !== vote.signer && this.succession.judge(proposal) !== 'yes') return
     const round = this.ballots.of(view)
     if (round.proposal === undefined) round.proposal = { block, proof: verified, vote }
@@ -276,14 +320,15 @@ export class Simplex {
   }
 
   /**
-   * Accepts the certificates of a proposal. Returns the proof to note and to pass on, which has verified certificates only, or undefined
-   * if one is invalid. A certificate that brings no news is not verified: this member's own copy takes its place.
+   * Accepts the certificates of a proposal. Returns the proof to log and relay, which has only verified certificates,
+   * or undefined if one is invalid. A certificate that is already known is not verified: the local copy replaces it.
    */
   private acceptProof(proof: readonly Certificate[]): readonly Certificate[] | undefined {
     const last = proof.at(-1)
     const earlier = new Set<Certificate>()
     for (const certificate of proof) {
-      // The times follow from the last certificate, so it must be right even if another one for the same view is here.
+      // The block's timestamps derive from the last certificate, so it is verified even if we have another one for the
+      // same view.
       if (certificate === last || this.ballots.isNews(certificate)) {
         if (!this.ballots.isValid(certificate)) return undefined
         this.certified(certificate)
@@ -316,7 +361,10 @@ export class Simplex {
     this.voter.cast(vote, message)
   }
 
-  /** The vote leaves when the block and its ancestors are durable here, so a final block is on the disks of f + 1 honest members. */
+  /**
+   * Votes to finalize the newest notarized block. The vote is sent once the block and its ancestors are durable
+   * locally, so a final block is on the disks of f + 1 honest members.
+   */
   private tryFinalize(): void {
     const certificate = this.toFinalize
     if (certificate === undefined || certificate.view <= this.finalView) return
@@ -326,17 +374,19 @@ export class Simplex {
     this.voter.finalize(certificate)
   }
 
-  /** Votes against the present view, and against earlier ones whose block is not here: perhaps all have lost it. */
+  /**
+   * Votes to nullify the current view, and earlier views whose block is missing locally, since all members may have
+   * lost it.
+   */
   private nullify(): void {
     for (const view of this.losses.before(this.view)) this.voter.nullify(view)
     if (this.voter.nullify(this.view)) this.pace.gaveUp()
   }
 
-  /** A member's vote has come. */
   private hear(from: MemberId, vote: Vote): void {
-    // Also votes that come after the quorum show that their member is there.
+    // A vote that arrives after the quorum still shows that its signer is alive.
     if (from === vote.signer && vote.view <= this.view) this.turns.hear(from, vote.view)
-    // Who votes to make the newest block final is only late.
+    // A finalize vote for the newest final block is merely late. Its sender does not lag.
     if (vote.view === this.finalView && vote.kind === 'finalize') return
     if (vote.view <= this.finalView) return this.teller.help(from, this.nowMs)
     if (vote.view > this.view + viewsAhead) return
@@ -357,7 +407,7 @@ export class Simplex {
     if (kind === 'nullify' && view === this.view && this.turns.isOver(round, signer)) this.nullify()
   }
 
-  /** Counts own votes that have left. */
+  /** Counts this member's votes that were sent without waiting for the disk. */
   private countOwn(): void {
     for (let vote = this.voter.fresh.shift(); vote !== undefined; vote = this.voter.fresh.shift()) this.count(vote)
   }
@@ -366,7 +416,7 @@ export class Simplex {
     if (this.ballots.isNews(certificate) && this.ballots.isValid(certificate)) this.certified(certificate)
   }
 
-  /** A quorum has voted alike. */
+  /** Stores a valid certificate, and moves past its view. */
   private certified(certificate: Certificate): void {
     if (!this.ballots.isNews(certificate)) return
     const { kind, view, hash } = certificate
@@ -388,7 +438,7 @@ export class Simplex {
 
   // ---- blocks
 
-  /** Hands out what is final, in order, as far as it is here without a gap. */
+  /** Outputs final blocks in order, provided that none is missing. */
   private deliver(upTo?: Certificate): void {
     if (this.chain.isWhole || this.end !== undefined) return
     const blocks = this.chain.deliver(upTo)
@@ -403,7 +453,7 @@ export class Simplex {
     if (!this.voter.isRestoring) this.teller.want(hash, this.chain.delivered.nextIndex, this.nowMs)
   }
 
-  /** Blocks have come that were asked for: a single one, or a chain that is final. */
+  /** Handles the reply to a block request: a single block, or a finalized chain. */
   private learn(blocks: readonly Block[], certificate: Certificate | undefined): void {
     const hashes = blocks.map((block) => this.options.ports.hashOf(block))
     const isLinked = blocks.every((block, at) => at === 0 || block.parentHash === hashes[at - 1])
@@ -411,7 +461,8 @@ export class Simplex {
     if (!isLinked || !(isAsked || this.ballots.makesFinal(certificate, hashes.at(-1)))) return
     for (const [at, block] of blocks.entries()) this.chain.add(hashes[at] as string, block)
     if (certificate !== undefined) this.certified(certificate)
-    // A later block may be known to be final. It did not fit into this answer, or lies behind the end of the epoch, where nobody keeps it.
+    // Deliver this chain even if a later block is known to be final. That block did not fit into the reply, or comes
+    // after the end of the epoch, where no member stores it.
     if (certificate !== undefined && certificate.view > this.chain.delivered.view) this.deliver(certificate)
     this.deliver()
     this.goOn()

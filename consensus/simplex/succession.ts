@@ -1,11 +1,16 @@
-/** Which block may follow which: what a leader builds on, and how others judge that. */
+/**
+ * The rules for extending the Simplex chain: which parent a leader builds on, and how voters validate a block's parent,
+ * index and timestamps.
+ */
 import type { Ballots } from './ballots.ts'
 import type { Chain, Tip } from './chain.ts'
 import type { Turns } from './turns.ts'
 import { medianOf } from './types.ts'
 import type { Block, Certificate, Proposal } from './types.ts'
 
-/** Whether something may be in the log: what is only missing must not be voted against. */
+/**
+ * The result of validating a block. `wait` means that data is missing, which is no reason to vote against the block.
+ */
 export type Judgement = 'yes' | 'wait' | 'never'
 
 export class Succession {
@@ -19,7 +24,10 @@ export class Succession {
     this.chain = chain
   }
 
-  /** The newest block that has a certificate, with the proof that a block of this view may follow it. */
+  /**
+   * Returns the parent for a block of this view, which is the newest certified block, and the certificates that justify
+   * it.
+   */
   parentFor(view: number): { readonly tip: Tip; readonly proof: readonly Certificate[] } | undefined {
     const { ballots, chain } = this
     const proof: Certificate[] = []
@@ -27,7 +35,8 @@ export class Succession {
       const isFinal = before === ballots.finalView
       const round = ballots.known(before)
       const nullified = round?.certificates.nullify
-      // If a view has both, its block can't be final, and perhaps nobody has it any more.
+      // A view that is both notarized and nullified is skipped: it can't be finalized, and all members may have lost
+      // its block.
       const certificate = isFinal ? chain.proof : nullified === undefined ? round?.certified : undefined
       if (certificate !== undefined || isFinal) {
         const tip = chain.tipOf(certificate?.hash ?? chain.final)
@@ -40,7 +49,10 @@ export class Succession {
     return undefined
   }
 
-  /** Whether a block follows from what a quorum has decided, at the right place and time. */
+  /**
+   * Validates that a block extends a certified parent, skips only nullified views, and has the right index and
+   * timestamps.
+   */
   judge({ block, proof }: Proposal): Judgement {
     const { ballots, chain } = this
     const { epoch, view, parentView, parentHash } = block
@@ -66,7 +78,7 @@ export class Succession {
   }
 }
 
-/** The times of a block: those of the votes that opened its view, but never earlier than its parent's. */
+/** Returns a block's timestamps: the medians of the votes that opened its view, but never earlier than its parent's. */
 export function timesOf(
   { logTime, wallTime }: Tip,
   proof: readonly Certificate[],

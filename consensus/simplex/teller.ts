@@ -1,10 +1,13 @@
-/** What a member tells others beyond its votes: questions for what is missing, and help for who is behind. Each at most once in a while. */
+/**
+ * Recovers from lost Simplex messages: requests missing blocks, and retransmits votes and certificates to peers that
+ * lag. Requests and retransmissions are rate-limited.
+ */
 import type { Ballots } from './ballots.ts'
 import type { Chain } from './chain.ts'
 import type { Round } from './round.ts'
 import type { MemberId, Message } from './types.ts'
 
-/** At a standstill this many views are told of again. */
+/** How many views are retransmitted when consensus has stalled. */
 const toldAgain = 64
 
 export class Teller {
@@ -30,7 +33,7 @@ export class Teller {
     this.tell = tell
   }
 
-  /** Asks the next member for a block that is missing, and for what is final from an index on. */
+  /** Requests a missing block, and the final blocks from `index` on. Peers are asked round-robin. */
   want(hash: string, index: number, nowMs: number): void {
     if (nowMs - (this.wantedAtMs.get(hash) ?? -Infinity) < this.everyMs) return
     this.wantedAtMs.set(hash, nowMs)
@@ -46,13 +49,13 @@ export class Teller {
     this.wantedAtMs.clear()
   }
 
-  /** Tells a member what is final; 0 stands for all. */
+  /** Sends our latest finalization to a peer; 0 means all peers. */
   greet(to: MemberId): void {
     const { certificate } = this.chain
     if (certificate !== undefined) this.tell(to, { type: 'certificate', certificate })
   }
 
-  /** Tells a member what is final because it speaks of what is long over. */
+  /** Sends our latest finalization to a peer that lags, at most once per `everyMs`. */
   help(to: MemberId, nowMs: number): void {
     if (nowMs - (this.helpedAtMs.get(to) ?? -Infinity) < this.everyMs) return
     this.helpedAtMs.set(to, nowMs)
@@ -60,21 +63,21 @@ export class Teller {
   }
 
   /**
-   * A view takes longer than usual. Perhaps others lack the certificates by which this member came here, or it lacks
-   * theirs: then they answer its votes with what is final. Once a view.
+   * Rebroadcasts recent certificates and our votes when a view is slow, once per view. Peers may lack the certificates
+   * that brought us to this view. If we lack theirs instead, they reply to our votes with their latest finalization.
    */
   nudge(view: number, ballots: Ballots): void {
     if (this.nudgedIn === view) return
     this.nudgedIn = view
     this.greet(0)
-    // Votes for views to come, which anybody may send, must not take the place of these.
+    // Any peer can create rounds for future views by voting. Those must not displace the two current rounds.
     for (const round of ballots.newest(2, view)) {
       for (const certificate of Object.values(round.certificates)) this.tell(0, { type: 'certificate', certificate })
       for (const vote of round.counted) this.tell(0, { type: 'vote', vote })
     }
   }
 
-  /** Somebody votes in a view that takes long: perhaps what this member has signed there got lost. */
+  /** Resends a slow view's certificates and our votes to a peer that is still voting in it, in case they were lost. */
   answer(to: MemberId, round: Round, nowMs: number): void {
     if (nowMs - (this.helpedAtMs.get(to) ?? -Infinity) < this.everyMs) return
     this.helpedAtMs.set(to, nowMs)
@@ -83,8 +86,8 @@ export class Teller {
   }
 
   /**
-   * Tells everything again that others may lack, after six times `everyMs` without progress. Own votes that wait
-   * for the disk don't leave.
+   * Rebroadcasts the undecided views after six times `everyMs` without progress. Own votes that are waiting for the
+   * disk are left out.
    */
   tellAgain(ballots: Ballots, progressAtMs: number, nowMs: number): void {
     if (nowMs - Math.max(progressAtMs, this.toldAtMs) < 6 * this.everyMs) return

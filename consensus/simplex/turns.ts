@@ -1,10 +1,12 @@
 /**
- * Whose turn it is to propose, and for whom nobody waits any more.
+ * Leader rotation in Simplex: which member proposes in each view, and which members are inactive and not waited for.
  *
- * The members lead in turn. A block of release 0.2.0 may name an heir, who leads the next view if that follows the block. This member
- * names none, but follows them, so that both releases agree on the leader. Safety does not depend on that agreement.
+ * Members lead round-robin. A block of release 0.2.0 may name a sticky leader, which leads the next view if that view
+ * directly follows the block. This release names none but honours them, so that both releases agree on the leader.
+ * Safety does not depend on that agreement.
  *
- * So that no liar keeps the lead, no heir leads every seventh view, and a block that follows a slow view may name nobody.
+ * To keep a Byzantine member from holding the lead, every seventh view (see `period`) ignores the sticky leader, and a
+ * block that follows a slow view may not name one.
  */
 import type { Ballots } from './ballots.ts'
 import type { Chain } from './chain.ts'
@@ -12,7 +14,7 @@ import type { Round } from './round.ts'
 import { faultyOf, quorumOf } from './types.ts'
 import type { Block, MemberId, Proposal } from './types.ts'
 
-/** A block with an heir follows its parent by so much log time at most. */
+/** A block may name a sticky leader only within this much log time of its parent. */
 const heirWithinMs = 100
 
 export class Turns {
@@ -20,7 +22,7 @@ export class Turns {
   /** The newest view in which each member has voted. */
   private readonly heard = new Map<MemberId, number>()
   private since = 0
-  /** No heir leads a view whose number is a multiple of this, which has no factor in common with the number of members. */
+  /** Views that are multiples of this number ignore the sticky leader. It is coprime to the number of members. */
   private readonly period: number
   private readonly ballots: Pick<Ballots, 'known'>
   private readonly chain: Pick<Chain, 'get'>
@@ -40,7 +42,7 @@ export class Turns {
     return this.members[view % this.members.length] as MemberId
   }
 
-  /** Who leads a view out of turn, as far as is known here. */
+  /** Returns the sticky leader of a view, if one is known. */
   private heirOf(view: number): MemberId | undefined {
     const before = this.ballots.known(view - 1)
     const hash = before?.certificates.nullify === undefined ? before?.certified?.hash : undefined
@@ -52,24 +54,30 @@ export class Turns {
     return parent?.view === view - 1 && view % this.period !== 0 ? parent.heir : undefined
   }
 
-  /** Whether a proposal is worth verifying: its signer has the turn, or is named by the parent of its block. */
+  /**
+   * Whether a proposal is worth verifying: its signer is the round-robin leader, or the sticky leader named by the
+   * block's parent.
+   */
   mayBeLeader({ block, vote: { signer } }: Proposal): boolean {
     return signer === this.inTurn(block.view) || signer === this.namedBy(block.parentHash, block.view)
   }
 
-  /** Whether the signer of such a proposal leads, once its proof is known: any block can name an heir, only a certified one counts. */
+  /**
+   * Confirms `mayBeLeader` after the proof was accepted. Any block can name a sticky leader, but only a certified block
+   * counts.
+   */
   isLeader({ block, vote: { signer } }: Proposal): boolean {
     return (
       signer === this.inTurn(block.view) || this.ballots.known(block.view - 1)?.certified?.hash === block.parentHash
     )
   }
 
-  /** Whether a block may name its heir, behind a parent with this time. */
+  /** Whether a block's sticky leader, if it has one, is allowed given its parent's log time. */
   mayName({ heir, logTime }: Block, parentTime: number): boolean {
     return heir === undefined || (this.members.includes(heir) && logTime - parentTime <= heirWithinMs)
   }
 
-  /** What was heard before this view does not count: this member has just started. */
+  /** Starts tracking activity at this view, after this member has started. */
   begin(view: number): void {
     this.heard.clear()
     this.since = view
@@ -79,14 +87,18 @@ export class Turns {
     this.heard.set(member, Math.max(view, this.heard.get(member) ?? 0))
   }
 
-  /** Whether a member has not voted for two rounds of views: then nobody waits for it. Its next vote gives it its turns back. */
+  /**
+   * Whether a member has not voted for two full rotations. Its views are then skipped without a timeout, until it votes
+   * again.
+   */
   isSilent(member: MemberId, view: number): boolean {
     return view - (this.heard.get(member) ?? this.since) > 2 * this.members.length
   }
 
   /**
-   * Whether nobody need wait any longer, now that a member has given a view up: because it is the leader, because an honest member has
-   * waited for long enough, or because too few are left who may vote for a block.
+   * Whether to nullify a view without waiting for the timeout, after a nullify vote by `signer`. True if the signer is
+   * the leader, if f + 1 members (so an honest one) have voted to nullify, or if too few members remain to notarize a
+   * block.
    */
   isOver(round: Round, signer: MemberId): boolean {
     const { members } = this

@@ -1,11 +1,13 @@
 /**
- * The nouns of Simplex, a protocol for members of whom some may lie.
+ * The basic types of Simplex, a consensus protocol that tolerates Byzantine members. `simplex.ts` has worked examples.
  *
- * Views count up, and each has one leader. Members vote for the leader's block (`notarize`) or against any block of the view (`nullify`).
- * Who has seen a quorum notarize a block votes to make it final (`finalize`). A certificate is a quorum of equal votes. Hashes, and ids of
- * batches, are 32 bytes as latin1, so that they can be compared and be keys of maps.
+ * The protocol runs in numbered views, each with one leader. Members vote for the leader's block (`notarize`) or to
+ * skip the view (`nullify`). A member that has seen a quorum notarize a block votes to make it final (`finalize`). A
+ * certificate is a quorum of matching votes: a notarization, nullification or finalization. Hashes and batch ids are 32
+ * bytes as latin1 strings, so that they can be compared and used as map keys.
  *
- * The members are the same for an epoch. A block with a change of members ends it. Views count on in the next epoch.
+ * Membership is fixed during an epoch. A block with a membership change ends the epoch. View numbers continue in the
+ * next one.
  */
 
 /** A member's id in the log; never 0. */
@@ -13,13 +15,13 @@ export type MemberId = number
 
 export type VoteKind = 'notarize' | 'nullify' | 'finalize'
 
-/** What a member has signed about a view. */
+/** A member's signed vote in one view. */
 export interface Vote {
   readonly kind: VoteKind
   /** Votes of different epochs never count together. */
   readonly epoch: number
   readonly view: number
-  /** The block; empty for `nullify`. */
+  /** The block's hash; empty for `nullify`. */
   readonly hash: string
   /** The log time by the signer's clock, and its wall clock, both in ms. */
   readonly clock: number
@@ -37,7 +39,7 @@ export interface Certificate {
   readonly votes: readonly Vote[]
 }
 
-/** Which batches come next in the log, and at what time. */
+/** A block lists the batches that come next in the log, and gives them their timestamps. */
 export interface Block {
   readonly epoch: number
   readonly view: number
@@ -50,7 +52,10 @@ export interface Block {
   readonly batches: readonly string[]
   /** The change of members that ends the epoch, in a block without batches. */
   readonly change: Uint8Array | undefined
-  /** Who is to lead the next view out of turn. Only release 0.2.0 names one (`turns.ts`). */
+  /**
+   * The sticky leader, which leads the next view in place of the round-robin leader. Only release 0.2.0 names one
+   * (`turns.ts`).
+   */
   readonly heir?: MemberId | undefined
 }
 
@@ -62,7 +67,7 @@ export interface Proposal {
   readonly vote: Vote
 }
 
-/** Where the log stands that a member begins with. */
+/** The final block from which a core starts. */
 export interface Base {
   readonly epoch: number
   readonly view: number
@@ -71,31 +76,31 @@ export interface Base {
   readonly nextIndex: number
   readonly logTime: number
   readonly wallTime: number
-  /** What made it final, perhaps votes of the epoch before; undefined for the beginning of the log. */
+  /** The block's finalization, which may belong to the previous epoch; undefined at the beginning of the log. */
   readonly certificate: Certificate | undefined
 }
 
-/** What a member has to know again after a restart. */
+/** A record of the vote log, from which a member restores its state after a restart. */
 export type Note =
   | { readonly type: 'vote'; readonly vote: Vote }
   | { readonly type: 'certificate'; readonly certificate: Certificate }
   | { readonly type: 'proposal'; readonly proposal: Proposal }
-  /** Up to this view the member may sign what it forgets when it stops. */
+  /** Up to this view the member may send notarize and nullify votes before they are durable (`voter.ts`). */
   | { readonly type: 'reserve'; readonly view: number }
 
-/** What members tell each other. */
+/** A message between members. */
 export type Message =
   | { readonly type: 'vote'; readonly vote: Vote }
   | { readonly type: 'certificate'; readonly certificate: Certificate }
   | { readonly type: 'proposal'; readonly proposal: Proposal }
-  /** Asks for a block, or for everything final from an index on. */
+  /** Requests a block, or all final blocks from an index on. */
   | { readonly type: 'want'; readonly hash: string; readonly index: number }
-  /** Blocks that follow each other, and what makes the last one final. */
+  /** Consecutive blocks, and the finalization of the last one. */
   | { readonly type: 'chain'; readonly blocks: readonly Block[]; readonly certificate: Certificate | undefined }
-  /** A small batch, which travels with the others. It is for whoever keeps the content. */
+  /** A small batch, sent along with the consensus messages. The core ignores it; the driver stores it. */
   | { readonly type: 'batch'; readonly bytes: Uint8Array }
 
-/** The epoch that a message or a note belongs to; undefined for a question, a batch and a reserve. */
+/** Returns the epoch of a message or vote log record; undefined for `want`, `batch` and `reserve`. */
 export function epochOf(message: Message | Note): number | undefined {
   switch (message.type) {
     case 'vote':
@@ -119,12 +124,12 @@ export function voteIn(message: Message): Vote | undefined {
   return message.type === 'vote' ? message.vote : undefined
 }
 
-/** How many must vote alike, of so many members. At most a third of them, rounded down, may lie or be gone. */
+/** Returns the quorum size, n - f. */
 export function quorumOf(members: number): number {
   return members - faultyOf(members)
 }
 
-/** How many may lie or be gone, of so many members. */
+/** Returns f, the number of members that may be Byzantine or down: fewer than a third. */
 export function faultyOf(members: number): number {
   return Math.floor((members - 1) / 3)
 }
@@ -134,7 +139,10 @@ export function nextIndexOf({ index, batches }: Block): number {
   return index + 1 + batches.length
 }
 
-/** The middle one of the numbers that votes carry. Liars are fewer than half, so it lies between numbers of honest members. */
+/**
+ * Returns the median of the votes' timestamps. Fewer than half of a quorum are Byzantine, so the median is within the
+ * range of the honest values.
+ */
 export function medianOf(votes: readonly Vote[], of: 'clock' | 'wall'): number {
   const numbers = votes.map((vote) => vote[of]).sort((a, b) => a - b)
   return numbers[numbers.length >> 1] ?? 0

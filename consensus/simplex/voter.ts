@@ -1,26 +1,35 @@
 /**
- * What a member signs. In a view it notarizes one block at most, and it never both finalizes and nullifies.
+ * Signs and casts a Simplex member's votes, and enforces the voting rules across restarts. In a view the member
+ * notarizes at most one block, and never votes both to finalize and to nullify.
  *
- * Only `finalize` always waits for the disk. The other votes leave at once in views that are reserved: the disk knows that this member may
- * have voted there. What it has forgotten when it starts again can do no harm, because it votes for no block in those views.
+ * Only `finalize` always waits for the disk. Other votes are sent at once in *reserved* views, for which the vote log
+ * already records that this member may have voted. Losing those votes in a crash is harmless, because after the restart
+ * the member votes for no block in those views.
+ *
+ * For example, the write of a finalize vote in view 10 reserves the views up to 14. The member notarizes a block in
+ * view 11 and crashes before that vote is durable. After the restart it can only nullify views 11 to 14, so it can't
+ * contradict the lost vote.
  */
 import type { Ballots } from './ballots.ts'
 import type { Effects } from './effects.ts'
 import type { SimplexOptions } from './options.ts'
 import type { Certificate, Message, Note, Vote, VoteKind } from './types.ts'
 
-/** So many views are reserved ahead. After a start, as many may pass without a block of this member, or with its vote. */
+/**
+ * How many views are reserved ahead. After a restart, up to this many views pass in which this member neither proposes
+ * nor votes for a block.
+ */
 const viewsReserved = 4
 
 export class Voter {
   /** While old votes are read from the disk, no new ones are cast. */
   isRestoring = true
-  /** Own votes that count from now on. */
+  /** Own votes that were sent without waiting for the disk, and that the core has yet to count. */
   readonly fresh: Vote[] = []
-  /** In views up to this one, this member may have signed what it does not know. */
+  /** Up to this view, this member may have cast votes that were lost in a restart. */
   private forgottenUntil = 0
   private reservedUntil = 0
-  /** Whoever is no member follows the order without a vote. */
+  /** A node that is not a member of the epoch follows the chain without voting. */
   private readonly isMember: boolean
   private readonly options: SimplexOptions
   private readonly ballots: Ballots
@@ -33,13 +42,13 @@ export class Voter {
     this.isMember = options.members.includes(options.self)
   }
 
-  /** What an earlier process has noted. */
+  /** Restores a reservation from the vote log. */
   remember(note: Note): void {
     this.saved([note])
     this.forgottenUntil = this.reservedUntil
   }
 
-  /** These notes are durable. */
+  /** Call when these records are durable. */
   saved(notes: readonly Note[]): void {
     for (const note of notes) if (note.type === 'reserve') this.reservedUntil = Math.max(this.reservedUntil, note.view)
   }
@@ -48,7 +57,7 @@ export class Voter {
     return this.isMember && !this.isRestoring
   }
 
-  /** Whether this member may have voted for a block of this view, and not know it. */
+  /** Whether this member may have voted in this view before a restart, and lost the record. */
   hasForgotten(view: number): boolean {
     return view <= this.forgottenUntil
   }
@@ -58,7 +67,7 @@ export class Voter {
     return this.isReady && !this.hasForgotten(view) && own.notarize === undefined && own.nullify === undefined
   }
 
-  /** Votes against a view. Returns whether this member may do so, and has not done it before. */
+  /** Votes to nullify a view. Returns false if that is not allowed or was already done. */
   nullify(view: number): boolean {
     const { own } = this.ballots.of(view)
     if (!this.isReady || view < this.ballots.firstView || own.finalize !== undefined || own.nullify !== undefined)
@@ -83,7 +92,10 @@ export class Voter {
     return { ...subject, signer: self, signature: ports.sign(subject) }
   }
 
-  /** An own vote leaves and counts, at once or when it is durable. */
+  /**
+   * Logs a vote. It is sent and counted at once in a reserved view, unless it is a `finalize`; otherwise once it is
+   * durable.
+   */
   cast(vote: Vote, message: Message): void {
     const effects = this.effects()
     this.ballots.of(vote.view).own[vote.kind] = vote
