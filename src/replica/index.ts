@@ -1,4 +1,4 @@
-/** The replica: a consensus core with its disk, clock, links and machine. */
+/** The exports of the replica, which runs a consensus core with a disk, a clock, peer links and the state machine. */
 export { backup } from './snapshots/backup.ts'
 export { callOnce } from './members/calls.ts'
 export {

@@ -1,9 +1,9 @@
 /**
- * A replica: one data directory with one identity, from opening to the end.
+ * The lifecycle of a replica, which is one cluster member with its data directory and identity.
  *
- * The replica opens the directory, reads or makes its identity, and gets a configuration (by forming a cluster, by joining one, or
- * because the directory has one). Then it is a group member until it is closed or can't go on. Links exist from the first moment;
- * commands and reads are answered with `NotBootstrapped` until there is a group.
+ * The replica opens the directory, reads or creates its identity, and gets a configuration: by founding a cluster, by
+ * joining one, or from disk. It then runs as a `Group` until it is closed or hits a fatal error. Peer links exist from
+ * the start; commands and reads fail with `NotBootstrapped` until there is a group.
  */
 import { NitroError, asNitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
 import type { Caller } from '../../execution/index.ts'
@@ -41,9 +41,9 @@ type SimplexCode = typeof import('./simplex/index.ts')
  * loaded already, as the nodes of `nitrostate/testing` are.
  */
 export interface CodeLoaders {
-  /** Gives the code of BFT, when a member of a BFT cluster is opened. */
+  /** Loads the BFT code when a member of a BFT cluster is opened. */
   readonly loadSimplex?: (() => Promise<SimplexCode>) | undefined
-  /** Gives the code that checks and runs WebAssembly, when the member meets its first module. */
+  /** Loads the code that validates and runs WebAssembly, when the member encounters its first module. */
   readonly loadModules?: LoadModules | undefined
 }
 
@@ -54,7 +54,7 @@ export class Replica {
   readonly ports: ReplicaPorts & CodeLoaders
   /** Random for each process start; links and read ids are bound to it. */
   readonly startId: Uint8Array
-  /** What this node can run. */
+  /** The programs and flags that this node supports. */
   readonly own: OwnOffer
   readonly vault: Vault
   readonly links: Links
@@ -63,7 +63,7 @@ export class Replica {
   readonly stopped: Promise<NitroError | undefined>
   group: Group | undefined
   readonly startedMs: number
-  /** Loaded for clusters whose members may lie. */
+  /** Loaded only in a BFT cluster. */
   private readonly simplex: SimplexCode | undefined
   private settle!: (error: NitroError | undefined) => void
   private ending: Promise<void> | undefined
@@ -165,7 +165,7 @@ export class Replica {
     if (this.ending !== undefined) return
     this.handshakes.bootstrap = new Bootstrap({
       self: { name: identity.name, incarnation: identity.incarnation, address: this.options.address },
-      // A node alone has nobody to know it by its keys, and saves the time that it takes to derive them.
+      // A sole Raft founder has no peer that needs its keys, so it skips deriving them.
       keys: Object.keys(peers).length > 1 || this.simplex !== undefined ? this.publicKeys() : undefined,
       founders: identity.bootstrap ?? [],
       operator: this.options.operator,
@@ -259,7 +259,7 @@ export class Replica {
 
   // ---- links
 
-  /** Undefined while this node does not offer the flag that brings keys. */
+  /** Undefined if this node does not offer the flag that enables member keys. */
   private publicKeys(): Uint8Array | undefined {
     return this.own.hasKeys ? this.vault.keys.pair.publicKeys : undefined
   }
@@ -280,7 +280,7 @@ export class Replica {
     if (error.code === 'Removed' && this.refusals.count('Removed') > liars) this.fatal(error)
   }
 
-  /** Takes an accepted peer session whose hello was judged. */
+  /** Takes over an incoming peer session whose hello has been validated. */
   adoptPeer(session: Session): void {
     const { channel } = session.remote
     // A peer that uses channel `client` only asks whether it would be accepted.
@@ -295,20 +295,20 @@ export class Replica {
     } catch (error) {
       if (!isNitroError(error)) return this.fatal(error)
       this.ports.logger.warn({ peer: name, channel, kind, code: error.code }, 'bad message from a peer')
-      // Where members may lie, such a message ends the link.
+      // A malformed BFT message closes the link.
       if (kind === frameKinds.bft && error.code === 'MalformedFrame') throw error
     }
   }
 
   // ---- serving
 
-  /** Puts an encoded command on its way to the log; `owner` hears of the outcome exactly once. */
+  /** Submits an encoded command to the log. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     if (this.group === undefined) owner.failed(tag, this.notThereYet())
     else this.group.intake.submit(command, owner, tag)
   }
 
-  /** Runs a query for a caller whose identity was verified before; `owner` hears of the outcome exactly once. */
+  /** Runs a query for an authenticated caller. `owner` gets the outcome exactly once. */
   query(
     program: string,
     method: string,
@@ -349,7 +349,7 @@ export class Replica {
     return known !== undefined && keys.verify(known, message, signature)
   }
 
-  // ---- life
+  // ---- lifecycle
 
   /** Whether the replica is closing or has ended. */
   get ended(): boolean {

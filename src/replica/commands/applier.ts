@@ -1,12 +1,13 @@
 /**
- * Applies committed entries to the machine, in time slices.
+ * Applies committed log entries to the state machine, in time slices.
  *
- * A slice ends after a command once `sliceMs` have passed, so that ticks and messages are never kept waiting. Commands stay atomic to
- * readers, because nothing else runs inside a command. A command's result leaves as soon as the command has run. The acknowledgement to
- * the core, which moves the core's applied index, leaves when the whole hand-out (the entries that the core gave out together) is applied.
+ * A slice ends after a command once `sliceMs` have passed, so that ticks and messages are not delayed. Commands stay
+ * atomic to readers, because nothing else runs inside a command. A command's result is sent as soon as the command has
+ * run. The consensus core delivers entries in runs (`CommittedRun`), and its applied index advances when a whole run is
+ * applied.
  *
- * The machine can be missing for a while (while its state is being repaired), or a machine from a snapshot can replace it. The applier
- * skips entries that the new machine already contains.
+ * The machine can be absent while its state is being repaired, and a machine loaded from a snapshot can replace it. The
+ * applier skips entries that the new machine already contains.
  */
 import { NitroError, assert } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
@@ -18,13 +19,13 @@ import type { CommittedRun } from './ordering.ts'
 import type { Proposals, ProposedBatch } from './proposals.ts'
 
 export interface ApplierEvents {
-  /** A configuration entry is due: change the core and hand the new table to the machine. */
+  /** Applies a configuration entry: updates the core and gives the new member table to the machine. */
   configuration(entry: Entry): void
-  /** A configuration entry was handed out that the machine already contains. */
+  /** A configuration entry was skipped, because the machine already contains it. */
   passed(entry: Entry): void
   /** The machine's applied index moved by one entry. */
   applied(entry: Entry): void
-  /** A hand-out is finished: its responses go to the core. */
+  /** A run is fully applied, and can be acknowledged to the core. */
   done(run: CommittedRun): void
   /** The machine or the log is broken; the node can't go on as it is. */
   failed(error: unknown): void
@@ -48,9 +49,9 @@ export class Applier {
   private open: { readonly batch: ProposedBatch | undefined; done: number } | undefined
   private scheduled = false
   private stopped = false
-  /** Whom the machine trusted that was taken away last; undefined while there is a machine. */
+  /** The trust state of the last machine, while there is no machine. */
   private trusted: Trust | undefined
-  /** How far the machine was at the last tick. */
+  /** The applied index at the last tick. */
   private tickedIndex = 0
   private readonly sink = (position: number, stored: Answer): void => {
     this.commands++
@@ -79,7 +80,7 @@ export class Applier {
     return this.open === undefined
   }
 
-  /** Waits until the entry under way is applied. Throws `Closed` when the applier has stopped in the middle of that entry. */
+  /** Waits until the current entry is applied. Throws `Closed` if the applier stopped in the middle of that entry. */
   async boundary(): Promise<void> {
     while (!this.atBoundary) {
       if (this.stopped) throw new NitroError('Closed', 'the node stopped in the middle of an entry')
@@ -87,23 +88,25 @@ export class Applier {
     }
   }
 
-  /** Entries handed out and not yet applied. */
+  /** The number of entries that are queued and not yet applied. */
   get backlog(): number {
     return this.work.reduce((sum, run) => sum + run.entries.length, 0) - this.position
   }
 
-  /** The last index before the hand-outs that are not finished: the core takes all behind it for unapplied, and may read it. */
+  /**
+   * The last index before the unfinished runs. The core considers all later entries unapplied, and may still read them.
+   */
   get acknowledgedIndex(): number {
     return (this.work[0]?.entries[0]?.index ?? Infinity) - 1
   }
 
-  /** Takes a hand-out of committed entries; they are applied in this turn as far as time allows. */
+  /** Queues a run of committed entries, and applies as much of it in this turn as the time slice allows. */
   push(run: CommittedRun): void {
     this.work.push(run)
     if (!this.scheduled) this.run()
   }
 
-  /** Called from time to time. When no entry was applied since the last call, gives memory back and returns true. */
+  /** Called periodically. If no entry was applied since the last call, releases memory and returns true. */
   tick(): boolean {
     const { machine } = this
     if (machine === undefined || !this.atBoundary || machine.damage !== undefined) return false
@@ -113,24 +116,27 @@ export class Applier {
     return rests
   }
 
-  /** Goes on after `mustWait`, or after a machine arrived or a module became ready. */
+  /** Resumes applying after `mustWait`, or after a machine was installed or a module became ready. */
   resume(): void {
     if (!this.scheduled) this.run()
   }
 
-  /** Puts another machine in place; only between entries. */
+  /** Replaces the machine. Allowed only between entries. */
   exchange(machine: Machine | undefined): void {
     assert(this.open === undefined, 'the machine is exchanged between entries')
     this.trusted = machine === undefined ? this.trust : undefined
     this.machine = machine
   }
 
-  /** Whom the machine trusts. While it is missing, what it said last counts: doors that the log has shut must not open meanwhile. */
+  /**
+   * The machine's trust state. While there is no machine the last known state applies, so that revoked access stays
+   * revoked during a repair.
+   */
   get trust(): Trust | undefined {
     return this.machine?.trust ?? this.trusted
   }
 
-  /** Gives up the entry that could not be applied; the owners of its commands can't know whether the commands ran. */
+  /** Abandons the entry that could not be applied. Its remaining commands fail with `executed: 'maybe'`. */
   abandonEntry(): void {
     const { open } = this
     this.open = undefined
@@ -140,7 +146,7 @@ export class Applier {
     this.proposals.abandon(open.batch, open.done, error)
   }
 
-  /** Applies nothing any more. The open entry stays open; the owners of its remaining commands can't know whether those ran. */
+  /** Stops applying. A partly applied entry stays open, and its remaining commands fail with `executed: 'maybe'`. */
   stop(): void {
     this.stopped = true
     const { open } = this
@@ -198,7 +204,7 @@ export class Applier {
     if (entry.type !== 'normal') this.events.passed(entry)
   }
 
-  /** Applies one entry or goes on with it; false when time is up before its end. */
+  /** Starts or continues applying an entry. Returns false if the time slice ends first. */
   private applyEntry(machine: Machine, entry: Entry, { isOwn }: CommittedRun, untilMs: number): boolean {
     if (this.open === undefined) {
       assert(
@@ -233,7 +239,7 @@ export class Applier {
   }
 }
 
-/** Whether a module is not ready that the entry could call. Throws what `startEntry` would for bytes that are no entry. */
+/** Whether the entry could call a module that is not ready yet. Throws like `startEntry` if the entry is malformed. */
 function awaitsModule({ logTime, modules }: Machine, { data, type }: Entry): boolean {
   if (modules.unprepared.length === 0 || type !== 'normal' || data.length === 0) return false
   return modules.lateFor(Math.max(logTime, readEntryHeader(data).logTime))

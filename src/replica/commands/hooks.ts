@@ -1,4 +1,7 @@
-/** The work that a member does for a program outside the machine, on the way of its commands and queries through the intake. */
+/**
+ * Hooks that let a program check, delay or answer its commands and queries on a member, outside the state machine.
+ * `Intake` calls them.
+ */
 import type { NitroError } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
@@ -12,9 +15,9 @@ export interface Query {
   readonly caller: Caller
 }
 
-/** The hooks of a built-in program. A hook that takes a request over tells its owner of the outcome. */
+/** The hooks of a built-in program. A hook that takes over a request must report the outcome to the request's owner. */
 export interface BuiltinHooks {
-  /** Throws unless a command may enter the log. It also sees the commands that other members pass on. */
+  /** Throws unless a command may enter the log. Also called for commands that other members forward. */
   checkCommand?(method: number, args: Uint8Array): void
   /** Returns true if it takes a client's command over, and queues it later. */
   takeCommand?(method: number, command: Uint8Array, owner: CommandOwner, tag: number): boolean
@@ -24,10 +27,13 @@ export interface BuiltinHooks {
   takeQuery?(method: string, args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): boolean
 }
 
-/** The hooks of all deployed programs, which share the member's time. */
+/** The hooks of all deployed programs, which enforce their time budgets. */
 export interface DeployedHooks {
-  /** At the leader: whether a call has to wait for its program's share of time, and will be queued then. */
+  /**
+   * Called on the leader. Returns true if the call is throttled; the hook then queues it once its program has time
+   * budget again.
+   */
   holds(name: string, command: Uint8Array, owner: CommandOwner, tag: number): boolean
-  /** Lets a query run when its module is ready, and its program has time. */
+  /** Runs a query once its module is ready and its program has time budget. */
   query(name: string, waiter: { run(): void; fail(error: NitroError): void }): void
 }

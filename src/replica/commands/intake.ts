@@ -1,5 +1,6 @@
 /**
- * Where commands and reads enter a group. Commands are checked and wait for the next turn; reads wait for their read barrier.
+ * The entry point for commands and queries on a member. Commands are validated and queued for the next turn of the
+ * event loop. Linearizable queries wait for their read barrier.
  */
 import { NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import {
@@ -23,8 +24,8 @@ import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
 
 /**
- * From this flag on, a refusal says whether a member holds the flag back. For earlier flags, released clients expect that a command
- * can be retried, and that the machine itself refuses a query.
+ * From this flag (feature gate) on, the error reports whether a member lacks the flag. For earlier flags, released
+ * clients expect that a command can be retried, and that the machine itself rejects a query.
  */
 const firstExplainedFlag = streamsFlag
 
@@ -40,12 +41,12 @@ export interface IntakeOptions {
   readonly isLacking: (flag: number) => boolean
   /** The time of the log, in ms, as far as this node knows it. */
   readonly now: () => number
-  /** Begins a turn soon. */
+  /** Schedules a turn of the driver. */
   readonly wake: () => void
   readonly failed: (error: unknown) => void
 }
 
-/** A query that waits for its read barrier. All its data is in one object, because there are as many of these as reads. */
+/** A query that waits for its read barrier. One is allocated per read, so it is a single object without closures. */
 class WaitingQuery implements BarrierWaiter {
   readonly deadlineMs: number
   private readonly intake: Intake
@@ -92,7 +93,7 @@ export class Intake {
     this.options = options
   }
 
-  /** Puts a command on its way; `owner` hears of the outcome exactly once. */
+  /** Validates and queues a command. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     const { proposals, standing, wake } = this.options
     if (standing.halted) return owner.failed(tag, stopping())
@@ -103,8 +104,9 @@ export class Intake {
   }
 
   /**
-   * Whether a command may come into the log at once; if not, it is queued later or its owner is told. An entry that the machine could not
-   * read would halt every node. `isPassedOn`: another member has admitted it.
+   * Returns whether a command may be queued now. If not, a hook queues it later or its owner has been given an error.
+   * Validation is essential, because an entry that the machine cannot decode would halt every node. `isForwarded`:
+   * another member has already admitted the command.
    */
   admit(command: Uint8Array, owner: CommandOwner, tag: number, isPassedOn = true): boolean {
     try {
@@ -120,7 +122,10 @@ export class Intake {
     }
   }
 
-  /** As {@link admit}, for a command that another member has admitted, whose state may be newer. Throws if it may not come into the log. */
+  /**
+   * The validation of {@link admit} alone, for a command admitted by another member, whose state may be newer. Throws
+   * if the command may not enter the log.
+   */
   check(command: Uint8Array): CommandHeader {
     const header = checkCommand(command)
     const row = header.program === 0 ? undefined : builtinCommand(header)
@@ -132,13 +137,16 @@ export class Intake {
     return header
   }
 
-  /** Throws unless this cluster has a built-in method: its consensus allows it, and its flag is on. */
+  /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */
   requireAvailable({ bft, flag, program }: BuiltinMethod): void {
     if (this.options.isBft && !bft) throw notWithBft(program)
     if (flag !== noFlag) this.refuseUnflagged(flag, program)
   }
 
-  /** Refuses, as retryable, a program of which no version is in force yet: it may be in force in a moment, so `unknown` would mislead. */
+  /**
+   * Admits a command of a user program. If no version of the program is active yet, the error is retryable: it may be
+   * activated in a moment, so "unknown program" would mislead.
+   */
   private admitNamed(command: Uint8Array, header: CommandHeader, owner: CommandOwner, tag: number): boolean {
     const { isLeader, machine } = this.options.standing
     if (machine === undefined) throw repairing()
@@ -150,12 +158,12 @@ export class Intake {
     return true
   }
 
-  /** Refuses what a flag brings until it is on: members of a release that lacks the flag would halt at such a command. */
+  /** Rejects a feature until its flag is on. Members of a release that lacks the flag would halt at such a command. */
   private refuseUnflagged(flag: number, program: string): void {
     if (this.options.standing.machine?.activation.flagOn(flag) !== true) throw this.unflagged(flag, program)
   }
 
-  /** Asking again is worth it unless a member is known to hold the flag back. */
+  /** Returns the error for a flag that is off. It is retryable unless a member is known to lack the flag. */
   private unflagged(flag: number, program: string): NitroError {
     const needs = `${featureName(program)} need flag ${flag}`
     if (flag < firstExplainedFlag || !this.options.isLacking(flag)) {
@@ -166,7 +174,7 @@ export class Intake {
     return new NitroError('UnknownProgram', message, { details: { program } })
   }
 
-  /** Runs a query at the wished consistency; `owner` hears of the outcome exactly once. */
+  /** Runs a query at the requested consistency. The owner gets the outcome exactly once. */
   query(
     program: string,
     method: string,
@@ -236,7 +244,7 @@ export class Intake {
     this.options.failed(machine.damage)
   }
 
-  /** Asks for a read barrier if reads wait; once a turn. */
+  /** Starts a read barrier if reads are waiting. Called once per turn. */
   turn(): void {
     const { reads, standing } = this.options
     if (reads.waiting && standing.leaderId !== 0) reads.start()
@@ -254,7 +262,7 @@ function notActive(program: string): NitroError {
   })
 }
 
-/** The error of a node without state: it can't read, and can't tell whether a program is in force. */
+/** The error of a node that is repairing its state: it can't serve reads, or check whether a program is active. */
 function repairing(): NitroError {
   return new NitroError('Unavailable', 'this node is repairing its state', { executed: 'no', retryable: true })
 }

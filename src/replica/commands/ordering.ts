@@ -1,7 +1,7 @@
 /**
- * The order of commands, as the rest of a member sees it. What decides the order is the only part of a member that differs between
- * protocols; log, state, reads, watches and links are the same for all. A process has one implementation, and its methods are called once a
- * turn or once a command.
+ * The interface between a member and its consensus protocol, implemented once for Raft and once for Simplex. It is the
+ * only part of a member that differs between the protocols: log, state, reads, watches and links are shared. A process
+ * uses one implementation, whose methods are called once per turn of the event loop or once per command.
  */
 import type { NitroError } from '../../../base/index.ts'
 import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
@@ -14,11 +14,11 @@ import type { MembershipView } from '../members/membership.ts'
 /** Committed entries that are applied together. */
 export interface CommittedRun {
   readonly entries: readonly Entry[]
-  /** This process has just given the entries their checksums. */
+  /** This process has just computed the entries' checksums, so they need no verification. */
   readonly isOwn?: boolean
 }
 
-/** What a member is at this moment. */
+/** A member's current role, leader and term. */
 export interface OrderingStatus {
   readonly role: 'leader' | 'follower' | 'candidate'
   /** The leader's id in the log, or 0. */
@@ -26,18 +26,18 @@ export interface OrderingStatus {
   readonly term: number
 }
 
-/** Plans a change of members; undefined if nothing is to change. Throws why the change can't be made. */
+/** Computes a membership change; undefined if none is needed. Throws if the change is not possible. */
 export type MemberPlan = (view: MembershipView) => ConfChangeV2 | undefined
 
-/** Members that only their operator's signature changes. */
+/** A membership that only a change signed by the operator can alter (BFT). */
 export interface SignedMembers {
-  /** How often they have changed. */
+  /** The number of membership changes so far. */
   readonly epoch: number
-  /** What proves them to others. */
+  /** A proof of the current membership that other parties can verify. */
   readonly proof: Uint8Array
   /**
-   * Makes a signed change, and resolves when it is in force. Throws `PermissionDenied`, `ProtocolMismatch` if nobody can change the
-   * members, and why the change can't be made.
+   * Submits a signed change, and resolves when it is in effect. Throws `PermissionDenied`, `ProtocolMismatch` if this
+   * cluster's membership is fixed, or the reason why the change is not possible.
    */
   change(signed: Uint8Array): Promise<void>
 }
@@ -51,49 +51,53 @@ export interface Ordering {
   readonly isLeader: boolean
   readonly term: number
   readonly commitIndex: number
-  /** Commands that were passed on to the leader and have no outcome yet. */
+  /** The number of commands that were forwarded to the leader and have no outcome yet. */
   readonly forwarded: number
-  /** What comes after this index must stay in the log. */
+  /** Entries after this index must not be compacted. */
   readonly neededFrom: number
-  /** Which states of peers are right; undefined where no member lies. */
+  /** Verifies snapshots from peers. Undefined unless members may be Byzantine. */
   readonly states?: StateChecks
   /** Whether this node leads, or has a link to the leader. */
   readonly reachesLeader: boolean
-  /** Who is proven to lie; undefined if the order believes all members. */
+  /** Evidence against Byzantine members; undefined if the protocol trusts all members. */
   readonly evidence?: readonly ProvenLie[]
   status(): OrderingStatus
   view(): MembershipView
   start(): void
-  /** Takes part no longer, at once; a write under way ends by itself. */
+  /** Stops participating at once. A write in flight still completes. */
   stop(): void
   /** Resolves when nothing is being written. */
   idle(): Promise<void>
-  /** Begins a turn soon. */
+  /** Schedules a turn of the driver. */
   wake(): void
-  /** Asks from which index on a read with this context is safe. The request may get lost without an error. */
+  /** Requests a read index for this context. The request may be lost without an error. */
   readIndex(context: Uint8Array): void
   /**
-   * Proposes a command of the leader's own, in an entry for itself. Returns the entry's index; undefined when that is not possible now.
+   * Proposes an internal command of the leader, alone in an entry. Returns the entry's index, or undefined if it can't
+   * be proposed now.
    */
   proposeOwn(program: string, method: string, args: Uint8Array): number | undefined
-  /** The time that entries get, in ms. */
+  /** The current log time, in ms. */
   now(): number
-  /** Takes a peer's message. False if its kind is not about the order. Throws `MalformedFrame`. */
+  /** Handles a peer's message. Returns false if it is not a consensus message. Throws `MalformedFrame`. */
   message(from: number, kind: number, payload: Uint8Array): boolean
   linkLost(id: number): void
   /** All entries of a run are applied. */
   applied(run: CommittedRun): void
   /** The machine has applied one more entry. */
   entryApplied(machine: Machine): void
-  /** A change of members is due: puts it in force, also in the machine. */
+  /** Applies a committed configuration entry, to the protocol and to the machine. */
   configure(machine: Machine, entry: Entry): void
-  /** A change of members came by that the machine contains already. */
+  /** Called for a configuration entry that was skipped because the machine already contains it. */
   passed(entry: Entry): void
-  /** Another state is in place; `repaired` if it did not come as a snapshot of the order. */
+  /**
+   * Called after the machine was replaced. `repaired` is true if this member fetched the state itself, and false for a
+   * snapshot delivered by the protocol.
+   */
   jumped(machine: Machine, repaired: boolean): void
   /** A snapshot for a peer was sent, or failed. */
   snapshotSent(to: number, ok: boolean): void
-  /** A snapshot of the order has arrived whole. */
+  /** A snapshot sent by the protocol has been received completely. */
   snapshotHere(offer: Message): void
   /** Undefined if the members change without signatures. */
   readonly signed?: SignedMembers
@@ -101,30 +105,30 @@ export interface Ordering {
   change(plan: MemberPlan): Promise<void>
   /** Hands leadership over, and resolves with the new leader's name. */
   transfer(name: string | undefined): Promise<string>
-  /** Hands leadership over because this node has no state. */
+  /** Gives up leadership because this node has lost its state. */
   handOver(): void
-  /** Fails the commands that were passed on: the node stops. */
+  /** Fails the forwarded commands when the node stops. */
   failForwarded(error: NitroError): void
-  /** Fails the changes of members that wait: the node stops. */
+  /** Fails the pending membership changes when the node stops. */
   failChanges(error: NitroError): void
 }
 
-/** What an ordering tells the member. */
+/** Callbacks from the consensus protocol to the member. */
 export interface OrderingEvents {
-  /** Inside a turn, before anything is sent or written: the time to ask for reads. */
+  /** Called in each turn before anything is sent or written. Read indexes should be requested here. */
   turn(): void
   apply(run: CommittedRun): void
   /** Role, leader or term changed. */
   standing(status: OrderingStatus): void
   readState(context: Uint8Array, index: number): void
   sendSnapshot(to: number): void
-  /** This member lacks entries that others do not have any more: it needs a state at or above this index. */
+  /** This member lacks entries that its peers have compacted, and needs a snapshot at or above this index. */
   needState(index: number): void
   /** A received snapshot was accepted: log and state are about to be replaced. */
   restoring(index: number): void
   /** Switches durably to the accepted snapshot. */
   install(offer: Message): Promise<void>
-  /** Another member table is in force, as of an applied index and its term. */
+  /** A new member table took effect at this applied index and term. */
   configured(index: number, term: number): void
   /** A tick happened, `lateMs` late. */
   ticked(lateMs: number): void

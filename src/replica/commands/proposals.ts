@@ -1,11 +1,13 @@
 /**
- * Commands on their way into the log.
+ * Queues submitted commands, batches them into log entries, and tracks each until its outcome is known.
  *
- * Commands wait per owner (a connection, the local engine, a follower that forwards). They are taken round-robin, so that one busy
- * connection can't starve the rest, and in runs, so that the answers for one owner can leave together while others are still made. A
- * batch of commands becomes one entry. Its owners are remembered under (index, term) until an outcome is known. If an entry of the same
- * term is applied at that index, these commands ran. If an entry of a later term is applied there or before, they were overwritten and
- * will never run. Losing leadership alone decides nothing.
+ * There is one queue per owner (a connection, the local engine, a follower that forwards). Queues are served
+ * round-robin, so that one busy connection can't starve the rest. Each contributes a run of consecutive commands, so
+ * that one owner's results can be sent together while later commands still execute.
+ *
+ * A batch of commands becomes one entry, and its owners are recorded under (index, term). If an entry of the same term
+ * is applied at that index, the commands ran. If an entry of a later term is applied there or before, they were
+ * overwritten and will never run. Losing leadership alone decides nothing.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { EntryBuilder } from '../../../execution/index.ts'
@@ -33,10 +35,10 @@ export class Proposals {
    * tables, each linked to the next. One table in old memory then keeps all later tables alive, with their commands and frames.
    */
   private readonly queues = new WeakMap<CommandOwner, Waiting>()
-  /** The queues that have commands, in the order of their turns, from `turnsAt` on. */
+  /** The non-empty queues in round-robin order, from `rotationAt` on. */
   private turns: Waiting[] = []
   private turnsAt = 0
-  /** The queue that got a command last: one frame often brings many commands of one owner. */
+  /** Caches the queue that was used last, because one frame often carries many commands of one owner. */
   private latest: Waiting | undefined
   /**
    * Batches by index. An index has several when this node led, was deposed and leads again: the older batch was displaced here, but
@@ -60,7 +62,7 @@ export class Proposals {
     this.runCommands = runCommands
   }
 
-  /** Queues a command; `owner` hears of its outcome exactly once. The bytes must not change. */
+  /** Queues a command. `owner` gets its outcome exactly once. The bytes must not change. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     if (this.pending >= this.pendingMax) {
       owner.failed(tag, new NitroError('Overloaded', `${this.pending} commands are already waiting`))
@@ -95,7 +97,7 @@ export class Proposals {
   fill(builder: EntryBuilder, term: number): ProposedBatch {
     const owners: CommandOwner[] = []
     const tags: number[] = []
-    // An owner that has more commands gets its next turn after the others.
+    // An owner that has more commands goes to the back of the rotation.
     while (this.turnsAt < this.turns.length) {
       if (!this.takeRun(this.turns[this.turnsAt] as Waiting, builder, owners, tags)) break
       this.turnsAt++
@@ -107,7 +109,10 @@ export class Proposals {
     return { term, owners, tags }
   }
 
-  /** Takes some commands of one owner, whose next turn is then the last; false when the entry has no room for more. */
+  /**
+   * Adds a run of one owner's commands to the entry, and requeues the owner if it has more. Returns false when the
+   * entry is full.
+   */
   private takeRun(queue: Waiting, builder: EntryBuilder, owners: CommandOwner[], tags: number[]): boolean {
     const { owner, commands } = queue
     const end = Math.min(queue.at + this.runCommands, commands.length)
@@ -139,14 +144,14 @@ export class Proposals {
     }
   }
 
-  /** The batch is in the log at `index`, uncommitted. */
+  /** Records that the batch was appended at `index`, uncommitted. */
   record(index: number, batch: ProposedBatch): void {
     const before = this.proposed.get(index)
     if (before === undefined) this.proposed.set(index, [batch])
     else before.push(batch)
   }
 
-  /** The core refused the batch: it reached no log. */
+  /** Fails a batch that the core rejected, and that therefore reached no log. */
   refuse(batch: ProposedBatch, error: NitroError): void {
     this.failBatch(batch, error)
   }
@@ -167,9 +172,10 @@ export class Proposals {
   }
 
   /**
-   * An entry with a later term than before is committed at `index`. Terms never fall along a log, and every leader from then on
-   * has that entry (Raft, section 5.4.3). So a batch above it, proposed in an earlier term, is in no log that can win. Without this
-   * rule, commands of a leader that was cut off would wait until other entries reach their index.
+   * Fails the batches above `index` that were proposed before `term`, once an entry of that term is committed at
+   * `index`. Terms never decrease along a log, and every later leader has that entry (Raft, section 5.4.3), so those
+   * batches can never commit. Without this rule, the commands of a partitioned leader would wait until other entries
+   * reach their index.
    */
   private decideAfter(index: number, term: number): void {
     this.appliedTerm = term
@@ -182,7 +188,7 @@ export class Proposals {
     }
   }
 
-  /** Applying the entry of a batch failed at position `done`: whether the commands from there on ran is unknown. */
+  /** Fails a batch's commands from position `done` on, after applying its entry failed. Their outcome is unknown. */
   abandon(batch: ProposedBatch, done: number, error: NitroError): void {
     for (let i = done; i < batch.tags.length; i++)
       (batch.owners[i] as CommandOwner).failed(batch.tags[i] as number, error)
@@ -199,7 +205,7 @@ export class Proposals {
     if (term > this.appliedTerm) this.decideAfter(index, term)
   }
 
-  /** Gives up the waiting commands: there has been no leader for too long. */
+  /** Fails the queued commands when there has been no leader for too long. */
   failLeaderless(): void {
     this.failWaiting(new NitroError('Unavailable', 'no leader is known: is a majority of members up?'))
   }
@@ -210,7 +216,7 @@ export class Proposals {
     this.drain((_command, owner, tag) => owner.failed(tag, error))
   }
 
-  /** Fails everything: the node stops. */
+  /** Fails all queued and proposed commands when the node stops. */
   failAll(): void {
     this.failWaiting(new NitroError('Closed', 'the node is stopping', { retryable: true }))
     const error = new NitroError('Closed', 'the node stopped before the outcome was known', {

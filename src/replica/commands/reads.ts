@@ -1,9 +1,9 @@
 /**
- * The read barrier: linearizable reads without a log entry (Raft dissertation 6.4).
+ * The read barrier, which makes reads linearizable without a log entry (Raft dissertation 6.4).
  *
- * All waiting reads share one ReadIndex request. Reads that arrive while the request is under way wait for the next one, because a
- * barrier must start after the reads that it serves. Every attempt has an id of its own, which contains the start id of this process and
- * is never used twice: so an answer to an earlier attempt can't satisfy a later read (etcd #20418).
+ * All waiting reads share one ReadIndex request. Reads that arrive while a request is in flight wait for the next one,
+ * because a barrier must start after the reads that it serves. Every attempt has a unique id that includes the start id
+ * of this process, so a response to an earlier attempt can't satisfy a later read (etcd #20418).
  */
 import { ByteReader, ByteWriter, NitroError, equalBytes } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
@@ -35,7 +35,7 @@ interface Confirmed {
 
 const waitersMax = 100_000
 
-/** An attempt may take at most this many times the usual time. */
+/** The timeout of an attempt grows to at most this multiple of `retryMs`. */
 const patienceMax = 8
 
 export class ReadBarrier {
@@ -43,7 +43,10 @@ export class ReadBarrier {
   private readonly clock: Clock
   private readonly startId: Uint8Array
   private readonly retryMs: number
-  /** How long an attempt may take. Between members far apart this must be more than the usual time, or no read would ever be answered. */
+  /**
+   * The timeout of an attempt. It adapts to the round trip time: between distant members a fixed `retryMs` would let no
+   * read succeed.
+   */
   private patienceMs: number
   private counter = 0
   private next: BarrierWaiter[] = []
@@ -60,7 +63,7 @@ export class ReadBarrier {
     this.patienceMs = retryMs
   }
 
-  /** Whether reads wait and no attempt is under way. */
+  /** Whether reads are waiting and no attempt is in flight. */
   get waiting(): boolean {
     return this.next.length > 0 && this.attempt === undefined
   }
@@ -72,7 +75,7 @@ export class ReadBarrier {
     else waiter.failed(new NitroError('Overloaded', `${waitersMax} reads are already waiting`))
   }
 
-  /** Starts an attempt for all waiting reads, if none is under way. */
+  /** Starts an attempt for all waiting reads, unless one is in flight. */
   start(): void {
     if (this.attempt !== undefined || this.next.length === 0) return
     const waiters = this.next
@@ -88,7 +91,7 @@ export class ReadBarrier {
     this.core.readIndex(this.attempt.context)
   }
 
-  /** The core answered a read index request. The answer counts only if its context is that of the attempt under way. */
+  /** Handles the core's response to a read index request. Ignores it unless it belongs to the current attempt. */
   answered(context: Uint8Array, index: number): void {
     const attempt = this.attempt
     if (attempt === undefined || !equalBytes(context, attempt.context)) return
@@ -147,7 +150,7 @@ export class ReadBarrier {
     return kept
   }
 
-  /** Fails everything: the node stops. */
+  /** Fails all reads when the node stops. */
   failAll(error: NitroError): void {
     const all = [...this.next, ...(this.attempt?.waiters ?? []), ...this.confirmed.flatMap((one) => one.waiters)]
     this.next = []

@@ -1,6 +1,7 @@
 /**
- * Reads of streams that wait for an event. The machine answers each read at once. If it has nothing to tell, the read stays here, and is
- * put to the machine again when its stream changes or its time is over. So rights are checked for each answer, and no event is queued.
+ * Long polling for stream reads. The state machine answers every read at once. If the result is empty, the read is
+ * parked here and run again when its stream changes or its wait expires. So permissions are checked for each response,
+ * and no events are buffered.
  */
 import { ByteReader, NitroError, latin1 } from '../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
@@ -16,7 +17,7 @@ import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks, Query } from './hooks.ts'
 
 const waitingMax = 100_000
-/** The share of its deadline for which a read may wait. The rest is for the way of the answer. */
+/** The fraction of its timeout that a read may spend waiting. The rest is left for delivering the response. */
 const waitShare = 0.9
 
 export interface StreamReadsOptions {
@@ -27,7 +28,7 @@ export interface StreamReadsOptions {
   readonly answer: (method: string, args: Uint8Array, owner: CommandOwner, tag: number, caller: Caller) => void
 }
 
-/** A read between two answers of the machine. */
+/** A read that is parked until it runs again. */
 interface Waiting {
   readonly isLinearizable: boolean
   readonly timer: Timer
@@ -65,13 +66,13 @@ export class StreamReads implements BuiltinHooks {
     }
   }
 
-  /** Keeps a read whose answer has nothing to tell, if it may wait. */
+  /** Parks a read with an empty result, if it may wait. Returns false if the caller should send the result. */
   private keep(query: Query, startedMs: number, payload: Uint8Array, owner: CommandOwner, tag: number): boolean {
     const { answer, clock, machine, scheduler } = this.options
     const { count, next, upTo, hasGap } = readStreamHead(new ByteReader(payload))
     if (count > 0 || upTo < next) return false
     const read = decodeStreamRead(query.args)
-    // The next look begins behind the gap, and could not tell of it.
+    // A retry would start after the gap, and could not report it.
     if (hasGap && read.number !== 0) return false
     const untilMs = startedMs + Math.min(read.waitMs, streamLimits.waitMs, waitShare * query.timeoutMs)
     const leftMs = (): number => Math.max(0, Math.floor(untilMs - clock.monotonicMs()))
@@ -80,7 +81,8 @@ export class StreamReads implements BuiltinHooks {
       owner.failed(tag, new NitroError('Overloaded', `${waitingMax} reads of streams are already waiting`))
       return true
     }
-    // The bytes of the request are not kept. What was looked at is not looked at again, unless another stream may get the name.
+    // Copy the request's bytes, which must not be retained. The retry skips the range already scanned, unless another
+    // stream may take over the name.
     const { stream, partitions } = read
     const from = read.byTime || read.number === 0 ? read.from : upTo
     const rest = { ...read, stream: stream.slice(), partitions: partitions.slice(), from }
@@ -119,7 +121,7 @@ export class StreamReads implements BuiltinHooks {
     if (all?.size === 0) this.waiting.delete(name)
   }
 
-  /** The reads of a stream are answered at the end of the turn, with all that the turn has appended. */
+  /** Reruns a stream's parked reads at the end of the turn, so that they see all events appended in it. */
   private readonly wake = (name: string): void => {
     if (!this.waiting.has(name)) return
     if (this.changed.size === 0) this.options.scheduler.endOfTurn(() => this.answerChanged())
@@ -132,24 +134,27 @@ export class StreamReads implements BuiltinHooks {
     for (const waiting of this.of(names)) waiting.again()
   }
 
-  /** Another state is in place. */
+  /** Reruns all parked reads, after the state was replaced. */
   wakeAll(): void {
     for (const name of this.waiting.keys()) this.wake(name)
   }
 
-  /** Called once a tick. A member that is cut off hears of no event: those who want the newest are sent to others. */
+  /**
+   * Called once per tick. A member without a leader gets no new events, so linearizable reads fail and are retried on
+   * another member.
+   */
   tick(isLeaderless: boolean): void {
     if (!isLeaderless || this.count === 0) return
     const error = new NitroError('Unavailable', 'this node reaches no leader', { executed: 'no', retryable: true })
     for (const waiting of this.of(this.waiting.keys())) if (waiting.isLinearizable) waiting.fail(error)
   }
 
-  /** The node stops. */
+  /** Fails all parked reads when the node stops. */
   failAll(error: NitroError): void {
     for (const waiting of this.of(this.waiting.keys())) waiting.fail(error)
   }
 
-  /** Those that wait at this moment, as long as they do. */
+  /** Yields the reads that are parked on these streams now, skipping any that is removed during the iteration. */
   private *of(names: Iterable<string>): Generator<Waiting> {
     const all = [...names].map((name) => ({ name, reads: [...(this.waiting.get(name) ?? [])] }))
     for (const { name, reads } of all) {

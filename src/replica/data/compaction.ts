@@ -1,10 +1,14 @@
 /**
- * How much log to keep: enough that a follower that was away for a moment needs no snapshot, but limited in entries and bytes.
+ * Compacts the replicated log. It retains enough entries that a follower needs no snapshot after a short absence,
+ * within limits on entry count and bytes.
  */
 import type { DurableLog } from '../../storage/index.ts'
 import type { ReplicaSizes } from '../ports/ports.ts'
 
-/** Compacting pays only when a good part of the log goes at once: the log may grow to this many times its wished size. */
+/**
+ * The log may grow to this multiple of its target size, because compaction only pays off when it drops many entries at
+ * once.
+ */
 const slack = 1.25
 
 /** The index up to which the log should be compacted now, never above `bound`; undefined when there is nothing to do. */
@@ -27,7 +31,9 @@ export function compactionIndex(
   return index < first ? undefined : index
 }
 
-/** When the log is beyond this many times its wished size, a peer that is taking a snapshot does not hold compaction back. */
+/**
+ * Beyond this multiple of the log's target size, a peer that is receiving a snapshot no longer holds compaction back.
+ */
 const heldFactorMax = 16
 
 /** Compacts one log, one step at a time. */
@@ -43,7 +49,7 @@ export class Compactor {
     this.failed = failed
   }
 
-  /** Compacts up to the index that is flushed and that no peer still needs, if enough has gathered. */
+  /** Drops entries that are flushed and that no peer still needs, if the log is large enough. */
   run(flushed: number, neededFrom: number): void {
     if (this.running) return
     const { log, sizes } = this

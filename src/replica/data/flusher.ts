@@ -1,8 +1,9 @@
 /**
- * Writes the machine's effects to disk in the background: whole entries, metadata included, in one synced batch at a time.
+ * Writes the state machine's changes to the state database in the background. Each flush is one synced batch that
+ * covers whole entries and the metadata, and only one runs at a time.
  *
- * `durable` is the position at which a restart would begin; the log is never compacted above it. Between two batches the
- * database is exactly at `durable`: only then are snapshots taken of it.
+ * `durable` is the position from which a restart would replay; the log is never compacted above it. Snapshots are taken
+ * only between two flushes, when the database is exactly at `durable`.
  */
 import { NitroError, emptyBytes } from '../../../base/index.ts'
 import type { Clock, Kv, KvSnapshot, Metrics, Scheduler, Timer } from '../../../base/index.ts'
@@ -69,7 +70,7 @@ export class Flusher {
     return this.state.kv
   }
 
-  /** An entry was applied: flush soon, or now if much has gathered. */
+  /** Call after an entry was applied. Schedules a flush, or starts one if `flushBytes` have accumulated. */
   noteApplied(): void {
     if (this.paused || this.running !== undefined || this.machine === undefined) return
     if (this.machine.overlayBytes >= this.sizes.flushBytes) this.start()
@@ -82,8 +83,9 @@ export class Flusher {
   }
 
   /**
-   * Whether applying should wait for the disk: one flush is under way, and the next is full. Sealing takes everything that has gathered,
-   * and twice as much of old blocks, in one turn. So the more may gather while the disk stalls, the longer that turn stops everything.
+   * Whether applying should wait for the disk: one flush is in flight and the next is already full. Sealing processes
+   * all accumulated changes, plus twice as many bytes of old blocks, in one turn. Without this backpressure a stalled
+   * disk would lead to a long block of the event loop.
    */
   get behind(): boolean {
     return this.running !== undefined && (this.machine?.overlayBytes ?? 0) >= this.sizes.flushBytes
@@ -125,7 +127,7 @@ export class Flusher {
       })
   }
 
-  /** Stops flushing: changes that could not be written can't be written later either, so only another state helps. */
+  /** Stops flushing. A failed write can't be retried, so the state has to be replaced. */
   private failed(error: unknown): void {
     this.paused = true
     this.runQuiet(false)
@@ -143,7 +145,10 @@ export class Flusher {
     return { meta: { index, term, confState: configuration.confState }, data: emptyBytes }
   }
 
-  /** A view of the database exactly at `durable`, as soon as no batch is under way. Throws `Unavailable` when the batch under way fails. */
+  /**
+   * Returns a view of the database exactly at `durable`, once no flush is in flight. Throws `Unavailable` if the flush
+   * in flight fails.
+   */
   snapshot(): Promise<{ readonly position: DurablePosition; readonly view: KvSnapshot }> {
     return new Promise((resolve, reject) => {
       const take = (written: boolean): void => {
@@ -156,8 +161,8 @@ export class Flusher {
   }
 
   /**
-   * Writes everything applied so far, the entry under way included, and returns whether all of that is durable. Returns false when the
-   * database is being repaired or replaced, or could not be written.
+   * Flushes everything applied so far, including a partly applied entry. Returns false if the database is being
+   * repaired or replaced, or could not be written.
    */
   async flushAll(): Promise<boolean> {
     const wanted = (this.machine?.appliedIndex ?? 0) + (this.events.atBoundary() ? 0 : 1)
@@ -173,7 +178,7 @@ export class Flusher {
     while (this.running !== undefined) await this.running
   }
 
-  /** Starts no more batches and waits for the one under way. */
+  /** Stops starting flushes, and waits for the one in flight. */
   async pause(): Promise<void> {
     this.paused = true
     this.timer?.cancel()
@@ -181,7 +186,7 @@ export class Flusher {
     await this.idle()
   }
 
-  /** Goes on with another machine. The database already holds that machine's state durably. */
+  /** Resumes with another machine, whose state is already durable in the database. */
   replace(machine: Machine): void {
     this.machine = machine
     this.durable = this.positionOf(machine)

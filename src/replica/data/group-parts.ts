@@ -2,7 +2,7 @@ import type { Machine } from '../../../execution/index.ts'
 import type { DurableLog, StateDirectory } from '../../storage/index.ts'
 import type { DurablePosition } from './flusher.ts'
 
-/** Log, state and identity of a member, as read from the data directory. */
+/** The result of opening a member's data directory: its id, log, state database and loaded state machine. */
 export interface GroupParts {
   readonly raftId: number
   readonly log: DurableLog

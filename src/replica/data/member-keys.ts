@@ -1,9 +1,9 @@
 /**
- * The keys of a member: the file `keys` in its data directory holds the secret from which they follow.
+ * Stores the secret from which a member's key pairs are derived, in the file `keys` of its data directory.
  *
- *   u32 magic, u16 format, 32 bytes secret, u32 checksum of all before it (base checksum32)
+ *   u32 magic, u16 format, 32 bytes secret, u32 checksum of the preceding bytes (base checksum32)
  *
- * Others know a member by its public keys. A member that has lost its secret could never prove again that it is the same one.
+ * Peers identify a member by its public keys, so a member that loses its secret can no longer prove its identity.
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, equalBytes, replaceFile } from '../../../base/index.ts'
 import type { Files, KeyPair, Keys } from '../../../base/index.ts'
@@ -49,7 +49,7 @@ export class MemberKeys {
     return (this.derived ??= this.keys.pair(this.secret))
   }
 
-  /** Throws `IdentityLost` if others know this member by other public keys. */
+  /** Throws `IdentityLost` if the cluster has different public keys on record for this member. */
   check(name: string, known: Uint8Array | undefined): void {
     if (known === undefined || equalBytes(known, this.pair.publicKeys)) return
     const message = `the file keys in the data directory of ${name} is lost, damaged or another member's. ${replacementAdvice(name)}`

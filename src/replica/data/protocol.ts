@@ -1,13 +1,16 @@
-/** Which protocol a data directory belongs to. */
+/** Checks that a data directory is opened with the consensus protocol (Raft or BFT) that created it. */
 import { NitroError } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import { votesFolder } from './votes.ts'
 
-/** By how much a cluster that runs BFT lengthens leases: its log time may be old by a second, and its members' clocks differ. */
+/**
+ * The grace period that a BFT cluster adds to leases. Its log time may be stale by a second, and its members' clocks
+ * differ.
+ */
 export const leaseGraceMs = 1_500
 
-/** Throws `ProtocolMismatch` for the directory of a cluster that orders its log otherwise. */
+/** Throws `ProtocolMismatch` if the directory belongs to a cluster with the other protocol. */
 export async function checkProtocol({ consensus, dataDir }: ReplicaOptions, files: Files): Promise<void> {
   const found = (await files.list(dataDir)).includes(votesFolder) ? 'bft' : 'raft'
   if (found === consensus) return

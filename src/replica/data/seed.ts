@@ -1,9 +1,9 @@
 /**
- * The seed: a backup that a new cluster begins with.
+ * Loads the seed, which is the backup from which a restored cluster starts.
  *
- * A restored data directory holds a new identity, and the snapshot file under the name `seed`. When the cluster forms, every founder
- * loads the seed, raises the revision and puts the founding configuration in force at the next index. All founders
- * must have the same seed, so its digest is part of the facts that they compare before they form a cluster.
+ * A restored data directory holds a new identity, and the snapshot file under the name `seed`. When the cluster forms,
+ * every founder loads the seed, raises the revision and applies the founding configuration at the next index. All
+ * founders must have the same seed, so they compare its digest before they form the cluster.
  */
 import { NitroError, hex } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'

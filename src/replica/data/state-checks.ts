@@ -1,23 +1,32 @@
-/** Which states of peers are right, where members may lie. Where none does, states are taken as they come, and none of this is there. */
+/**
+ * The interface for selecting and verifying a peer's snapshot when members may be Byzantine. Raft clusters trust their
+ * peers' snapshots and do not use it.
+ */
 import type { KvSnapshot, KvView } from '../../../base/index.ts'
 import type { DurablePosition } from './flusher.ts'
 
-/** A view of a state, and where in the log it is. */
+/** A read-only view of the state database, with its log position. */
 export interface StateView {
   readonly position: DurablePosition
   readonly view: KvSnapshot
 }
 
 export interface StateChecks {
-  /** How many of so many members may lie. */
+  /** Returns how many Byzantine members a cluster of this size tolerates. */
   liarsAmong(members: number): number
-  /** Whom to ask for the state at which index, to have one at `minIndex` or above; undefined until it is known how the right one is. */
+  /**
+   * Chooses the peer and index from which to fetch a state at `minIndex` or above. Returns undefined until the correct
+   * digest is known.
+   */
   choose(minIndex: number): { readonly to: number; readonly index: number } | undefined
-  /** How long the state of a peer is, in bytes, and how long it may take, in ms; undefined if the peer was not asked for one. */
+  /**
+   * Returns the expected size in bytes and the timeout in ms of the state requested from a peer; undefined if none was
+   * requested.
+   */
   promiseOf(from: number): { readonly bytes: number; readonly patienceMs: number } | undefined
   /** Throws `SnapshotInvalid` unless this is the state that the peer was asked for. */
   check(from: number, state: KvView): Promise<void>
-  /** A state of this peer was not taken. */
+  /** Reports that the state from this peer was rejected or did not arrive. */
   failed(from: number, error: unknown): void
   /** The state at an index, for a peer that asks for it. Throws `Unavailable`. */
   viewAt(index: number): StateView

@@ -1,14 +1,15 @@
 /**
- * The data directory of a replica: its identity, log and state, and how they are made, opened and judged together.
+ * Creates and opens a replica's data directory (identity, log and state), checks that the parts are consistent, and
+ * decides how to recover if they are not.
  *
- * | found on disk                                  | outcome                                                        |
- * | ---------------------------------------------- | -------------------------------------------------------------- |
- * | nothing at all                                 | a new identity; bootstrap or join decides what becomes of it   |
- * | identity damaged, or gone beside log or state  | `IdentityLost`: the node may have voted: it never comes back   |
- * | keys lost, damaged or those of another member  | `IdentityLost`: others know this member by them                |
- * | log, hard state or witness damaged             | `LogDamaged`: likewise; replaced by the leader under a new id  |
- * | state damaged, missing, or behind the log      | the state is fetched from a peer; the node still votes         |
- * | state ahead of the log, or of another history  | a crash in the middle of a snapshot: the log starts after it   |
+ * | found on disk                                 | outcome                                                          |
+ * | --------------------------------------------- | ---------------------------------------------------------------- |
+ * | nothing at all                                | a new identity, which then founds or joins a cluster             |
+ * | identity damaged, or missing beside data      | `IdentityLost`: the node may have voted, so it must not return   |
+ * | keys lost, damaged or those of another member | `IdentityLost`: peers identify this member by its keys           |
+ * | log or witness (hard-state file) damaged      | `LogDamaged`: likewise; the member is replaced under a new id    |
+ * | state damaged, missing, or behind the log     | the state is fetched from a peer; the node still votes           |
+ * | state ahead of the log, or of another history | a snapshot install was interrupted: the log restarts after it    |
  */
 import { NitroError, equalBytes, isNitroError, present } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
@@ -38,7 +39,7 @@ import { blockReader } from './state-reader.ts'
 import { makeVotes, votesFolder, votesPlace } from './votes.ts'
 
 const incarnationBytes = 16
-/** Metadata are loaded first: records that they show to be needless then take no memory. */
+/** The metadata is loaded first, so that records which it marks as obsolete take no memory. */
 const metadataRange = { gte: metadataKey, lt: Uint8Array.of(...metadataKey, 0) }
 /** The revision of a restored state is raised this far above the revision of its backup. */
 const restoredRevisionGap = 1_000_000_000
@@ -155,12 +156,12 @@ export class Vault {
     this.ports.hooks?.('bootstrap:intent-saved')
   }
 
-  /** Notes durably that this directory was made to join a cluster. */
+  /** Records durably that this directory was created to join a cluster. */
   saveJoining(): Promise<void> {
     return this.save({ ...this.identity, stage: 'joining' })
   }
 
-  /** Makes log and state of a founding member. Files of an earlier attempt that was cut short are not used. */
+  /** Creates the log and state of a founding member. Discards the files of an interrupted earlier attempt. */
   async form(founders: readonly Founder[]): Promise<GroupParts> {
     this.ports.hooks?.('bootstrap:before-form')
     const clusterId = this.ports.crypto.sha256(foundingBytes(founders))
@@ -227,7 +228,7 @@ export class Vault {
     const { incarnation } = this.identity
     const directory = this.options.dataDir
     const { logSegmentBytes: segmentBytes, logRetainBytes } = this.options.sizes
-    // The last applied entry stays: whether the log has the same entry there as the state is checked later.
+    // Keep the last applied entry, because its term is compared with the state's later.
     const retain = { index: applied - 1, bytes: logRetainBytes }
     this.log = await openLog({
       files,
@@ -280,12 +281,15 @@ export class Vault {
       revision: machine.revision,
       configuration,
     }
-    // If the state is lost later, this copy tells which members to ask for it.
+    // If the state is lost later, this copy lists the members to fetch it from.
     if (copy === undefined && machine.configuration.length > 0) this.membership.remember(position)
     return { raftId, log, state, machine, position }
   }
 
-  /** Opens and loads the state. If `alone`, no peer could send another state, so the marker of a start that was cut short is ignored. */
+  /**
+   * Opens and loads the state. If `alone`, no peer could supply another state, so the marker of an interrupted start is
+   * ignored.
+   */
   private async tryState(alone: boolean): Promise<{ state: StateDirectory; machine: Machine } | NitroError> {
     try {
       const state = await this.openState(true, alone)
@@ -307,7 +311,10 @@ export class Vault {
     }
   }
 
-  /** Rebuilds the state from a log that was never compacted, as it holds everything since the founding; else a peer's state is needed. */
+  /**
+   * Recovers from a damaged state. A log that was never compacted is replayed from the founding; otherwise the state
+   * must come from a peer.
+   */
   private async withoutState(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<GroupParts> {
     const { bootstrap, clusterId } = this.identity
     if (log.firstIndex() !== 2 || bootstrap === undefined || clusterId === undefined) {
@@ -322,7 +329,8 @@ export class Vault {
     machine.finishLoad()
     machine.applyConfiguration(1, 1, encodeConfiguration(configuration))
     const position = { index: 1, term: 1, revision: 0, configuration }
-    // This copy has the founders until the log tells of other members: better than no copy, should the state be damaged once more.
+    // This copy lists only the founders until replay reaches later changes. That is better than no copy if the state is
+    // damaged again.
     if (copy === undefined) this.membership.remember(position)
     return { raftId, log, state, machine, position }
   }
@@ -365,7 +373,10 @@ export class Vault {
     return { index, term, revision: 0, configuration: copy.configuration }
   }
 
-  /** Warns of `peers` that the member table lacks: a member ignores `peers`, and an operator would wait for ever for those peers. */
+  /**
+   * Warns about configured `peers` that are not in the member table. An existing member ignores `peers`, so the
+   * operator would wait for them forever.
+   */
   private comparePeers(configuration: Configuration): void {
     const strangers = Object.keys(this.options.peers).filter((name) => memberByName(configuration, name) === undefined)
     if (strangers.length === 0) return
@@ -376,7 +387,10 @@ export class Vault {
     )
   }
 
-  /** Waits for background writes. Closes log and state only if `alone`: otherwise there is a group, and they belong to it. */
+  /**
+   * Waits for background writes and releases the lock. Closes log and state only if `alone`, which means that no group
+   * has taken them over.
+   */
   async close(alone: boolean): Promise<void> {
     await this.membership.written()
     try {
@@ -390,7 +404,10 @@ export class Vault {
   }
 }
 
-/** A member alone has nobody who knew its keys: it may go on with others. Throws `IdentityLost`. */
+/**
+ * Throws `IdentityLost` if this member's keys have changed. A sole member may continue with new keys, since no peer
+ * knew the old ones.
+ */
 function checkKeys(keys: MemberKeys, { name, incarnation }: Identity, members: readonly Founder[]): void {
   const self = members.find((one) => equalBytes(one.incarnation, incarnation))
   if (members.length > 1) keys.check(name, self?.keys)

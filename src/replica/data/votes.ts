@@ -1,6 +1,6 @@
 /**
- * The log of a member's votes, which only members of a BFT cluster have. It is made with the log of entries, before the
- * member takes part.
+ * Creates and opens the vote log, in which a member of a BFT cluster persists its votes. It is created together with
+ * the entry log, before the member takes part in consensus.
  */
 import { openLog } from '../../storage/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
@@ -9,7 +9,7 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 
 export const votesFolder = 'votes'
 
-/** Where the votes of a member are, and of which one. */
+/** The location of a vote log, and the incarnation that it belongs to. */
 export interface VotesPlace {
   readonly dataDir: string
   readonly incarnation: Uint8Array
@@ -24,7 +24,7 @@ export function votesPlace(
   return { dataDir, incarnation, segmentBytes: sizes.logSegmentBytes }
 }
 
-/** Throws `LogDamaged`, unless the log is to be made. */
+/** Opens the vote log. Throws `LogDamaged`, unless `create` is set. */
 export async function openVotes(
   { clock, crypto, files, hooks, metrics, scheduler }: ReplicaPorts,
   { dataDir, incarnation, segmentBytes }: VotesPlace,
@@ -36,7 +36,7 @@ export async function openVotes(
   return openLog({ ...ports, directory, incarnation, create, segmentBytes })
 }
 
-/** Makes the votes of a member that has not taken part yet. */
+/** Creates the empty vote log of a new member. */
 export async function makeVotes(ports: ReplicaPorts, place: VotesPlace): Promise<void> {
   const votes = await openVotes(ports, place, true)
   await votes.close()

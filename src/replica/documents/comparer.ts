@@ -1,6 +1,7 @@
 /**
- * The other voter's part in a fold: it opens the document as its own state has it, opens the new base, and tells the leader whether
- * both say the same. It does not fold: a fold that is wrong would then be wrong here, too.
+ * Verifies a fold (document compaction) for the leader, on another voter. The voter opens the document from its own
+ * state, opens the leader's new base, and reports whether both have the same content. It does not repeat the fold,
+ * because that would repeat any bug in folding.
  */
 import { isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
@@ -15,7 +16,7 @@ export interface ComparerOptions {
   readonly scheduler: Scheduler
   readonly folding: Folding
   readonly documents: () => MachineDocuments | undefined
-  /** Reading has found damaged state. */
+  /** Called when a read finds damaged state. */
   readonly damaged: (error: unknown) => void
 }
 
@@ -31,7 +32,10 @@ export class Comparer {
     this.options = options
   }
 
-  /** Compares, one document at a time: a leader asks for one at a time, too. Never rejects. */
+  /**
+   * Verifies one fold. Replies `unknown` while another is in progress, since a leader sends one request at a time.
+   * Never rejects.
+   */
   async judge(ask: FoldAsk): Promise<FoldAnswer> {
     const unknown = (reason: string): FoldAnswer => ({ id: ask.id, verdict: 'unknown', reason })
     if (this.busy) return unknown('another document is being compared')

@@ -1,7 +1,7 @@
 /**
- * Which documents are to be folded. A fold costs two openings of the document and an entry as large as its base, so it has to save
- * enough: it is due when the updates since the last one are long, or when nobody has written for a while. It is due in any case before a
- * document takes no more updates.
+ * Decides which documents the leader should fold (compact) next. A fold opens the document twice and writes a log entry
+ * as large as its base, so it has to save enough. It is due when the updates since the last fold are large or the
+ * document has been idle, and in any case before the document reaches its limit of updates.
  */
 import type { Clock } from '../../../base/index.ts'
 import { documentLimits } from '../../../execution/index.ts'
@@ -12,7 +12,7 @@ export interface FoldTiming {
   readonly updateBytes: number
   /** Updates are folded when the document did not change for so long. */
   readonly quietMs: number
-  /** How long a document rests whose fold could not be made or compared. */
+  /** The delay before retrying a document whose fold failed or could not be verified. */
   readonly againMs: number
 }
 
@@ -21,7 +21,7 @@ export const usualTiming: FoldTiming = { updateBytes: 32 << 10, quietMs: 60_000,
 export class DueDocuments {
   private readonly clock: Clock
   private readonly timing: FoldTiming
-  /** By create revision: the last change that was seen, and when it was seen first. */
+  /** By the document's create revision: its latest change, and when that change was first observed. */
   private seen = new Map<number, { readonly changed: number; readonly sinceMs: number }>()
   private readonly resting = new Map<number, number>()
 
@@ -30,7 +30,7 @@ export class DueDocuments {
     this.timing = timing
   }
 
-  /** Leaves a document alone for a while, or for ever. */
+  /** Postpones folding a document by `againMs`, or forever. */
   rest(created: number, forEver: boolean): void {
     this.resting.set(created, forEver ? Infinity : this.clock.monotonicMs() + this.timing.againMs)
   }
@@ -44,8 +44,8 @@ export class DueDocuments {
   }
 
   /**
-   * Looks at all unfolded documents and returns those that are due: first those with a hold, as somebody waits for them, then those
-   * with the most updates.
+   * Returns the unfolded documents that are due. Documents with a hold come first, because writers are waiting; then
+   * the ones with the most update bytes.
    */
   among(documents: Iterable<UnfoldedDocument>): UnfoldedDocument[] {
     const nowMs = this.clock.monotonicMs()
@@ -65,7 +65,7 @@ export class DueDocuments {
   }
 }
 
-/** Whether a document has used half of what it may take until it is folded. */
+/** Whether a document has used half of its allowance of unfolded updates. */
 function isNearlyFull({ baseBytes, updateBytes, updates }: UnfoldedDocument): boolean {
   const { tailUpdates, wholeBytes } = documentLimits
   return updates >= tailUpdates / 2 || updateBytes >= (wholeBytes - baseBytes) / 2

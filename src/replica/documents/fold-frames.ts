@@ -1,13 +1,16 @@
 /**
- * What the leader asks another voter before a fold enters the log, and the answer. Members of releases without documents never get such a
- * frame: there are documents only once every member knows them.
+ * Encodes the request with which the leader has another voter verify a fold (document compaction), and the response.
+ * Releases without documents never receive these frames, because documents are enabled only once every member supports
+ * them.
  *
- *   ask      u8 0, uint id, blob key, uint created, uint after, uint upTo, blob document
- *   answer   u8 1, uint id, u8 verdict, string difference
+ *   request    u8 0, uint id, blob key, uint created, uint after, uint upTo, blob document
+ *   response   u8 1, uint id, u8 verdict, string difference
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 
-/** A new base, and what it was made of: the base that has everything up to `after`, and the updates from there to `upTo`. */
+/**
+ * A new base and its inputs: the old base, which covers revisions up to `after`, and the updates from there to `upTo`.
+ */
 export interface FoldAsk {
   readonly id: number
   readonly key: Uint8Array
@@ -17,13 +20,13 @@ export interface FoldAsk {
   readonly document: Uint8Array
 }
 
-/** `unknown`: the voter can't tell, as it has another base, is busy, or can't open the document. */
+/** `unknown`: the voter could not compare, because it has a different base, is busy, or can't open the document. */
 export type FoldVerdict = 'same' | 'differs' | 'unknown'
 
 export interface FoldAnswer {
   readonly id: number
   readonly verdict: FoldVerdict
-  /** What differs, or why the voter can't tell. */
+  /** The difference, or why the voter could not compare. */
   readonly reason: string
 }
 
@@ -49,7 +52,7 @@ export function encodeFoldAnswer({ id, verdict, reason }: FoldAnswer): Uint8Arra
   return writer.take()
 }
 
-/** Reads either of them. Throws `MalformedFrame`. */
+/** Decodes a request or a response. Throws `MalformedFrame`. */
 export function decodeFoldFrame(payload: Uint8Array): { readonly ask: FoldAsk } | { readonly answer: FoldAnswer } {
   const reader = new ByteReader(payload)
   const type = reader.u8()

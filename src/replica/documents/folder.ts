@@ -1,12 +1,36 @@
 /**
- * Folding: the leader replaces a document's base and updates by a new base, one document at a time.
+ * The leader's side of folding (document compaction): replaces a document's base and updates with a new base, one
+ * document at a time.
  *
  *   leader   read the document -> fold -> ask another voter -> propose the new base
  *   voter                                 read, open both, compare -> same, differs or unknown
  *
- * A wrong fold would be equally wrong on every member, so no hash would show it. That is why none enters the log before a second member
- * has compared it. If the two differ, nothing changes, and this leader leaves the document alone. A document with a hold is folded so
- * that nothing of its history stays; if that fails, the hold ends all the same, because everybody who writes waits for it.
+ * A wrong fold would be equally wrong on every member, so comparing state hashes would not reveal it. A second member
+ * therefore verifies each fold before it enters the log. If it finds a difference, nothing changes, and this leader
+ * does not fold that document again.
+ *
+ * ## Example
+ *
+ * A document has the base B100, which covers revisions up to 100, and updates at 104 and 109. The store is at revision
+ * 110.
+ *
+ *   step                                                             stored document
+ *   1. the leader reads up to revision 110 and folds: B110           B100 + u104 u109
+ *   2. meanwhile a client writes at revision 112                     B100 + u104 u109 u112
+ *   3. a voter gets B110 with after = 100 and upTo = 109, compares
+ *      it with its own B100 + u104 u109, and replies `same`          B100 + u104 u109 u112
+ *   4. the leader proposes `fold` with B110 and upTo = 110, and
+ *      every member applies it                                       B110 + u112
+ *
+ * Writers are not blocked, and only step 4 changes replicated state. If the leader is deposed before it, the next
+ * leader starts over.
+ *
+ * ## Holds
+ *
+ * A normal fold drops history only before a version that all later events have seen. Constant concurrent editing may
+ * leave no such version. If B110 still has 512 KiB of history, or is too large to store, the leader proposes a *hold*,
+ * which rejects writes to the document. It then folds again and drops all history, and that `fold` command releases the
+ * hold. If this fold fails, the leader releases the hold without a new base, because writers are waiting.
  */
 import { NitroError, emptyBytes, fromLatin1, isNitroError, messageOf, text } from '../../../base/index.ts'
 import { documentLimits, encodeDocumentKey, encodeFoldArgs } from '../../../execution/index.ts'
@@ -27,21 +51,23 @@ export interface FolderOptions {
   readonly documents: () => MachineDocuments | undefined
   /** Raft ids of all voters. */
   readonly voters: () => readonly number[]
-  /** Sends a question to a member; false when that is not possible now. */
+  /** Sends a verification request to a member. Returns false if that is not possible now. */
   readonly ask: (to: number, ask: FoldAsk) => boolean
-  /** Proposes a command of the leader's own, and returns the index of its entry; undefined when that is not possible now. */
+  /**
+   * Proposes an internal command of the leader. Returns its entry's index, or undefined if it can't be proposed now.
+   */
   readonly propose: (method: 'fold' | 'hold', args: Uint8Array) => number | undefined
-  /** Reading has found damaged state. */
+  /** Called when a read finds damaged state. */
   readonly damaged: (error: unknown) => void
   readonly timing?: FoldTiming | undefined
 }
 
-/** Beyond so much history that no quiet moment lets go of, the leader holds a document back for one fold. */
+/** If a fold leaves this much history, the leader puts a hold on the document and folds it again. */
 const historyBytesMax = 512 << 10
 const lookEveryMs = 1_000
 const answerMs = 5_000
 
-/** One time of leading. What a fold began under another one is given up. */
+/** The state of one period of leadership. A fold that began in an earlier period is abandoned. */
 interface Leading {
   readonly due: DueDocuments
   queue: UnfoldedDocument[]
@@ -64,7 +90,7 @@ export class Folder {
     this.options = options
   }
 
-  /** To be called now and then: begins with the next document that is due. */
+  /** Called periodically. Starts folding the next document that is due. */
   tick(): void {
     const { standing, ports, documents, timing = usualTiming } = this.options
     const known = documents()
@@ -115,7 +141,8 @@ export class Folder {
   }
 
   /**
-   * From reading a document to the entry in the log. Resolves with false if there is to be none, and rejects if it is not possible now.
+   * Reads, folds, verifies and proposes. Resolves with false if no entry results, and rejects if the fold should be
+   * retried later.
    */
   private async fold(leading: Leading, document: UnfoldedDocument): Promise<boolean> {
     const { name, created, isHeld } = document
@@ -123,13 +150,13 @@ export class Folder {
     const { folding, documents, ports } = this.options
     const { clock, logger, metrics, scheduler } = ports
     const startedMs = clock.monotonicMs()
-    // The entry says this revision, and ends no hold that comes after it: that one is to be folded by itself.
+    // The `fold` command carries this revision and does not release a later hold, which needs a fold of its own.
     const upTo = documents()?.revision ?? 0
     const whole = await readWhole(documents, scheduler, name, upTo)
     if (whole?.created !== created) return false
     const folded = await folding.fold(whole, isHeld)
     const isLarge = folded.document.length > documentLimits.baseBytes
-    // Without any of its history it may be short enough.
+    // It may be small enough once all its history is dropped.
     if (isLarge && !isHeld) return this.hold(leading, name)
     const { verdict, reason } = await this.compare(leading, name, whole, folded)
     if (this.leading !== leading) return false
@@ -150,11 +177,11 @@ export class Folder {
     return isHeld || folded.historyBytes < historyBytesMax || this.hold(leading, name)
   }
 
-  /** Keeps everybody from changing a document until all its history was folded, which begins at once. */
+  /** Blocks writes to a document, and queues it first for a fold that drops all its history. */
   private async hold(leading: Leading, name: string): Promise<boolean> {
     const isHeld = await this.propose(leading, 'hold', encodeDocumentKey(fromLatin1(name)))
     const document = this.options.documents()?.find(name)
-    // Otherwise the same fold would be made again at once, without end.
+    // Without this error the same fold would be retried in an endless loop.
     if (isHeld && document?.isHeld === false) throw new NitroError('Unavailable', 'the log did not take its hold')
     if (document !== undefined) leading.queue.unshift(document)
     return isHeld
@@ -174,9 +201,12 @@ export class Folder {
     if (this.applying !== undefined && index >= this.applying.index) this.applying.done()
   }
 
-  // ---- another member's judgement
+  // ---- verification by another voter
 
-  /** Has the next voter compare a fold, or the one after that if it can't. A single voter compares by itself. */
+  /**
+   * Asks the other voters round-robin to verify a fold, moving on when one cannot. A sole voter verifies the fold
+   * itself.
+   */
   private async compare(
     leading: Leading,
     name: string,
@@ -220,14 +250,14 @@ export class Folder {
     })
   }
 
-  /** A member has answered. */
+  /** Handles a voter's response. */
   answered(from: number, answer: FoldAnswer): void {
     const { asked } = this
     if (asked !== undefined && asked.id === answer.id && asked.from === from) asked.answer(answer)
   }
 }
 
-/** A name for people. */
+/** Decodes a document's name for log lines. */
 function shown(name: string): string {
   return text(fromLatin1(name))
 }

@@ -1,4 +1,7 @@
-/** A member's part in folding: as a leader it folds, and as another voter it compares. */
+/**
+ * Connects folding (document compaction) to a member. It folds while the member leads, verifies the leader's folds
+ * otherwise, and updates the document metrics.
+ */
 import type { MemberSender } from '../members/peers.ts'
 import type { Standing } from '../members/standing.ts'
 import type { Folding } from '../ports/folding.ts'
@@ -38,7 +41,7 @@ export class Folds {
     this.comparer = new Comparer({ clock, scheduler, folding, documents, damaged })
   }
 
-  /** To be called now and then. */
+  /** Called periodically. */
   tick(): void {
     this.folder.tick()
     const { documents, ports } = this.options
@@ -61,7 +64,7 @@ export class Folds {
     this.folder.applied(index)
   }
 
-  /** Takes a question or an answer of another member. Throws `MalformedFrame`. */
+  /** Handles a peer's verification request or response. Throws `MalformedFrame`. */
   message(from: number, payload: Uint8Array): void {
     const frame = decodeFoldFrame(payload)
     if ('answer' in frame) return this.folder.answered(from, frame.answer)

@@ -1,10 +1,12 @@
-/** The documents of this member's machine, as folding and watches see them. */
+/**
+ * Adapts the documents in the state machine to the read interfaces that folding (compaction) and document watches use.
+ */
 import { baseOf, unfoldedDocument, unfoldedDocuments, updatesOf } from '../../../execution/index.ts'
 import type { EventView, Machine, ReadBase, ReadUpdates, UnfoldedDocument } from '../../../execution/index.ts'
 import type { EventSource } from '../watch/types.ts'
 import type { MachineDocuments } from './reading.ts'
 
-/** Made once for each machine, as watches look at it all the time. */
+/** One adapter is cached per machine, because watches ask for it constantly. */
 const made = new WeakMap<Machine, DocumentsOf>()
 
 export function documentsOf(machine: Machine | undefined): DocumentsOf | undefined {

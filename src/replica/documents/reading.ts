@@ -1,4 +1,7 @@
-/** Reads whole documents out of the machine, in steps: a long one would keep the member's thread for too long. */
+/**
+ * Reads a document's base and updates from the state machine for folding (compaction). The read is spread over several
+ * turns, so that a large document does not block the event loop.
+ */
 import type { Scheduler } from '../../../base/index.ts'
 import { documentKinds } from '../../../execution/index.ts'
 import type { ReadBase, ReadUpdates, UnfoldedDocument } from '../../../execution/index.ts'
@@ -12,7 +15,7 @@ export interface MachineDocuments {
   readonly count: number
   /** All documents with updates or a hold. */
   unfolded(): Iterable<UnfoldedDocument>
-  /** One of them, by its name as latin1. */
+  /** Finds an unfolded document by its name as latin1. */
   find(name: string): UnfoldedDocument | undefined
   /** The base of a document. Throws `StateDamaged`, here and below. */
   base(name: string): ReadBase | undefined

@@ -1,4 +1,7 @@
-/** Has the names signed that somebody waits for at this member, in batches, and writes the signatures into the log. */
+/**
+ * Batches the pending draws (random beacon values) of this member, obtains the threshold signature of each draw's name,
+ * and writes the signatures to the log.
+ */
 import { fromLatin1, messageOf } from '../../../base/index.ts'
 import { drawLimits } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
@@ -6,26 +9,26 @@ import { atMost, pause } from '../../waiting/index.ts'
 import type { Collector } from './collector.ts'
 import type { Seat } from './seat.ts'
 
-/** Names that wait at one member. */
+/** The most draws that may be pending on one member. */
 export const waitingMax = 10_000
 /** While one batch is combined here, the other holders work on the next. */
 const batchesMax = 2
 /**
- * Batches are cut to take about this long. On a busy machine the thread gets little time: a full batch would be given up before its
- * parts come, and so would each one after it.
+ * Batches are sized to take about this long. On a busy machine the worker thread gets little CPU time, and every
+ * full-size batch would time out before its partial signatures arrive.
  */
 const batchMs = 2_500
 const batchNames = { least: 2, first: 16 }
 const afterFailureMs = 200
 const settleMs = 2_000
-/** How long a holder has for names that were passed to it, before another one gets them. */
+/** How long a holder gets for relayed names, before they are relayed to another holder. */
 const relayMs = 1_000
 const lookAgainMs = 20
 
 export class Batcher {
   private readonly seat: Seat
   private readonly collector: Collector
-  /** Names in the order of their coming, each with the time until which it is wanted. */
+  /** The pending names in order of arrival, each with its deadline. */
   private readonly wanted = new Map<string, number>()
   private readonly underWay = new Set<string>()
   private batches = 0
@@ -38,12 +41,12 @@ export class Batcher {
     this.collector = collector
   }
 
-  /** How many names wait here. */
+  /** The number of pending names. */
   get count(): number {
     return this.wanted.size
   }
 
-  /** The names of a full batch. */
+  /** The number of names in a full batch. */
   private get size(): number {
     return this.seat.unable === '' ? this.fitting : drawLimits.batch
   }
@@ -55,7 +58,7 @@ export class Batcher {
     this.wake()
   }
 
-  /** Begins batches at the end of the turn, with all names that the turn has brought. */
+  /** Starts batches at the end of this turn, so that they include all names requested in it. */
   wake(): void {
     if (this.isPlanned || this.wanted.size === 0) return
     this.isPlanned = true
@@ -69,13 +72,13 @@ export class Batcher {
     while (this.batches < batchesMax) {
       const names = this.next()
       const shared = this.seat.ceremony?.shared ?? undefined
-      // Each batch costs a check of its own, so a second one is worth it only when it is full.
+      // Each batch costs one signature verification, so a second one is started only when it is full.
       if (shared === undefined || names.length < (this.batches === 0 ? 1 : this.size)) return
       void this.run(shared, names)
     }
   }
 
-  /** The oldest names that are wanted and not under way. */
+  /** Returns the oldest pending names that are not in flight. */
   private next(): readonly string[] {
     const { seat } = this
     const { nowMs } = seat
@@ -117,7 +120,7 @@ export class Batcher {
     this.fitting = Math.min(drawLimits.batch, Math.max(batchNames.least, Math.floor((count * batchMs) / tookMs)))
   }
 
-  /** Waits after a failure, or for the holder that the names were passed to. */
+  /** Waits after a failure, or for the holder to which the names were relayed. */
   private async rest(names: readonly string[]): Promise<void> {
     const { seat } = this
     const untilMs = seat.nowMs + (seat.unable === '' ? afterFailureMs : relayMs)

@@ -1,6 +1,7 @@
 /**
- * Callers that wait at this member for a value or for the key. Each is answered with a canonical map: `value` and `proof`, or `key`; or
- * `why` there is none yet, and whether that `isFinal`.
+ * Holds the queries that wait on this member for a draw's (random beacon) value or for the public key. Each gets a
+ * canonical map with `value` and `proof`, or with `key`. If there is no result yet, the map has the reason in `why`,
+ * and `isFinal` if retrying is pointless.
  */
 import { NitroError, encodeValue, hex, latin1, sharedSignatureBytes } from '../../../base/index.ts'
 import type { Timer, ValueMap } from '../../../base/index.ts'
@@ -11,17 +12,20 @@ import { blockingInabilities, isHopeless, whyNoDraw } from './reasons.ts'
 import { stopping } from './seat.ts'
 import type { Seat } from './seat.ts'
 
-/** A caller is told after this time at the latest, and asks again: one that has gone leaves no work behind. */
+/**
+ * A query is answered after at most this time, and the caller then retries. So a caller that has gone leaves no work
+ * behind.
+ */
 const waitMsMax = 5_000
-/** The share of its deadline for which a caller waits here. The rest is for the way of the answer. */
+/** The fraction of its timeout that a query may spend waiting. The rest is left for delivering the response. */
 const waitShare = 0.9
-/** For so much longer a name keeps its place in the queue. */
+/** A name keeps its position in the queue this much longer, so that a retry finds it there. */
 const graceMs = 1_000
-/** Stands for the key: no draw has this name. */
+/** The name under which queries for the public key wait. No draw has this name. */
 const theKey = ''
 
 interface Caller {
-  /** The rounds that were begun before it came. */
+  /** The number of key generation rounds that had started when the query arrived. */
   readonly rounds: number
   readonly timer: Timer
   readonly resolve: (result: Uint8Array) => void
@@ -43,7 +47,10 @@ export class Callers {
     return this.count > 0
   }
 
-  /** Resolves with the result for a name, or without one for the key. Throws `Overloaded`, `Closed`. */
+  /**
+   * Resolves with the result for a draw's name, or with the public key if `bytes` is undefined. Throws `Overloaded`,
+   * `Closed`.
+   */
   async wait(bytes: Uint8Array | undefined, startedMs: number, timeoutMs: number): Promise<Uint8Array> {
     const { seat } = this
     if (seat.halted) throw stopping()
@@ -76,7 +83,7 @@ export class Callers {
     return proof && { value: seat.ports.crypto.sha256(proof.subarray(0, sharedSignatureBytes)), proof }
   }
 
-  /** Answers those who wait for a name, if it has its signature. */
+  /** Answers the queries that wait for a name, if its signature is in the state. */
   settled(name: string): void {
     const callers = this.waiting.get(name)
     const answer = callers && this.answerFor(name)
@@ -84,14 +91,14 @@ export class Callers {
       for (const caller of [...callers]) this.tell(name, caller, answer)
   }
 
-  /** To be called when the ceremony has changed, or another state is in place. */
+  /** Call when the ceremony has changed or the state was replaced. */
   review(): void {
     const { seat } = this
     for (const name of [...this.waiting.keys()]) this.settled(name)
     const { ceremony } = seat
     if (ceremony === undefined || !isHopeless(seat, ceremony)) return
     const refusal = this.refusal(true)
-    // An earlier round says nothing: the members may have got what they lacked.
+    // Only a round that started after the query counts: members that failed an earlier one may have been fixed since.
     for (const [name, caller] of this.all()) if (caller.rounds < ceremony.rounds) this.tell(name, caller, refusal)
   }
 

@@ -1,6 +1,7 @@
 /**
- * Gets the signatures of one batch of names. No more holders are asked than are needed, since each part costs milliseconds; others are
- * asked when one refuses, lies or is slow.
+ * Collects partial signatures for a batch of draws (random beacon values) from the holders of key shares, and combines
+ * them into threshold signatures. Each partial signature costs milliseconds, so only a threshold of holders is asked at
+ * first. More are asked when one refuses, is slow or sends an invalid signature.
  */
 import { thresholdOf } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
@@ -8,10 +9,13 @@ import { Bell } from '../../waiting/index.ts'
 import type { Seat } from './seat.ts'
 import type { Signer } from './signer.ts'
 
-/** After how long all holders are asked, and the batch is given up: a fixed time, and so much for each name. */
+/**
+ * After `slowMs` all holders are asked, and after `timeoutMs` the batch fails. Each is a fixed time plus a time per
+ * name.
+ */
 const slowMs = { fixed: 100, each: 25 }
 const lastMs = { fixed: 3_000, each: 100 }
-/** For how long a holder is asked last after it was slow, and after it lied. */
+/** How long a holder is asked last after it was slow, and after it sent an invalid signature. */
 const slowShunMs = 10_000
 const liarShunMs = 600_000
 
@@ -32,11 +36,12 @@ export class Collector {
   constructor(seat: Seat, signer: Signer) {
     this.seat = seat
     this.signer = signer
-    // An answer to the process before this one must not be taken for a false part.
+    // Ids start at random, so that a response meant for this member's previous process is not mistaken for an invalid
+    // signature.
     this.nextId = seat.ports.random.bytes(6).reduce((sum, byte) => sum * 256 + byte, 0)
   }
 
-  /** Takes a holder's answer; an empty one is a refusal. */
+  /** Handles a holder's response. An empty one is a refusal. */
   answered(from: number, id: number, parts: Uint8Array): void {
     const batch = this.batches.get(id)
     if (batch?.awaited.delete(from) !== true) return
@@ -44,7 +49,7 @@ export class Collector {
     batch.bell.ring()
   }
 
-  /** The verified signatures; undefined if too few holders gave true parts in time. */
+  /** Returns the verified signatures, or undefined if too few holders sent valid partial signatures in time. */
   async signatures(shared: Shared, names: readonly Uint8Array[]): Promise<readonly Uint8Array[] | undefined> {
     const id = this.nextId++
     const batch: Batch = { bell: new Bell(this.seat.ports.scheduler), awaited: new Set(), parts: new Map() }
@@ -85,7 +90,10 @@ export class Collector {
     return undefined
   }
 
-  /** This member first, since it has to hash the names anyway; the others take turns. */
+  /**
+   * Orders the holders: this member first, since it has to hash the names anyway, then the others round-robin, and
+   * penalized ones last.
+   */
   private inOrder(shared: Shared, turn: number): number[] {
     const { seat } = this
     const holders = seat.holdersOf(shared).filter((id) => seat.isNear(id))
@@ -104,7 +112,7 @@ export class Collector {
     else if (!seat.send(member, { kind: 'ask', id, ...wish })) batch.awaited.delete(member)
   }
 
-  /** Undefined if some parts were false; those are dropped. */
+  /** Combines the partial signatures. If some are invalid, drops them and returns undefined. */
   private async combined(
     shared: Shared,
     names: readonly Uint8Array[],

@@ -1,4 +1,7 @@
-/** What the leader does for the key: it begins rounds, ends phases that wait in vain, and sees that no removal loses the key. */
+/**
+ * The leader's side of distributed key generation (DKG) for draws (the random beacon). It starts rounds, closes phases
+ * that time out, and reshares the key before a member's removal would lose it.
+ */
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn, thresholdOf, withPhaseClosed } from '../../../execution/index.ts'
@@ -7,9 +10,12 @@ import { atMost, pause } from '../../waiting/index.ts'
 import { inabilities, whyNoDealing } from './reasons.ts'
 import type { Seat } from './seat.ts'
 
-/** How long a phase waits for silent members, by whether the round can do without them. A link may be about to come. */
+/**
+ * How long a phase waits for silent members, depending on whether the round needs them and whether they are connected.
+ * A needed member gets time to connect.
+ */
 const patienceMs = { spare: { away: 0, linked: 1_500 }, needed: { away: 3_000, linked: 10_000 } }
-/** How long an operator's call waits for rounds. It is shorter than such a call may take. */
+/** How long an operator's request waits for rounds. This is shorter than the request's own timeout. */
 const callMs = 8_000
 const lookAgainMs = 20
 const statementMs = 1_000
@@ -18,7 +24,7 @@ export class Conductor {
   private readonly seat: Seat
   private phase = { name: '', sinceMs: 0 }
   private isSpeaking = false
-  /** Whether an operator's call is under way. No wish begins a round meanwhile. */
+  /** Whether an operator's request is in progress. Members' `want` statements start no round meanwhile. */
   private isBusy = false
 
   constructor(seat: Seat) {
@@ -53,14 +59,16 @@ export class Conductor {
     return this.say('begin', { cluster, round: rounds + 1, members, isNew })
   }
 
-  /** The state shows whether it was heard. */
+  /** Submits a statement. The outcome is ignored, because the replicated state shows whether it was applied. */
   private async say(method: 'begin' | 'close', fields: ValueMap): Promise<void> {
     this.isSpeaking = true
     await atMost(this.seat.ports.scheduler, statementMs, this.seat.say(method, fields))
     this.isSpeaking = false
   }
 
-  /** Makes a change that takes a member out. If too few holders would stay, the key is first dealt to the others. */
+  /**
+   * Runs a change that removes a member. If too few holders would remain, the key is first reshared among the others.
+   */
   without<T>(member: number, change: () => Promise<T>): Promise<T> {
     const { seat } = this
     const near = (ids: readonly number[]): readonly number[] => ids.filter((id) => seat.isNear(id))
@@ -69,7 +77,8 @@ export class Conductor {
       const needsIt = (ids: readonly number[]): boolean => ids.includes(member) && ids.length === thresholdOf(shared)
       const holders = seat.holdersOf(shared)
       const members = seat.meant(member)
-      // A holder that is away may never come back. But if most members are, the change is refused for that.
+      // A disconnected holder may never return. If most members are disconnected, though, the change is rejected for
+      // that reason instead.
       return needsIt(holders) || (needsIt(near(holders)) && near(members).length >= thresholdOf({ members }))
     }
     return this.alone('MembershipChangePending', async (quiet) => {
@@ -90,7 +99,7 @@ export class Conductor {
     return this.alone('Unavailable', async (quiet) => {
       const before = await quiet()
       await this.begin(before, seat.meant(), true)
-      // The round goes on under another leader, so whoever asked again by itself would make a second key.
+      // The round continues under another leader, so an automatic retry would create a second key.
       const after = await quiet().catch((cause: unknown) => {
         const message = `the new key of draws may or may not be made: ${messageOf(cause)}`
         throw new NitroError('Unavailable', message, { executed: 'maybe', retryable: false, cause })
@@ -103,7 +112,7 @@ export class Conductor {
     })
   }
 
-  /** Runs one call at a time. `quiet` resolves with the newest state, once no round is under way. */
+  /** Runs operator requests one at a time. `quiet` resolves with the latest ceremony once no round is in progress. */
   private async alone<T>(
     late: 'MembershipChangePending' | 'Unavailable',
     work: (quiet: () => Promise<Ceremony>) => Promise<T>,
@@ -133,7 +142,10 @@ export class Conductor {
   }
 }
 
-/** A member that stands still keeps its links, and a round that needs it waits for longer than a call may take. */
+/**
+ * Names the members that a round waits for. A frozen member stays connected, and the round waits for it longer than a
+ * request may take.
+ */
 function stillDealing(seat: Seat): string {
   const { ceremony } = seat
   const awaited = (ceremony === undefined ? [] : awaitedIn(ceremony)).map((id) => seat.nameOf(id)).join(', ')

@@ -1,8 +1,11 @@
-/** What members tell each other to sign names, as canonical maps. */
+/**
+ * Encodes the peer messages that request and return partial signatures for draws (the random beacon), as canonical
+ * maps.
+ */
 import { Fields, NitroError, decodeValue, encodeValue } from '../../../base/index.ts'
 import { drawLimits } from '../../../execution/index.ts'
 
-/** Asks a holder for its parts of these names, by its share of that round. */
+/** Requests a holder's partial signatures of these names, made with its share from `round`. */
 export type Ask = {
   readonly kind: 'ask'
   readonly id: number
@@ -12,9 +15,9 @@ export type Ask = {
 
 export type DrawFrame =
   | Ask
-  /** The answer to an ask; empty if the holder can't give them. */
+  /** The response to a request; empty if the holder can't sign. */
   | { readonly kind: 'parts'; readonly id: number; readonly parts: Uint8Array }
-  /** From a member that can't compute: the receiver shall have these names signed in its place. */
+  /** Sent by a member that can't run the cryptography. The receiver collects the signatures instead. */
   | { readonly kind: 'relay'; readonly names: readonly Uint8Array[] }
 
 export function encodeDrawFrame(frame: DrawFrame): Uint8Array {

@@ -1,4 +1,7 @@
-/** A member's part in draws, once the cluster has any: joins the parts that keep the key with those that sign names. */
+/**
+ * Runs draws (the random beacon) on a member, once the cluster uses them. Connects distributed key generation with the
+ * threshold signing of draw names. See `docs/internals/draws.md`.
+ */
 import { latin1, messageOf } from '../../../base/index.ts'
 import type { Sharing } from '../../../base/index.ts'
 import { thresholdOf } from '../../../execution/index.ts'
@@ -17,7 +20,7 @@ import { ShareFile } from './share-file.ts'
 import { Signer } from './signer.ts'
 
 const measureEveryMs = 1_000
-/** For how long names are worked on that another member has passed on. */
+/** The deadline for names that another member has relayed. */
 const relayedMs = 5_000
 
 export class Drawing {
@@ -29,7 +32,7 @@ export class Drawing {
   private readonly collector: Collector
   private readonly batcher: Batcher
   private readonly callers: Callers
-  /** The state that was looked at last, and its version then. */
+  /** The draws state as last observed, and its version at that time. */
   private draws: Machine['draws'] | undefined
   private version = 0
   private settled: string[] = []
@@ -62,7 +65,7 @@ export class Drawing {
     this.draws = draws
     this.version = draws.version
     draws.settled = (name) => void this.settled.push(name)
-    // Nothing is proposed in the middle of applying.
+    // Deferred, so that nothing is proposed while an entry is being applied.
     this.seat.ports.scheduler.endOfTurn(() => {
       this.callers.review()
       this.step()

@@ -1,4 +1,7 @@
-/** What each member does for the key: it speaks in rounds, erases what is old, and asks for a dealing when one is due. */
+/**
+ * Every member's side of distributed key generation (DKG) for draws (the random beacon). It submits the member's
+ * statement in each phase, erases obsolete shares, and requests a new round when one is needed.
+ */
 import { Backoff, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn } from '../../../execution/index.ts'
@@ -8,10 +11,10 @@ import type { OwnShares } from './own-shares.ts'
 import type { Seat } from './seat.ts'
 import { Turn } from './turn.ts'
 
-/** A statement that the state does not show by then is said again. */
+/** A statement that has not appeared in the state after this time is submitted again. */
 const againMs = 500
 const afterFailureMs = 1_000
-/** The pauses between wishes for a dealing that does not help. */
+/** The backoff between requests for a round, while rounds do not fix the problem. */
 const wishLeastMs = 500
 const wishMostMs = 60_000
 
@@ -21,7 +24,7 @@ export class Keeper {
   private readonly seat: Seat
   private readonly own: OwnShares
   private readonly bell: Bell
-  /** Whether a caller waits for a key that is not there. */
+  /** Whether a query is waiting, and so needs a key. */
   private readonly isAsked: () => boolean
   private readonly pauses: Backoff
   private spoken: { readonly when: string; readonly fields: ValueMap | undefined; atMs: number } | undefined
@@ -40,7 +43,7 @@ export class Keeper {
     this.ended = this.run()
   }
 
-  /** Has the keeper look at the state: after each change of it, once a tick, and when the member has stopped. */
+  /** Re-examines the state. Call after each state change, once per tick, and when the member has stopped. */
   wake(): void {
     this.bell.ring()
   }
@@ -62,7 +65,10 @@ export class Keeper {
     }
   }
 
-  /** A member whose disk fails says so: the round does not wait for it, and callers hear why. */
+  /**
+   * Reports a disk failure in the `enter` phase, so that the round does not wait for this member and callers learn the
+   * reason.
+   */
   private async excuse(): Promise<void> {
     const { ceremony, diskFailure, self } = this.seat
     if (diskFailure === '' || ceremony?.round?.phase !== 'enter' || !awaitedIn(ceremony).includes(self)) return
@@ -93,7 +99,10 @@ export class Keeper {
     spoken.atMs = seat.nowMs
   }
 
-  /** Asks the leader for a dealing, if there is no key for a caller, this voter has no share, or the voters have changed. */
+  /**
+   * Asks the leader for a round if a query needs a key and there is none, if this voter has no share, or if the voters
+   * have changed.
+   */
   private async wish({ cluster, isWanted, rounds, shared }: Ceremony): Promise<void> {
     const { own, seat } = this
     const isListed = shared?.holders.includes(seat.self) === true
@@ -114,7 +123,7 @@ export class Keeper {
       this.pauses.reset()
       this.wishAtMs = 0
     }
-    // A share that was reported lost and is back may be the one that the holders lack.
+    // A share that was reported lost and has reappeared may be the one needed to reach the threshold.
     const isBack = !shared.holders.includes(seat.self) && this.own.shareOf(shared.round) !== undefined
     if (isFine || !meant.includes(seat.self) || !(isBack || seat.reaches(shared))) return false
     if (seat.nowMs < Math.max(this.wishAtMs, this.wishedMs + wishLeastMs)) return false
@@ -122,7 +131,7 @@ export class Keeper {
     return seat.isAble()
   }
 
-  /** The state shows whether it was heard. */
+  /** Submits a statement. The outcome is ignored, because the replicated state shows whether it was applied. */
   private async say(method: 'speak' | 'want', fields: ValueMap): Promise<void> {
     await atMost(this.seat.ports.scheduler, afterFailureMs, this.seat.say(method, fields))
   }

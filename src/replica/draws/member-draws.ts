@@ -1,4 +1,7 @@
-/** A member's part in draws, as the group sees it. It opens the port `sharing`, which loads the curves, when the cluster first uses draws. */
+/**
+ * The group's lazy entry point to draws (the random beacon). It opens the `sharing` port, which loads the elliptic
+ * curve code, only when the cluster first uses draws.
+ */
 import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
 import { decodeResult } from '../../../execution/index.ts'
 import type { DrawsStatus } from '../../api/index.ts'
@@ -50,7 +53,10 @@ export class MemberDraws implements BuiltinHooks {
     this.drawing?.applied()
   }
 
-  /** Takes a message of another member. Throws `MalformedFrame`. One that comes before the port is open is lost, and its sender asks again. */
+  /**
+   * Handles a peer's message. Throws `MalformedFrame`. A message that arrives before the port is open is dropped, and
+   * its sender retries.
+   */
   message(from: number, payload: Uint8Array): void {
     this.drawing?.message(from, payload)
   }
@@ -62,7 +68,7 @@ export class MemberDraws implements BuiltinHooks {
     checkStatement({ cluster: standing.configuration.clusterId, leaderId: standing.leaderId, hasSigned }, method, args)
   }
 
-  /** An answer that the machine does not have yet is waited for. */
+  /** Holds the query until the state has its result. */
   interceptAnswer({ method, args, timeoutMs }: Query, owner: CommandOwner): CommandOwner {
     const startedMs = this.options.ports.clock.monotonicMs()
     const name = method === 'value' ? Uint8Array.from(args) : undefined
@@ -79,7 +85,10 @@ export class MemberDraws implements BuiltinHooks {
     return { completed, failed: (tag, error) => owner.failed(tag, error) }
   }
 
-  /** Makes a change that takes a member out, as the leader, so that the key stays. Throws `UnsafeMembershipChange` if it would be lost. */
+  /**
+   * On the leader: runs a change that removes a member, and preserves the key. Throws `UnsafeMembershipChange` if the
+   * key would be lost.
+   */
   async without<T>(member: number | undefined, change: () => Promise<T>): Promise<T> {
     return member === undefined || !this.isBegun ? change() : (await this.loaded()).without(member, change)
   }
@@ -89,7 +98,7 @@ export class MemberDraws implements BuiltinHooks {
     return (await this.loaded()).renew()
   }
 
-  /** Undefined as long as the cluster has had nothing to do with draws. */
+  /** Undefined until the cluster has used draws. */
   status(): DrawsStatus | undefined {
     return this.drawing?.status()
   }

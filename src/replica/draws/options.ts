@@ -1,4 +1,4 @@
-/** What a member's part in draws is given. */
+/** The dependencies of the code that runs draws (the random beacon) on a member. */
 import type { KeyPair } from '../../../base/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
@@ -22,6 +22,6 @@ export interface DrawsOptions {
   readonly home: DrawsHome
   readonly submit: (command: Uint8Array, owner: CommandOwner) => void
   readonly barrier: (waiter: BarrierWaiter) => void
-  /** The state could not be read. */
+  /** Called when the state could not be read. */
   readonly damaged: (error: unknown) => void
 }

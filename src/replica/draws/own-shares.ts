@@ -1,4 +1,7 @@
-/** The secrets of this member, as they are on its disk. One caller at a time changes them. */
+/**
+ * This member's secret key shares and round seed for draws (the random beacon), cached in memory and written through to
+ * disk. Callers must not change them concurrently.
+ */
 import { asNitroError, hex } from '../../../base/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
 import type { Seat } from './seat.ts'
@@ -18,7 +21,10 @@ export class OwnShares {
     this.secrets = { owner: `${hex(seat.cluster)} ${seat.self}`, shares: [], seeds: [] }
   }
 
-  /** Reads the file once. A damaged one counts as empty, and is replaced; one that can't be read may be whole, and is left alone. */
+  /**
+   * Reads the file once. A damaged file counts as empty and is replaced. After an I/O error the file may be intact, and
+   * is left alone.
+   */
   async open(): Promise<void> {
     if (this.isRead) return
     const found = await this.noted(this.file.read())
@@ -31,7 +37,7 @@ export class OwnShares {
     this.isRead = true
   }
 
-  /** The share that a round has given; undefined if there is none. */
+  /** Returns this member's share from a round, if it has one. */
   shareOf(round: number): Uint8Array | undefined {
     return this.secrets.shares.find((one) => one.round === round)?.bytes
   }
@@ -40,7 +46,9 @@ export class OwnShares {
     return this.secrets.seeds.find((one) => one.round === round)?.bytes
   }
 
-  /** Whether the disk knows of a later round than this state: after a start the state is older until the log is applied again. */
+  /**
+   * Whether the file has a later round than the state. That happens after a restart, until the log has been replayed.
+   */
   isAheadOf({ rounds }: Ceremony): boolean {
     const { seeds, shares } = this.secrets
     return [...seeds, ...shares].some(({ round }) => round > rounds)
@@ -59,7 +67,10 @@ export class OwnShares {
     await this.keep({ shares: [...this.secrets.shares.filter((one) => one.round !== round), { round, bytes }] })
   }
 
-  /** Erases all that is neither the present share nor of the round under way: a threshold of old shares would sign every name. */
+  /**
+   * Erases everything except the current share and the secrets of the running round. A threshold of old shares could
+   * still sign any name.
+   */
   async tidy({ round, rounds, shared }: Ceremony): Promise<void> {
     const isOpen = (one: Secret): boolean => round !== null && one.round === rounds
     const isPresent = (one: Secret): boolean => one.round === shared?.round
@@ -79,7 +90,7 @@ export class OwnShares {
     this.secrets = next
   }
 
-  /** Callers hear the reason, so it names no path. */
+  /** Records whether a file operation failed. Clients see the reason, so it contains no path. */
   private async noted<T>(use: Promise<T>): Promise<T> {
     try {
       const outcome = await use

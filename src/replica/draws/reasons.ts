@@ -1,11 +1,11 @@
-/** Why a draw or a dealing does not come about, in words for whoever waits. */
+/** Builds the explanations that users get when a draw (random beacon value) or the generation of its key fails. */
 import { thresholdOf } from '../../../execution/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
 import type { Seat } from './seat.ts'
 
 const namesOf = (seat: Seat, ids: readonly number[]): string => ids.map((id) => seat.nameOf(id)).join(', ')
 
-/** Whether so many members could not compute in the last round that no key can be made. */
+/** Whether so many members were unable to take part in the last round that no key can be generated. */
 export function isHopeless(seat: Seat, { round, shared, unable }: Ceremony): boolean {
   const members = seat.meant()
   const able = members.filter((id) => !unable.some(({ by }) => by === id))
@@ -29,7 +29,10 @@ export function whyNoDealing(seat: Seat, ceremony: Ceremony): string {
   return reasons.length > 0 ? reasons.join(', and ') : 'too few members have taken part in time'
 }
 
-/** The inabilities that keep a draw from being made: those of all voters until there is a key, and then that of this member as a holder. */
+/**
+ * Returns the reasons that block a draw: those of all voters while there is no key, and afterwards this member's own if
+ * it is a holder.
+ */
 export function blockingInabilities(seat: Seat): readonly string[] {
   const shared = seat.ceremony?.shared ?? null
   if (shared === null) return inabilities(seat)

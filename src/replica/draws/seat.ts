@@ -1,4 +1,7 @@
-/** A member's view of draws, and its way into the log. */
+/**
+ * The context shared by the components that run draws (the random beacon) on a member. It provides the replicated draws
+ * state, the voters and their connectivity, and submits signed statements to the log.
+ */
 import { ByteWriter, NitroError, asNitroError, hex, utf8 } from '../../../base/index.ts'
 import type { Sharing, ValueMap } from '../../../base/index.ts'
 import { ceremonyOf, decodeResult, drawLimits, encodeCommand, thresholdOf } from '../../../execution/index.ts'
@@ -12,15 +15,15 @@ import { signStatement } from './statements.ts'
 import type { Statement } from './statements.ts'
 
 const barrierMs = 2_000
-/** For how long a member that could not compute does not try again. */
+/** How long to wait before trying again to load the cryptography. */
 const unableMs = 1_000
 
 export class Seat {
   readonly ports: ReplicaPorts
   readonly sharing: Sharing
-  /** Why this member can't compute, as it last found; empty if it can, or has not tried. */
+  /** Why this member could not run the cryptography at its last attempt; empty if it could, or has not tried. */
   unable = ''
-  /** Why the last use of the file of its shares failed; empty if it did not. */
+  /** Why the last access to the share file failed; empty if it succeeded. */
   diskFailure = ''
   /** Aborts when the member stops: no timer may keep its process alive. */
   readonly life = new AbortController()
@@ -57,7 +60,7 @@ export class Seat {
     return this.options.standing.configuration.confState.voters
   }
 
-  /** Who should have a share, in the order of their places, if this member is left out. */
+  /** Returns the voters that should hold a share, in share order, leaving out the member `without`. */
   meant(without = 0): readonly number[] {
     return this.voters
       .filter((id) => id !== without)
@@ -88,7 +91,7 @@ export class Seat {
     return this.options.peers.nameOf(id)
   }
 
-  /** Reads the state of draws; undefined while this member has none. */
+  /** Reads the draws state. Returns undefined while this member has no state or has halted. */
   read<T>(look: (draws: Machine['draws']) => T): T | undefined {
     const { machine, halted } = this.options.standing
     if (machine === undefined || halted) return undefined
@@ -109,7 +112,7 @@ export class Seat {
     return utf8(`${hex(this.cluster)} ${round} ${dealer}`)
   }
 
-  /** Whether this member can compute. The first call starts whatever does that. */
+  /** Whether this member can run the cryptography. The first call starts the `sharing` port. */
   async isAble(atOnce = false): Promise<boolean> {
     if (this.unable !== '' && !atOnce && this.nowMs < this.tryAtMs) return false
     const reason = (await this.sharing.open())?.slice(0, 200) ?? ''
@@ -120,7 +123,10 @@ export class Seat {
     return reason === ''
   }
 
-  /** Resolves when the log has a statement; rejects if it has not, or may not have. Every statement may be said twice. */
+  /**
+   * Signs and submits a statement. Resolves when it is applied; rejects if it was not or may not have been. Statements
+   * are idempotent.
+   */
   say(method: Statement, fields: ValueMap): Promise<void> {
     const { pair } = this.options.home.vault.keys
     const args = signStatement(this.cluster, method, { ...fields, by: this.self }, (text) => pair.sign(text))
@@ -151,7 +157,7 @@ export class Seat {
     return this.options.peers.send(to, 'control', frameKinds.draws, encodeDrawFrame(frame))
   }
 
-  /** Tells of a member that has given this one something false. */
+  /** Logs and counts an invalid share or signature received from a member. */
   found(member: number, what: string): void {
     this.ports.metrics.add('nitrostate_draws_faults_total')
     this.ports.logger.warn({ member: this.nameOf(member) }, what)

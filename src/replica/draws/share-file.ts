@@ -1,10 +1,12 @@
 /**
- * The file `shares` in a member's data directory:
+ * Reads and writes the file `shares` in a member's data directory, which holds its secrets for draws (the random
+ * beacon).
  *
- *   u32 magic, u16 format, a canonical map, u32 checksum of all before it (base checksum32)
+ *   u32 magic, u16 format, a canonical map, u32 checksum of the preceding bytes (base checksum32)
  *
- * It has what nobody else may know: the member's share, and during a round that round's seed and the share that it gives. What is dealt
- * is sealed for keys that follow from the seed. So once this file has forgotten a round, no log, backup or disk opens its shares.
+ * The secrets are the member's key share and, during a key generation round, that round's seed and resulting share.
+ * Shares in the log are encrypted to keys derived from the seed. Once a round is erased from this file, no log, backup
+ * or disk can reveal its shares.
  */
 import {
   ByteReader,
@@ -22,13 +24,13 @@ const fileName = 'shares'
 const magic = 0x3144534e
 const format = 1
 const headBytes = 6
-/** Two shares and a seed take a tenth of this. A longer file is not one of ours. */
+/** Two shares and a seed take a tenth of this. A longer file counts as damaged. */
 const fileBytesMax = 4096
 
 export type Secret = { readonly round: number; readonly bytes: Uint8Array }
 
 export type Secrets = {
-  /** Names cluster and member: another one's file is of no use. */
+  /** The cluster and member that the file belongs to. Another member's file is ignored. */
   readonly owner: string
   readonly shares: readonly Secret[]
   /** At most one. */
@@ -44,7 +46,7 @@ export class ShareFile {
     this.directory = directory
   }
 
-  /** Undefined if there is no file. Throws what the disk throws. */
+  /** Returns undefined if there is no file. I/O errors are thrown. */
   async read(): Promise<Secrets | 'damaged' | undefined> {
     if (await this.isHuge()) return 'damaged'
     const bytes = await this.files.readFile(this.path)

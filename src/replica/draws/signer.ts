@@ -1,10 +1,13 @@
-/** A holder's parts of signatures. It gives none for a name that the log does not have, so no value is known before its draw. */
+/**
+ * Computes this member's partial signatures for draws (the random beacon). It signs only names that are committed to
+ * the log, so no value can be known before it is drawn.
+ */
 import { emptyBytes, latin1, messageOf } from '../../../base/index.ts'
 import type { Ask } from './frames.ts'
 import type { OwnShares } from './own-shares.ts'
 import type { Seat } from './seat.ts'
 
-/** Asks of one member that are worked on at a time. */
+/** The most concurrent requests per peer. */
 const asksMax = 4
 
 export class Signer {
@@ -25,7 +28,7 @@ export class Signer {
     seat.send(from, { kind: 'parts', id: ask.id, parts })
   }
 
-  /** Empty if this member can't give them. */
+  /** Returns the partial signatures, or empty bytes if this member can't sign. */
   async partsOf({ names, round }: Pick<Ask, 'names' | 'round'>): Promise<Uint8Array> {
     const { seat } = this
     const isCommitted = (): boolean => seat.read((draws) => names.every((name) => draws.has(latin1(name)))) === true

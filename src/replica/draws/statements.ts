@@ -1,12 +1,15 @@
-/** What members say about draws is signed, so that no client and no other member can say it for them. */
+/**
+ * Signs and verifies statements, which are the commands that members submit to run draws (the random beacon). The
+ * signature keeps clients and other members from forging them.
+ */
 import { NitroError, concatBytes, encodeValue, equalBytes, isNitroError, utf8 } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { drawMethods, statementFields, statementSignatureBytes } from '../../../execution/index.ts'
 
-/** The methods of the draws program that are for members alone. */
+/** The methods of the draws program that only members may call. */
 export type Statement = Exclude<keyof typeof drawMethods, 'draw'>
 
-/** Who may speak. */
+/** The data needed to verify the author of a statement. */
 export interface Speakers {
   readonly cluster: Uint8Array
   readonly leaderId: number
@@ -17,7 +20,7 @@ function signedText(cluster: Uint8Array, method: number, content: Uint8Array): U
   return concatBytes([utf8('nitrostate draws'), cluster, Uint8Array.of(method), content])
 }
 
-/** The arguments of a statement. */
+/** Returns a statement's arguments: the signature, then the encoded fields. */
 export function signStatement(
   cluster: Uint8Array,
   method: Statement,

@@ -1,4 +1,8 @@
-/** What a member says in one phase of a round, and the work behind it. */
+/**
+ * Computes a member's statement for one phase of distributed key generation for draws (the random beacon): entering the
+ * round, dealing shares, verifying them, answering accusations, and storing the resulting share.
+ * `docs/internals/draws.md` lists the phases.
+ */
 import { emptyBytes, equalBytes } from '../../../base/index.ts'
 import type { Dealing, KeyPair, Keys, PlacedShare, ValueMap } from '../../../base/index.ts'
 import { thresholdOf } from '../../../execution/index.ts'
@@ -13,7 +17,7 @@ export class Turn {
   private readonly keys: Keys
   private readonly number: number
   private readonly round: Round
-  /** The sharing that is dealt again; undefined for a new key. */
+  /** The existing sharing that this round reshares; undefined for a new key. */
   private readonly before: Shared | undefined
 
   constructor(seat: Seat, own: OwnShares, { rounds, shared }: Ceremony, round: Round) {
@@ -25,14 +29,15 @@ export class Turn {
     this.before = round.isNew ? undefined : (shared ?? undefined)
   }
 
-  /** Undefined if this member has nothing to say. Rejects if its disk or its thread fails. */
+  /** Returns undefined if this member has no statement in this phase. Rejects if its disk or worker thread fails. */
   async statement(): Promise<ValueMap | undefined> {
     const { phase, entries } = this.round
     if (phase === 'enter') return this.enter()
     const seed = this.own.seedOf(this.number)
     const pair = seed && this.pairOf(seed)
     const entered = entries.find(({ by }) => by === this.seat.self)?.keys ?? emptyBytes
-    // A member that has lost its seed can open nothing. If it accused the dealers of that, they would make its share public.
+    // A member that has lost its seed can't decrypt its shares. It stays silent, because accused dealers would publish
+    // them.
     if (seed === undefined || pair === undefined || !equalBytes(pair.publicKeys, entered)) return undefined
     if (phase === 'deal') return this.deal(seed)
     if (phase === 'reveal') return this.reveal(seed)
@@ -54,7 +59,7 @@ export class Turn {
     return { keys: publicKeys, deals: before === undefined || own.shareOf(before.round) !== undefined, unable: '' }
   }
 
-  /** The same dealing whenever it is asked for, also after a restart. */
+  /** Derives the dealing from the seed, so that it is the same on every call and after a restart. */
   private async dealing(seed: Uint8Array): Promise<Dealing | undefined> {
     const { before, round, seat } = this
     const share = before && this.own.shareOf(before.round)
@@ -79,7 +84,7 @@ export class Turn {
     return { commitments: dealing.commitments, proof: dealing.proof, sealed }
   }
 
-  /** Nothing for a member that has entered with bytes that are no keys. */
+  /** Encrypts a share. Returns empty bytes for a member that entered without valid keys. */
   private sealed(keys: Uint8Array, share: Uint8Array, once: Uint8Array): Uint8Array {
     try {
       return keys.length === 0 ? emptyBytes : this.keys.seal(keys, share, once)
@@ -131,7 +136,7 @@ export class Turn {
 
   private async hold(pair: KeyPair): Promise<ValueMap | undefined> {
     const { before, round, seat } = this
-    // Others may have found a dealer good whom this member has not judged, or has judged otherwise.
+    // Other members may have accepted a dealer that this member has not verified, or has rejected.
     const good = round.verdicts.find(({ by }) => by === seat.self)?.good ?? []
     for (const dealing of round.dealings) {
       if (!good.includes(dealing.by) && !(await this.isGood(dealing, pair))) return undefined

@@ -1,4 +1,4 @@
-/** The gauges of a group, set once a tick. */
+/** Updates a member's metrics (gauges and counters) from its state, once per tick. */
 import type { Metrics } from '../../../base/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'

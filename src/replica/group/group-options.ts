@@ -1,4 +1,4 @@
-/** What a group member needs beside its parts, and what it tells the replica. */
+/** The options of `Group`, a running cluster member, and its callbacks to the `Replica` that owns it. */
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { DrawsHome } from '../draws/options.ts'
@@ -10,7 +10,7 @@ import type { RaftOptions } from '../raft/raft-ordering.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
 
 export interface GroupOptions {
-  /** Makes the order of commands. Default: Raft. */
+  /** Creates the consensus protocol. Default: Raft. */
   readonly ordering?: ((options: RaftOptions) => Ordering) | undefined
   /** Default: an `import()`. */
   readonly loadModules?: LoadModules | undefined
@@ -20,7 +20,7 @@ export interface GroupOptions {
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
   readonly links: Links
-  /** This node's public keys; undefined while it does not offer the flag that brings them. */
+  /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   readonly home: DrawsHome
   /** Names and addresses, by the newest table known. */

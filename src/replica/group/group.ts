@@ -1,8 +1,9 @@
 /**
- * One running member of the group: connects the core with its disk, machine and links.
+ * A running member of the consensus group. It wires the consensus protocol to the disk, the state machine and the peer
+ * links.
  *
- * A write passes through this file from `intake` to `applied` (see `docs/ARCHITECTURE.md`). Each step on the way has a file of its
- * own; this file only joins the steps.
+ * A write passes through this file from `intake` to `applied` (see `docs/ARCHITECTURE.md`). Each step has a file of its
+ * own; this file only connects them.
  */
 import { NitroError, hashBytes, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
@@ -49,7 +50,7 @@ export class Group implements Standing {
   readonly applier: Applier
   readonly hashes: HashExchange
   readonly watches: Watches
-  /** Undefined without a port that folds. */
+  /** Undefined if there is no `folding` port. */
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
   readonly modules: MemberModules
@@ -252,7 +253,7 @@ export class Group implements Standing {
     return this.ordering.configuration
   }
 
-  /** Name of a member, also of a member that a change under way removes. */
+  /** Returns a member's name, even while a pending change removes it. */
   nameOf(id: number): string {
     return this.peers.nameOf(id)
   }
@@ -262,7 +263,7 @@ export class Group implements Standing {
     this.ordering.wake()
   }
 
-  // ---- what the ordering tells
+  // ---- events from consensus
 
   private standing(status: OrderingStatus): void {
     const { leaderId, role, term } = status
@@ -302,7 +303,7 @@ export class Group implements Standing {
     setGauges({ applier, links, ordering, proposals, watches }, ports.metrics, this.told)
   }
 
-  // ---- what peers tell
+  // ---- events from peers
 
   /** A message from a linked peer. Throws `MalformedFrame`. */
   message(name: string, kind: number, payload: Uint8Array): void {
@@ -347,7 +348,7 @@ export class Group implements Standing {
 
   // ---- snapshots and repair
 
-  /** Another machine is in place: takes over its configuration, position and log time. */
+  /** Adopts the configuration, position and log time of a machine that has replaced the previous one. */
   private exchanged(machine: Machine, repaired: boolean): void {
     const { appliedIndex: index, appliedTerm: term } = machine
     this.ordering.jumped(machine, repaired)
@@ -413,7 +414,7 @@ export class Group implements Standing {
     this.changed()
   }
 
-  /** Stops in order: flushes, then closes log and state. `reason`: why the node can't go on. */
+  /** Stops gracefully: flushes, then closes log and state. `reason` is the fatal error, if there is one. */
   async stop(reason?: NitroError): Promise<void> {
     const healthy = !this.stopped
     this.halt()

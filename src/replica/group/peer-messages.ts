@@ -1,4 +1,4 @@
-/** Handles the messages of peers that are not about the order of commands, by kind. */
+/** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds and draws. */
 import { NitroError } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Folds } from '../documents/folds.ts'

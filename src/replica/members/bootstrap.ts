@@ -18,7 +18,7 @@ import { operatorEntry, sortFounders } from './configuration.ts'
 /** How far a node has come. */
 export type BootstrapStage = 'new' | 'intent' | 'member' | 'joining'
 
-/** The facts that nodes tell each other while bootstrapping. */
+/** The bootstrap state that nodes send each other. */
 export interface BootstrapFacts {
   readonly name: string
   readonly incarnation: Uint8Array
@@ -100,7 +100,7 @@ function foundersOf(all: readonly BootstrapFacts[]): readonly Founder[] {
   )
 }
 
-/** The reason why, by the `facts` of a peer, this node is not who it should be; undefined when all is well. */
+/** Returns why a peer's `facts` show that this node has lost its identity, or undefined if they do not. */
 function judge(mine: BootstrapFacts, name: string, facts: BootstrapFacts): string | undefined {
   if (facts.founders.length === 0) {
     return facts.stage === 'member'

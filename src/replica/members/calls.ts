@@ -1,4 +1,6 @@
-/** One call to an address, as a client: connect, ask, hang up. Used for joining, before there are links. */
+/**
+ * Makes a single call to a node over a temporary client connection. Used to join a cluster, before peer links exist.
+ */
 import { NitroError } from '../../../base/index.ts'
 import { clientHello, connectSession } from '../../../net/index.ts'
 import type { OtherEnd } from '../../../net/index.ts'
@@ -12,7 +14,7 @@ export interface CallTarget {
   readonly startId: Uint8Array
   readonly address: string
   readonly timeoutMs: number
-  /** The reason not to ask whoever answers there. Default: anybody is asked. */
+  /** Checks the remote node's identity, and returns an error to abort the call. Default: no check. */
   readonly verify?: ((other: OtherEnd) => NitroError | undefined) | undefined
 }
 

@@ -1,18 +1,19 @@
 /**
- * The members of the cluster: the table that goes with Raft's configuration.
+ * The cluster's member table, which accompanies Raft's configuration: its types, lookups, updates and encoding.
  *
- * Raft knows members by number; people and links know them by name, address and incarnation. The table lives in the machine's metadata
- * (`machine.configuration`) and changes only when configuration entries are applied. So the table is identical on every node at the
- * same index, and is hashed and part of every snapshot. The table is the only source of truth about membership.
+ * Raft identifies members by number; operators and links identify them by name, address and incarnation (a random id of
+ * the data directory). The table is stored in the machine's metadata (`machine.configuration`) and changes only when
+ * configuration entries are applied. So it is identical on every node at the same index, and is hashed and part of
+ * every snapshot. It is the only source of truth about membership.
  *
- * The log gives out Raft ids in rising order and never gives out an id twice. So a late message of a removed member can never be
- * mistaken for a message of its successor.
+ * Raft ids are assigned in increasing order and never reused, so a late message of a removed member can't be mistaken
+ * for one of its successor.
  */
 import { ByteReader, ByteWriter, NitroError, assert, concatBytes, emptyBytes, equalBytes } from '../../../base/index.ts'
 import { emptyConfState } from '../../../consensus/index.ts'
 import type { ConfState } from '../../../consensus/index.ts'
 
-/** One member. `incarnation` is all zero while its place is reserved but no process has claimed it. */
+/** One member. `incarnation` is all zero while its slot is reserved but no process has claimed it. */
 export interface Member {
   readonly id: number
   readonly name: string
@@ -45,30 +46,33 @@ export interface Founder {
   readonly keys?: Uint8Array
 }
 
-/** The part of a configuration entry that belongs to the member table: everything that the raft change alone can't say. */
+/** The member table's part of a configuration entry: the fields that a Raft change cannot carry. */
 export interface MemberChange {
   /** Members to add or to overwrite by id. */
   readonly upsert: readonly Member[]
 }
 
-/** The incarnation of a place that nobody has claimed. */
+/** The incarnation of a reserved slot that no process has claimed. */
 export const unclaimed: Uint8Array = new Uint8Array(16)
 
 /** Format 2 has the members' keys. It is written only where every member can read it. */
 const formats = { plain: 1, keyed: 2 } as const
 const removedMax = 64
 
-/** Whether a process has claimed this member's place. */
+/** Whether a process has claimed this member's slot. */
 export function isClaimed(member: Member): boolean {
   return !equalBytes(member.incarnation, unclaimed)
 }
 
-/** Stands for the operator, who is no member, at the end of a founding list. No member can have this name. */
+/**
+ * The name of the operator's entry at the end of a founding list. The operator is not a member, and no member can have
+ * this name.
+ */
 const operatorName = '~operator'
 
-/** The entry of a founding list that says who may change the members. `key` is the operator's public key, 32 bytes. */
+/** Returns the founding list entry that authorizes membership changes. `key` is the operator's public key, 32 bytes. */
 export function operatorEntry(key: Uint8Array): Required<Founder> {
-  // Nothing is ever sealed for the operator, so there is no second key.
+  // Nothing is ever encrypted to the operator, so the second key is zero.
   return { name: operatorName, incarnation: unclaimed, address: '', keys: concatBytes([key, new Uint8Array(32)]) }
 }
 

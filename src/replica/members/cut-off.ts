@@ -1,4 +1,4 @@
-/** Peers that this node does not talk to for a minute, because they did what no honest member does. */
+/** Bans a peer of a BFT cluster for a minute after it has sent an invalid signature, which no honest member does. */
 import { NitroError } from '../../../base/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 

@@ -1,9 +1,9 @@
 /**
- * The address book: the newest member table that a node knows of, either applied here or told by a peer.
+ * The address book: the newest member table that a node knows, whether it applied the table or received it from a peer.
  *
- * A member that was away still has an old table. If it accepted and dialed peers by that table, it would refuse members that joined
- * meanwhile, perhaps even the leader, and could never catch up. So members tell each other their tables when they connect, and links
- * follow the newest table; Raft and the machine follow the log alone.
+ * A member that was offline has an outdated table. If it accepted and dialed peers by that table, it would reject
+ * members that joined meanwhile, perhaps even the leader, and could never catch up. So members exchange their tables
+ * when they connect, and links follow the newest one. Raft and the machine follow only the log.
  */
 import { ByteReader, ByteWriter, equalBytes } from '../../../base/index.ts'
 import { decodeConfiguration, encodeConfiguration, memberByName } from './configuration.ts'
@@ -36,7 +36,10 @@ export class Directory {
     if (index >= this.newest.index) this.newest = { index, configuration }
   }
 
-  /** Takes the table that a peer told; true if it is newer. A table without this node is ignored: only the log tells of a removal. */
+  /**
+   * Adopts a peer's table if it is newer, and returns whether it did. A table without this node is ignored: only the
+   * log can remove it.
+   */
   heard(table: DatedTable): boolean {
     const self = memberByName(table.configuration, this.name)
     if (table.index <= this.newest.index || self === undefined) return false

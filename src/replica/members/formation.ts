@@ -1,7 +1,8 @@
 /**
- * How a node without a configuration gets one: the node forms a cluster with its peers, or joins a cluster that exists.
+ * Gets a new node its first configuration, by founding a cluster with its peers or by joining an existing one.
  *
- * `bootstrapStep` decides; this file connects the decision to disk and links. A fact is written to disk before any peer is told of it.
+ * `bootstrapStep` makes the founding decisions; this file carries them out on disk and links. Each step is durable
+ * before it is announced to peers.
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
@@ -46,7 +47,7 @@ export class Bootstrap {
     readonly logger: Logger
     /** Makes the founding list durable. */
     readonly saveIntent: (founders: readonly Founder[]) => Promise<void>
-    /** Tells the facts to every connected peer. */
+    /** Sends the facts to every connected peer. */
     readonly tell: (facts: BootstrapFacts) => void
   }) {
     const stage = options.founders.length > 0 ? 'intent' : 'new'
@@ -63,7 +64,7 @@ export class Bootstrap {
     })
   }
 
-  /** What this node tells its peers now. */
+  /** The facts that this node currently announces. */
   get current(): BootstrapFacts {
     return this.facts
   }
@@ -73,7 +74,7 @@ export class Bootstrap {
     return this.lastWait
   }
 
-  /** Takes the keys that a peer shows in a handshake; undefined if it has none for a founding list. */
+  /** Records the keys from a peer's handshake; undefined if it has none for a founding list. */
   met(name: string, keys: Uint8Array | undefined): void {
     this.keys.set(name, keys)
   }
@@ -132,11 +133,11 @@ export class Bootstrap {
   }
 }
 
-/** What a cluster answers to a process that joins. */
+/** The cluster's response to a successful join request. */
 export interface Admission {
   readonly configuration: Configuration
   readonly id: number
-  /** What proves the configuration, if members may lie. */
+  /** The proof of the configuration, in a BFT cluster. */
   readonly proof: Uint8Array | undefined
 }
 
@@ -151,9 +152,9 @@ const permanent: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Asks one address after the other to admit this process, until one does or a refusal is final. The first request only shows the
- * place (the raft id), and the second request claims that place. So a late claim of a process that was given up can't take the place
- * that was reserved for its successor.
+ * Sends join requests to the addresses in turn, until one admits this process or a refusal is final. Joining takes two
+ * requests: the first returns the slot (`place`, a raft id), and the second claims it. So a delayed claim of an
+ * abandoned process can't take the slot reserved for its successor.
  */
 export async function askToJoin(
   ports: ReplicaPorts,
@@ -170,7 +171,7 @@ export async function askToJoin(
     readonly invite?: { readonly number: number; readonly secret: Uint8Array }
   },
   stopped: () => boolean,
-  /** Checks an admission, and throws to go on asking. */
+  /** Verifies an admission. If it throws, the next address is tried. */
   proven: (admission: Admission) => Promise<Admission> = (given) => Promise.resolve(given),
 ): Promise<Admission> {
   let told = ''
@@ -190,7 +191,8 @@ export async function askToJoin(
         const { place } = (answer ?? {}) as { place?: unknown }
         return await proven(admission(typeof place === 'number' ? await ask(address, { place }) : answer, request.name))
       } catch (error) {
-        // Somebody may stand before one member, and a member that has just started may have nothing to show yet.
+        // One such error is not final: a single address may be intercepted, or its member may have just started and
+        // have no certificate yet.
         if (isStranger(error)) strangers++
         const isFinal = error instanceof NitroError && permanent.has(error.code)
         if (isFinal && (!isStranger(error) || strangers === addresses.length)) throw error
@@ -205,7 +207,7 @@ export async function askToJoin(
   }
 }
 
-/** Whether nobody of the invite's cluster was at an address. */
+/** Whether the node at an address failed to prove that it belongs to the invite's cluster. */
 function isStranger(error: unknown): boolean {
   return isNitroError(error, 'InviteInvalid') && error.details['reason'] === 'of another cluster'
 }

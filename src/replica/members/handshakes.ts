@@ -1,6 +1,6 @@
 /**
- * What this node says of itself when it meets another process, and whom it accepts as a peer. What a hello tells beside that, the facts of
- * founding or the member table, is taken up here, too.
+ * The handshake between members: builds this node's hello, and authenticates a peer's hello and decides whether to
+ * accept it. Also processes the bootstrap facts and the member table that a hello carries.
  */
 import {
   NitroError,
@@ -30,11 +30,11 @@ import { offerOf } from './offers.ts'
 import type { OwnOffer } from './offers.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 
-/** How this node proves itself on encrypted links, and what it asks of others. */
+/** The signing and verification that authenticate members on encrypted links. */
 export interface LinkProofs {
   readonly sign: (message: Uint8Array) => Uint8Array
   readonly verify: (publicKeys: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean
-  /** What founders show each other; undefined if there is no founding secret. */
+  /** Computes the proof that a founder knows the founding secret; undefined if there is no secret. */
   readonly founding: (message: Uint8Array) => Uint8Array | undefined
   /** Whether plain links are refused. */
   readonly mustEncrypt: () => boolean
@@ -45,25 +45,25 @@ export interface HandshakeOptions {
   readonly startId: Uint8Array
   readonly own: OwnOffer
   readonly identity: () => Identity
-  /** This node's public keys; undefined while it does not offer the flag that brings them. */
+  /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   readonly proofs: LinkProofs
   /** The programs and flags in force; undefined while this node has no state. */
   readonly active: () => ProgramSet | undefined
-  /** A peer told a newer member table, which is in the directory already. */
+  /** Called after a peer's newer member table was stored in the address book. */
   readonly tableHeard: () => void
   readonly cutOff: CutOff
   readonly logger: Logger
 }
 
 export class Handshakes {
-  /** The founding of a cluster, while it is under way. */
+  /** Set while the cluster is being founded. */
   bootstrap: Bootstrap | undefined
   /** The address book, from the moment at which this node is a member. */
   directory: Directory | undefined
   readonly cutOff: CutOff
   private readonly options: HandshakeOptions
-  /** A newcomer that asks again and again is logged once. */
+  /** Avoids logging the same refusal each time a joining node retries. */
   private lastRefusal = ''
 
   constructor(options: HandshakeOptions) {
@@ -116,7 +116,7 @@ export class Handshakes {
     }
   }
 
-  /** Decides whether a peer may be linked with; an error refuses it. */
+  /** Decides whether to accept a link with a peer. Returns an error to refuse it. */
   judge(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
     const { name } = this.options.identity()
@@ -149,7 +149,10 @@ export class Handshakes {
     return this.options.proofs.verify(keys, linkMessage(other), other.hello.signature ?? emptyBytes)
   }
 
-  /** Whether a node that this one asks, as clients do, is a member; an error says why it is not asked. Plain links prove nothing. */
+  /**
+   * Verifies that a node which this one calls as a client is a member. Returns an error if it is not. Plain-text links
+   * can't be verified, and pass.
+   */
   judgeAsked(other: OtherEnd): NitroError | undefined {
     const known = this.directory && memberByName(this.directory.configuration, other.hello.name)?.keys
     if (other.security === undefined || (known === undefined && !this.options.proofs.mustEncrypt())) return undefined
@@ -165,7 +168,10 @@ export class Handshakes {
     return new NitroError(code, message, { details: { ...details, proof } })
   }
 
-  /** Whether a member has refused this node, and not somebody else at its address. A node without a member table can't tell. */
+  /**
+   * Whether a refusal was signed by a member, and not by an impostor at its address. A node without a member table
+   * can't check, and returns true.
+   */
   believes({ code, details }: NitroError, security: LinkSecurity | undefined): boolean {
     const { directory } = this
     if (security === undefined || directory === undefined) return true
@@ -181,7 +187,10 @@ export class Handshakes {
     return this.options.own.judge(name, machines, offer, this.options.active())
   }
 
-  /** As {@link judgeOffer}, for a process that asks to join: it may end before it has a link that would log the refusal. */
+  /**
+   * Like {@link checkOffer}, but logs the refusal, because a joining process may exit before it has a link that would
+   * log it.
+   */
   judgeNewcomer(name: string, machines: readonly string[], offer: ProgramSet): NitroError | undefined {
     const unable = this.judgeOffer(name, machines, offer)
     if (unable === undefined || unable.message === this.lastRefusal) return unable
@@ -190,9 +199,9 @@ export class Handshakes {
     return unable
   }
 
-  /** Takes the member table that a peer of this cluster told, since the peer's table may be newer. */
+  /** Adopts the member table in a peer's hello, if it is newer. */
   private hearTable(directory: Directory, theirs: Hello): void {
-    // Where members may lie, one alone is not believed who the others are.
+    // With BFT, one peer's claim about the membership can't be trusted.
     if (this.options.settings.consensus === 'bft') return
     try {
       const table = decodeTable(decodeExtra(theirs.extra).table)
@@ -206,7 +215,7 @@ export class Handshakes {
   private judgeWhileForming(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
     const { join, name, peers } = this.options.settings
-    // A founder that has formed the cluster without this node shows no founding secret any more. It is known by its keys.
+    // A founder that finished forming before this node no longer sends a founding proof. Its keys identify it instead.
     const known = this.bootstrap?.current.founders.find((founder) => founder.name === theirs.name)?.keys
     const isFounder = other.security !== undefined && known !== undefined && this.hasSigned(known, other)
     const expected = isFounder ? undefined : other.security && this.options.proofs.founding(linkMessage(other))

@@ -1,11 +1,13 @@
 /**
- * The links of one node to its peers: two sessions per pair, control and bulk.
+ * Maintains a node's connections to its peers: two sessions per pair, control and bulk.
  *
- * Of two nodes, the node with the smaller name dials, so a pair never has two sessions of the same kind. While the two are not linked, the
- * other node only asks from time to time whether it would be accepted: a removed member is dialed by nobody, and learns of its removal
- * this way. A session is bound to both processes by their start ids, so frames of an earlier process end with that process's connection.
- * Peers are known by name. Whether a peer may use its name with its incarnation and cluster is decided by `judge` at every handshake,
- * and again by `review` when the member table changes.
+ * The node with the smaller name dials, so a pair never has two sessions of the same kind. While the two are not
+ * linked, the other node only probes periodically whether it would be accepted. That is how a removed member, which no
+ * peer dials, learns of its removal. A session is bound to both processes by their start ids, so frames of an earlier
+ * process end with that process's connection.
+ *
+ * Peers are identified by name. `checkPeer` validates name, incarnation and cluster at every handshake, and `review`
+ * repeats that when the member table changes.
  */
 import { Dialer, connectSession, isPermanentRefusal } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd, Session } from '../../../net/index.ts'
@@ -28,7 +30,10 @@ export interface LinkEvents {
   judge(theirs: OtherEnd): NitroError | undefined
   /** Whether a refusal really comes from a member. */
   believes(refusal: NitroError, security: LinkSecurity | undefined): boolean
-  /** `up`: both links of a peer are up. Otherwise a session with the peer is over, and everything under way on that session is lost. */
+  /**
+   * `up`: both links of a peer are up. Otherwise a session with the peer has closed, and its messages in flight are
+   * lost.
+   */
   changed(name: string, up: boolean): void
   message(name: string, channel: PeerChannel, kind: number, payload: Uint8Array): void
   /** A queue towards a peer has room again. */
@@ -37,7 +42,7 @@ export interface LinkEvents {
   refused(name: string, error: NitroError): void
 }
 
-/** A part beside the replica that has a kind of messages to itself. */
+/** A component outside the replica that handles one kind of peer message. */
 export interface Diversion {
   /** The links of a peer have come up, or one has ended. */
   changed(name: string): void
@@ -66,7 +71,7 @@ export class Links {
   private diversion: (Diversion & { readonly kind: number }) | undefined
   private closed = false
   private probing: Timer | undefined
-  /** Payload bytes to and from peers since the start. */
+  /** Payload bytes sent to and received from peers since the start. */
   sentBytes = 0
   receivedBytes = 0
 
@@ -77,7 +82,7 @@ export class Links {
     this.armProbes()
   }
 
-  /** Gives the messages of one kind to another part, which is told of the peers that are linked already. */
+  /** Routes the messages of one kind to a handler, and notifies it of the existing peers. */
   divert(kind: number, to: Diversion): void {
     this.diversion = { ...to, kind }
     for (const name of this.peers.keys()) to.changed(name)
@@ -92,7 +97,10 @@ export class Links {
     })
   }
 
-  /** Asks whether a peer would accept this node. The peer judges a member's hello of channel `client` and then hangs up. */
+  /**
+   * Asks whether a peer would accept this node. The peer validates a member's hello on the `client` channel, and then
+   * disconnects.
+   */
   private probe(peer: Peer): void {
     const { transport, scheduler, logger } = this.ports
     transport
@@ -171,7 +179,7 @@ export class Links {
           if (permanent) this.events.refused(peer.name, error)
         } else if (error.code !== told) {
           told = error.code
-          // A newcomer listens before it has claimed its place.
+          // A joining node listens before it has claimed its slot, so this refusal is expected.
           const level = error.details['isAwaited'] === true ? 'debug' : 'warn'
           logger[level]({ peer: peer.name, code: error.code, reason: error.message }, 'refused a peer')
         }
@@ -190,7 +198,7 @@ export class Links {
     const replaced = channels.filter((one) => one === channel || restarted)
     if (replaced.map((one) => this.discard(peer, one)).includes(true)) {
       this.lost(peer)
-      // `lost` made the replica forget what this handshake has just told, so the hello is judged once more.
+      // `lost` discarded the facts from this handshake, so the hello is processed again.
       this.events.judge(session.otherEnd)
     }
     peer.startId = theirs.startId
@@ -231,7 +239,10 @@ export class Links {
     if (had.includes(true)) this.lost(peer)
   }
 
-  /** A session is over. This is told even if the peer's other session was lost before: messages may have been sent on this one since. */
+  /**
+   * Reports a closed session, even if the peer's other session was already lost: messages may have been sent on this
+   * one since.
+   */
   private lost(peer: Peer): void {
     peer.up = false
     this.events.changed(peer.name, false)
@@ -277,7 +288,7 @@ export class Links {
     return peer?.up === true ? peer.end?.hello : undefined
   }
 
-  /** Peers that links are wanted with. */
+  /** The number of peers, connected or not. */
   get wantedCount(): number {
     return this.peers.size
   }
@@ -289,7 +300,7 @@ export class Links {
     return count
   }
 
-  /** Judges every linked peer anew, after the member table changed. */
+  /** Validates every linked peer again, after the member table changed. */
   review(): void {
     for (const peer of this.peers.values()) {
       if (peer.end === undefined) continue

@@ -58,7 +58,7 @@ export async function readMembership(files: Files, directory: string): Promise<M
   }
 }
 
-/** The copy of one data directory, for callers that can do without it. */
+/** Best-effort access to the copy in one data directory. Errors are logged and not thrown. */
 export class MembershipFile {
   private readonly files: Files
   private readonly directory: string

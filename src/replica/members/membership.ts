@@ -1,9 +1,9 @@
 /**
- * Membership changes, as the leader makes them.
+ * Plans and validates membership changes on a Raft leader: add, join, promote, update, remove and replace.
  *
- * One change is made at a time. Each change is one configuration entry with the raft change and the rows of the member table.
- * Every rule that protects the cluster is checked here before proposing. Ids and names, for which two changes could race, are checked
- * once more when the entry is applied, by every node alike (`changeFits`).
+ * One change is made at a time. Each is one configuration entry with the Raft change and the rows of the member table.
+ * All safety rules are checked here before proposing. Ids and names, for which two changes could race, are checked
+ * again by every node when the entry is applied (`changeFits`).
  */
 import { NitroError, emptyBytes, equalBytes } from '../../../base/index.ts'
 import type { ConfChangeSingle, ConfChangeV2 } from '../../../consensus/index.ts'
@@ -17,7 +17,7 @@ export interface MemberProgress {
   readonly replicating: boolean
 }
 
-/** The facts that the rules look at. */
+/** The cluster state on which changes are planned. */
 export interface MembershipView {
   readonly configuration: Configuration
   readonly selfId: number
@@ -25,7 +25,7 @@ export interface MembershipView {
   progress(id: number): MemberProgress | undefined
   /** Whether a member's links are up; true for this node itself. */
   connected(id: number): boolean
-  /** The public keys that a member shows; undefined while it shows none, or while the cluster can't know members by their keys. */
+  /** The public keys in a member's hello; undefined if it sent none, or member keys are not enabled in the cluster. */
   keysOf(id: number): Uint8Array | undefined
   /** Whether a member has its copy of the cluster secret, or the cluster has none. */
   hasSecret(member: Member): boolean
@@ -36,23 +36,23 @@ export const promotionLagMax = 1_000
 
 type Wisher = Pick<Founder, 'name' | 'address'>
 
-/** A wish to join, as a new process states it. */
+/** A new process's request to join. */
 export interface JoinRequest extends Founder {
   readonly target: 'voter' | 'learner'
-  /** The place that the process was shown ({@link placeFor}). A request that comes too late names a place that is not its own any more. */
+  /** The slot (raft id) that the process was offered ({@link slotFor}). In a delayed request it no longer matches. */
   readonly place: number
 }
 
 /**
- * The place that is kept for a process: the place of its name, or an unclaimed place with its address under another name. In the second
- * case the process gives the place its own name. Otherwise one address would have two places, and one of them would never be claimed.
+ * Returns the slot reserved for a process: the one with its name, or an unclaimed one with its address. In the second
+ * case the slot is renamed. Otherwise one address would have two slots, and one would never be claimed.
  */
 export function reservedPlace(configuration: Configuration, { name, address }: Wisher): Member | undefined {
   const atAddress = (member: Member): boolean => member.address === address && !isClaimed(member)
   return memberByName(configuration, name) ?? configuration.members.find(atAddress)
 }
 
-/** The id under which a process would be admitted at this moment: the id of its reserved place, or the next new id. */
+/** Returns the raft id that a process would get now: that of its reserved slot, or the next new id. */
 export function placeFor(configuration: Configuration, wisher: Wisher): number {
   return reservedPlace(configuration, wisher)?.id ?? configuration.nextId
 }
@@ -74,7 +74,7 @@ function known(view: MembershipView, name: string, id?: number): Member {
   })
 }
 
-/** Reserves a learner's place. Throws `MemberExists`. */
+/** Reserves a slot for a learner. Throws `MemberExists`. */
 export function planAdd(view: MembershipView, name: string, address: string, target: Member['target']): ConfChangeV2 {
   if (memberByName(view.configuration, name) !== undefined) {
     throw new NitroError('MemberExists', `a member called ${name} exists; use replace for a new data directory`, {
@@ -87,8 +87,9 @@ export function planAdd(view: MembershipView, name: string, address: string, tar
 }
 
 /**
- * Admits a process: as a learner if its name is new, otherwise by claiming the reserved place. Undefined when this incarnation already
- * is a member. Throws `Removed`, `IdentityLost`, and `ProposalDropped` when the place is not the one that the process was shown.
+ * Admits a process: as a learner if its name is new, otherwise by claiming the reserved slot. Returns undefined if this
+ * incarnation is already a member. Throws `Removed`, `IdentityLost`, and `ProposalDropped` if the slot is not the one
+ * that the process was offered.
  */
 export function planJoin(view: MembershipView, request: JoinRequest): ConfChangeV2 | undefined {
   const { name, incarnation, address, target, place } = request
@@ -155,8 +156,9 @@ export function planRemove(view: MembershipView, name: string, id?: number): Con
 }
 
 /**
- * Removes the old process of a name and reserves a place for its successor, in one joint change. The successor joins as a learner
- * and becomes a voter when it has caught up, unless the old process was meant to stay a learner. Throws as {@link planRemove}.
+ * Removes the old process of a name and reserves a slot for its successor, in one joint change. The successor joins as
+ * a learner and becomes a voter when it has caught up, unless the old process was meant to stay a learner. Throws like
+ * {@link planRemove}.
  */
 export function planReplace(
   view: MembershipView,
@@ -204,14 +206,14 @@ export function nextPromotion(view: MembershipView): ConfChangeV2 | undefined {
 }
 
 /**
- * Makes one more member known by its keys, if there is one that shows any. The first keys of a member count, for as long as it is a member.
- * Only a member alone may go on with others: nobody else has known it.
+ * Plans recording the public keys of the next member that has none in the table. Recorded keys never change, except for
+ * a sole member, whose keys no peer relies on.
  */
 export function nextKeys(view: MembershipView): ConfChangeV2 | undefined {
   const { members } = view.configuration
   for (const member of members) {
     const isAlone = members.length === 1
-    // A member alone needs no keys in the table before the cluster has a secret for their holders.
+    // A sole member needs keys in the table only when there is a cluster secret to encrypt to them.
     const isDue = member.keys === undefined ? !isAlone || !view.hasSecret(member) : isAlone
     if (!isDue || !isClaimed(member)) continue
     const keys = view.keysOf(member.id)
@@ -243,7 +245,10 @@ export function judgeMember(
       })
 }
 
-/** The error for a process that the cluster has taken out. A link that closes tells only code and message, so the message says it all. */
+/**
+ * The error for a removed process. A closing link carries only code and message, so the message must be complete
+ * without details.
+ */
 function removedError(configuration: Configuration, name: string): NitroError {
   const successor = memberByName(configuration, name)
   const message =

@@ -1,8 +1,8 @@
 /**
- * What members can run, as they tell each other: programs in all their versions, and flags.
+ * Exchanges and checks offers. A member's offer lists the program versions and flags (feature gates) that it supports.
  *
- * A member links with a peer only if the peer has all programs and flags in force. Anything that a member has beyond those has no
- * effect until every member has it and the leader proposes to switch it on.
+ * A member links with a peer only if the peer supports all active programs and flags. Additional ones have no effect
+ * until every member offers them and the leader proposes to activate them.
  */
 import { ByteWriter, NitroError, flagNumbers, isNitroError } from '../../../base/index.ts'
 import { decodeProgramSet, emptyProgramSet, lacking, manifestOf, writeProgramSet } from '../../../execution/index.ts'
@@ -15,10 +15,10 @@ import type { Peers } from './peers.ts'
 import type { Standing } from './standing.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 
-/** Offers decoded from hellos, kept because the leader compares them every turn while a switch is awaited. */
+/** Caches decoded offers, because the leader compares them every turn while an activation is pending. */
 const read = new WeakMap<Hello, ProgramSet>()
 
-/** What the sender of a hello can run; empty if the hello does not say it. */
+/** Returns the offer in a hello; empty if it has none. */
 export function offerOf(hello: Hello): ProgramSet {
   let offer = read.get(hello)
   if (offer === undefined) {
@@ -38,8 +38,8 @@ function readOffer(hello: Hello): ProgramSet {
 }
 
 /**
- * What each member can run, this node first; undefined while some member can't be asked. A place that no process has
- * claimed does not count: the process that claims it later must have everything that is active by then.
+ * Returns every member's offer, this node's first; undefined while a member is disconnected. Unclaimed slots are
+ * skipped: a process that claims one later must support everything that is active by then.
  */
 export function offersOf(
   { members }: Configuration,
@@ -79,13 +79,13 @@ export function decodeOffer(bytes: Uint8Array): ProgramSet {
   return decodeProgramSet(Uint8Array.from(bytes))
 }
 
-/** What this node can run, as it tells peers, and what it requires of them. */
+/** This node's offer, and the compatibility check that it applies to peers. */
 export class OwnOffer {
   /** The limits of this node's machine, and whether it checks programs, as one comparable text. */
   readonly machine: string
   /** This node's programs and flags, encoded. */
   readonly bytes: Uint8Array
-  /** Whether the cluster may know this node by its keys: an older release could not read them. */
+  /** Whether this node's keys may go into the member table. An older release could not read them. */
   readonly hasKeys: boolean
   private readonly name: string
 

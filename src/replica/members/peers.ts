@@ -1,4 +1,4 @@
-/** The peers of a group member by their raft ids. Links know them by name, and the directory has both. */
+/** Addresses a member's peers by raft id. Links are keyed by name, and the address book maps between the two. */
 import type { Hello } from '../../../net/index.ts'
 import { memberById, memberByName } from './configuration.ts'
 import type { DatedTable, Directory } from './directory.ts'
@@ -16,7 +16,7 @@ export class Peers {
     this.directory = directory
   }
 
-  /** Name of a member, also of a member that a change under way removes; empty for an unknown id. */
+  /** Returns a member's name, even while a pending change removes it; empty for an unknown id. */
   nameOf(id: number): string {
     return memberById(this.directory.configuration, id)?.name ?? ''
   }
@@ -51,18 +51,18 @@ export class Peers {
     return this.links.bufferedBytes(this.nameOf(to), channel)
   }
 
-  /** Takes a member table that is proven. */
+  /** Adopts a verified member table if it is newer. */
   heard(table: DatedTable): void {
     if (this.directory.heard(table)) this.relink()
   }
 
-  /** The directory changed: links follow it. */
+  /** Updates the links after the address book changed. */
   relink(): void {
     this.links.setPeers(this.directory.configuration.members)
     this.links.review()
   }
 
-  /** What this node requires of its peers changed: they are judged again. */
+  /** Validates all peers again, after the requirements on them changed. */
   review(): void {
     this.links.review()
   }

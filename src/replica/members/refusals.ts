@@ -1,4 +1,7 @@
-/** Why peers refuse this node. They are asked again and again, but each reason is logged only once. */
+/**
+ * Tracks the errors with which peers refuse this node's handshake. The node keeps retrying, but logs each error only
+ * once.
+ */
 import type { Logger, NitroError } from '../../../base/index.ts'
 
 export class Refusals {
@@ -11,19 +14,19 @@ export class Refusals {
   }
 
   add(peer: string, { code, message }: NitroError, isJoining: boolean): void {
-    // Members dial a reserved place before its newcomer is admitted.
+    // Expected: members dial a reserved slot before the joining node is admitted.
     if (isJoining && code === 'MemberUnknown') return this.logger.debug({ peer, code }, 'refused by a peer')
     if (this.codes.get(peer) === code) return
     this.codes.set(peer, code)
     this.logger.warn({ peer, code, reason: message }, 'refused by a peer')
   }
 
-  /** A peer is linked. */
+  /** Clears a peer's refusal once it is linked. */
   end(peer: string): void {
     this.codes.delete(peer)
   }
 
-  /** How many peers say this. */
+  /** Returns how many peers refuse this node with this code. */
   count(code: string): number {
     return [...this.codes.values()].filter((one) => one === code).length
   }

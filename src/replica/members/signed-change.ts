@@ -1,10 +1,11 @@
 /**
- * A change of members that the operator has signed, for clusters in which no member may decide about the others.
+ * Encodes, verifies and applies membership changes signed by the operator. BFT clusters use them, because no member is
+ * trusted to change the membership.
  *
- *   text `nitrostate members 1`, 32 bytes of the cluster's id, uint epoch, uint count, {name of who leaves}*,
- *   uint count, {name, 16 bytes incarnation, address, 64 bytes of public keys}*, then the signature of all that
+ *   text `nitrostate members 1`, 32 bytes of the cluster's id, uint epoch, uint count, {name of a leaving member}*,
+ *   uint count, {name, 16 bytes incarnation, address, 64 bytes of public keys}*, then the signature of the preceding bytes
  *
- * It names the epoch that it ends, so it counts once at most.
+ * A change names the epoch that it ends, so it can't be replayed.
  */
 import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError } from '../../../base/index.ts'
 import { isMemberName } from '../ports/options.ts'
@@ -14,11 +15,11 @@ import type { Configuration, Founder, Member } from './configuration.ts'
 const domain = 'nitrostate members 1'
 const signatureBytes = 64
 export const keysBytes = 64
-/** A certificate has no room for the votes of more. */
+/** A certificate holds at most this many votes. */
 const membersMax = 100
 
 export interface SetChange {
-  /** The cluster in which it counts. */
+  /** The cluster for which the change is valid. */
   readonly clusterId: Uint8Array
   readonly epoch: number
   /** Names of the members that leave. */
@@ -26,7 +27,7 @@ export interface SetChange {
   readonly joining: readonly Required<Founder>[]
 }
 
-/** `sign` is the operator's signature. */
+/** Encodes and signs a change. `sign` signs with the operator's key. */
 export function signChange(change: SetChange, sign: (text: Uint8Array) => Uint8Array): Uint8Array {
   const writer = new ByteWriter(512)
   writer.string(domain)
@@ -46,8 +47,8 @@ export function signChange(change: SetChange, sign: (text: Uint8Array) => Uint8A
 }
 
 /**
- * The change in signed bytes. Throws `PermissionDenied` if the holder of `operator`, the operator's public keys, has not signed it, and
- * `MalformedFrame`.
+ * Verifies and decodes a signed change. `operator` has the operator's public keys. Throws `PermissionDenied` if the
+ * signature is invalid, and `MalformedFrame`.
  */
 export function readChange(
   signed: Uint8Array,
@@ -118,7 +119,7 @@ function checkNew(before: Configuration, members: readonly Member[], one: Member
     if (other.name === name) fail('MemberExists', `a member called ${name} exists; "member replace" exchanges it`)
     if (other.address === address) fail('InvalidArgument', `${other.name} has the address ${address}`)
   }
-  // Perhaps the change was made already, and is signed again because its answer got lost: that must not exchange a member for itself.
+  // The operator may sign a change again after a lost response. That must not replace a member with itself.
   const known = [...before.members, ...members].find(
     (other) => other !== one && equalBytes(other.incarnation, incarnation),
   )
@@ -126,8 +127,8 @@ function checkNew(before: Configuration, members: readonly Member[], one: Member
 }
 
 /**
- * Some that were members must stay, for they have what was acknowledged: more than twice as many as may lie or lag, so that one of them at
- * least is honest and has all of it.
+ * Validates the cluster's new size. More than 2f of the old members must stay: f may be Byzantine and f may lag, and at
+ * least one honest member must have all acknowledged writes.
  */
 function checkSize(before: number, staying: number, after: number): void {
   const why =
@@ -141,7 +142,7 @@ function checkSize(before: number, staying: number, after: number): void {
   if (why !== undefined) throw new NitroError('UnsafeMembershipChange', why, { details: { members: after } })
 }
 
-/** Whether an error says that a change can't be made, and not that this member has a mistake. */
+/** Whether an error rejects the change, as opposed to a failure of this member. */
 export function isRefusal(error: unknown): boolean {
   return (
     isNitroError(error) &&

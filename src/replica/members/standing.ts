@@ -1,4 +1,7 @@
-/** Where a member stands in its group at a moment. Parts that need to know this, and no more of the group, are given this. */
+/**
+ * A member's current status: its identity, the leader, and its state machine. Components that need no more of the
+ * `Group` depend on this interface.
+ */
 import type { Machine } from '../../../execution/index.ts'
 
 export interface Standing {

@@ -1,4 +1,7 @@
-/** What the node that is asked does with a module before the log: it makes sure that the caller may deploy it, and that it runs. */
+/**
+ * Validates the deployment of a WebAssembly module on the node that receives it, before it enters the log. Checks that
+ * the caller may deploy and that the module runs.
+ */
 import { NitroError, concatBytes, encodeValue } from '../../../base/index.ts'
 import {
   CommandHeader,
@@ -17,9 +20,12 @@ import type { ModulesOptions } from './options.ts'
 import { stopping } from './workshop.ts'
 import type { Workshop } from './workshop.ts'
 
-/** Modules that wait here; one is examined at a time. */
+/** The most modules that may be queued. They are validated one at a time. */
 const waitingMax = 16
-/** Other members get so many times as long to prepare a module as this one took, and at least `delayMsLeast`. */
+/**
+ * Activation is delayed by this multiple of the local validation time, and at least `delayMsLeast`, so that other
+ * members can compile the module.
+ */
 const delayFactor = 5
 const delayMsLeast = 1_000
 
@@ -41,7 +47,10 @@ export class Examiner {
     this.workshop = workshop
   }
 
-  /** Passes a deploy on with the arguments that the machine takes. Rejects, and then the owner has not been told. */
+  /**
+   * Validates a deploy command, and proposes it with the arguments that the machine expects. On rejection, the caller
+   * must notify `owner`.
+   */
   async deploy(command: Uint8Array, owner: CommandOwner, tag: number): Promise<void> {
     const header = new CommandHeader()
     decodeCommandHeader(command, 0, command.length, header)
@@ -50,7 +59,7 @@ export class Examiner {
     this.options.propose(concatBytes([command.subarray(0, header.argsAt), encodeValue(examined)]), owner, tag)
   }
 
-  /** Answers what a deploy would find. Rejects as {@link deploy}. */
+  /** Answers a dry run of a deploy. Rejects like {@link deploy}. */
   async check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): Promise<void> {
     const { methods, module } = await this.examined(args, caller)
     owner.completed(tag, okResult(encodeValue({ bytes: module.length, methods })))

@@ -1,4 +1,7 @@
-/** A member's part in deployed programs, once it has met a module: keeps the modules of its state ready, and watches their calls. */
+/**
+ * Runs deployed WebAssembly programs on a member: compiles the modules in its state ahead of their activation, and
+ * measures their calls for throttling and metrics.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import type { Machine, ModuleWatcher } from '../../../execution/index.ts'
 import { pause } from '../../waiting/index.ts'
@@ -8,7 +11,7 @@ import { Share } from './share.ts'
 import { Tally } from './tally.ts'
 import { Workshop } from './workshop.ts'
 
-/** Shorter modules are prepared in a few slices. */
+/** Modules up to this size compile in a few time slices, and start without a staggered delay. */
 const atOnceBytes = 64 * 1024
 const turnsMsMax = 2_000
 
@@ -53,7 +56,7 @@ export class Deployed implements ModuleWatcher {
     this.tally.ran(name, tookMs, fuel, failure)
   }
 
-  /** Begins to prepare what the present state lacks. */
+  /** Starts compiling the next module of the state that is not ready. */
   review(): void {
     const { machine } = this.options.standing
     if (machine === undefined) return
@@ -87,8 +90,8 @@ export class Deployed implements ModuleWatcher {
   }
 
   /**
-   * Members begin one after the other, within the first half of the time until the switch. So a majority stays free for commands, and
-   * members on one machine do not all want its cores at once.
+   * Staggers compilation across members, within the first half of the time until activation. A majority then stays free
+   * to process commands, and members on one machine do not compete for its cores.
    */
   private async turnBefore(switchMs: number): Promise<void> {
     const { members, now, ports, standing } = this.options

@@ -1,6 +1,7 @@
 /**
- * V8 keeps each type of functions that it has compiled until the process ends, and ends the process at a million of them. Ordinary
- * modules share nearly all their types, so a node counts those that it was asked about, and refuses long before.
+ * Limits the distinct WebAssembly function types that a node compiles. V8 keeps every such type until the process
+ * exits, and aborts the process at a million. Ordinary modules share nearly all their types, so the node counts the
+ * types of submitted modules and rejects them long before that.
  */
 import { NitroError, latin1 } from '../../../base/index.ts'
 import type { CheckedModule } from '../../../execution/wasm/index.ts'

@@ -1,4 +1,7 @@
-/** A member's part in deployed programs, as the group sees it. Its code is loaded when the member first meets a module. */
+/**
+ * The group's lazy entry point to deployed WebAssembly programs. The code that compiles and throttles them is imported
+ * when the member first encounters a module.
+ */
 import { asNitroError } from '../../../base/index.ts'
 import { moduleMethods } from '../../../execution/index.ts'
 import type { Caller } from '../../../execution/index.ts'
@@ -61,7 +64,7 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
     this.options = options
   }
 
-  /** Whether the modules of the state that this member was started with, or was sent, are ready. */
+  /** Whether the modules that the state needs now are compiled. False for a while after a restart or a snapshot. */
   get areReady(): boolean {
     const { machine } = this.options.standing
     return machine === undefined || !machine.modules.lateFor(machine.logTime)
@@ -82,7 +85,7 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
     this.loading.then(work).catch(failed)
   }
 
-  /** To be called after each entry, and when another state is in place. */
+  /** Call after each entry, and after the state was replaced. */
   review(): void {
     if (this.deployed !== undefined) this.deployed.review()
     else if ((this.options.standing.machine?.modules.count ?? 0) > 0) this.use(() => undefined, this.options.failed)

@@ -1,4 +1,4 @@
-/** What deployed programs need of their member. */
+/** The dependencies of the code that compiles and throttles deployed WebAssembly programs on a member. */
 import type { NitroError } from '../../../base/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { Standing } from '../members/standing.ts'
@@ -17,11 +17,11 @@ export interface ModulesOptions {
   readonly propose: (command: Uint8Array, owner: CommandOwner, tag: number) => void
   /** One more module is ready. */
   readonly prepared: () => void
-  /** This member can't go on as it is. */
+  /** Reports an error after which this member must stop or repair its state. */
   readonly failed: (error: unknown) => void
 }
 
-/** Something that waits for its turn. Exactly one of the methods is called. */
+/** A throttled call or query. Exactly one of the methods is called. */
 export interface Waiter {
   run(): void
   fail(error: NitroError): void

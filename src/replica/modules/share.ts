@@ -1,10 +1,14 @@
 /**
- * The share of a member's time that deployed programs get: half, and an eighth while other commands come.
+ * Throttles deployed WebAssembly programs to a share of a member's time: half, or an eighth while other commands are
+ * arriving.
  *
- * What a call takes beyond a plain command is a debt of its program, and the programs in debt pay off at equal parts of the share. The
- * leader lets only so many calls of a program into the log as fit into `burstMs` beside its debt, by what its last calls took; every member
- * does the same with queries. The others wait here until the debt is paid, so that they go on in batches; after a second
- * they get `Overloaded`.
+ * The time that a call takes beyond a plain command is added to its program's debt. Debts are paid off at the rate of
+ * the share, split equally among the programs in debt. The leader admits only as many calls of a program to the log as
+ * fit into `burstMs` together with its debt, estimated from its recent calls. Every member does the same with queries.
+ * The rest wait here until the debt is paid, and then proceed as a batch. After a second of waiting they fail with
+ * `Overloaded`.
+ *
+ * For example, one program with a debt of 10 ms waits 20 ms on an otherwise idle member, and 80 ms on a busy one.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
@@ -14,21 +18,30 @@ import type { Tally } from './tally.ts'
 import { stopping } from './workshop.ts'
 
 const shares = { alone: 1 / 2, inCompany: 1 / 8 } as const
-/** For so long after another command, programs have company. */
+/** The smaller share applies for this long after another command. */
 const companyMs = 500
-/** What a small transaction takes, too. Little fuel is enough to be free, or a counter would be held back while its code is cold. */
+/**
+ * The cost of a small transaction, which is not charged. Low fuel alone makes a call free, or a simple counter would be
+ * throttled while its code is cold.
+ */
 const free = { ms: 0.01, fuel: 8_000, bytes: 4096 } as const
-/** A measured time counts only within what its fuel can take: the process may have been interrupted, or the clock may be virtual. */
+/**
+ * Measured time is clamped to the plausible range for the fuel used, because the process may have been preempted or the
+ * clock may be virtual.
+ */
 const msPerFuel = { least: 0.1e-6, most: 20e-6 } as const
-/** A crash takes hardly any fuel, but an exception of the engine on each member. */
+/** A trap uses almost no fuel, but costs a JavaScript exception on every member. */
 const crashMs = 2
 const crashes: ReadonlySet<string | undefined> = new Set(['Trap', 'TooDeep', 'OutOfBounds'])
-/** What a call writes takes more time later, on the way to the disk: for its keys so many times that of the call, and for its bytes. */
+/** The later cost of flushing a call's writes: a multiple of the call's time for its keys, and a rate for its bytes. */
 const later = { times: 2, msPerByte: 25e-6 } as const
 const burstMs = 10
-/** Calls that this member has not let in add nothing to a higher debt: it may be slower than the leader, or catch up on hours of them. */
+/**
+ * Calls that this member did not admit stop adding debt at this level. It may be slower than the leader, or be
+ * replaying hours of calls.
+ */
 const foreignDebtMs = 50
-/** With each cheaper call, the estimate falls to this part. */
+/** Each cheaper call multiplies the cost estimate by this factor. */
 const decay = 0.9
 const waitMsMax = 1_000
 const waitingMax = 10_000
@@ -42,10 +55,13 @@ class Account {
   /** What a call is expected to add to the debt, and its fuel. Until one has run, calls go one at a time. */
   costMs = Infinity
   fuel = 0
-  /** Calls that were let into the log and have not come out yet, and about when the first went in or the last came out. */
+  /**
+   * The calls that were admitted to the log and are not applied yet. `movedMs` is roughly when the first was admitted
+   * or the last was applied.
+   */
   underWay = 0
   movedMs = 0
-  /** Whether the call that came out last was one of those. */
+  /** Whether this member admitted the call that was applied last. */
   isOwn = false
   readonly waiting: Record<Kind, (Waiter & { readonly untilMs: number })[]> = { calls: [], queries: [] }
 
@@ -68,7 +84,7 @@ export class Share {
   private companyUntilMs = 0
   private timer: Timer | undefined
   private isPlanned = false
-  /** What queries have taken since the last turn of {@link serve}. */
+  /** The time spent on queries since {@link serve} last ran. */
   private queriesMs = 0
 
   constructor(options: Pick<ModulesOptions, 'ports' | 'standing'>, tally: Pick<Tally, 'refused' | 'waits'>) {
@@ -90,7 +106,7 @@ export class Share {
     return account
   }
 
-  /** Whether a call may go into the log at once; it is counted as under way then. */
+  /** Whether a call may enter the log now. If so, it is counted as in flight. */
   passes(name: string): boolean {
     const account = this.accountOf(name)
     return !account.isWaitedFor && this.letsIn(account)
@@ -129,7 +145,7 @@ export class Share {
     waiter.fail(new NitroError('Overloaded', `${name} has used up its share of time`, { details }))
   }
 
-  /** A call has come out of the log. */
+  /** Records that a call is being applied. */
   seen(name: string): void {
     const account = this.accountOf(name)
     account.isOwn = account.underWay > 0
@@ -138,12 +154,12 @@ export class Share {
     if (account.isWaitedFor) this.wake()
   }
 
-  /** Commands of others have been applied. */
+  /** Records that commands other than calls of deployed programs were applied. */
   inCompany(): void {
     this.companyUntilMs = this.nowMs + companyMs
   }
 
-  /** A call or a query has run, and written so many bytes. */
+  /** Charges a call or query that has run and written `bytes`. */
   spent(
     name: string,
     tookMs: number,
@@ -165,7 +181,9 @@ export class Share {
     }
   }
 
-  /** Gives the part of the share that each program in debt has. */
+  /**
+   * Reduces the debts for the elapsed time. Returns the fraction of the member's time that each program in debt gets.
+   */
   private payOff(): number {
     const { nowMs } = this
     const debtors = [...this.accounts.values()].filter(({ debtMs }) => debtMs > 0)
@@ -175,7 +193,7 @@ export class Share {
     return part
   }
 
-  /** Serves those who wait, at the end of the turn. */
+  /** Serves the waiting calls and queries at the end of this turn. */
   wake(): void {
     if (this.isPlanned) return
     this.isPlanned = true
@@ -194,7 +212,7 @@ export class Share {
       const hadRoom = this.queriesMs < sliceMs
       this.release(name, account)
       if (account.isWaitedFor && account.debtMs > 0) inMs = Math.min(inMs, account.debtMs / part)
-      // Who has used up the slice is the last in the next turn.
+      // The program that used up the slice goes last in the next turn.
       if (hadRoom && this.queriesMs >= sliceMs && this.accounts.delete(name)) this.accounts.set(name, account)
     }
     if (this.queriesMs >= sliceMs) this.wake()
@@ -202,7 +220,7 @@ export class Share {
     this.timer = inMs === Infinity ? undefined : this.options.ports.scheduler.after(1 + inMs, () => this.serve())
   }
 
-  /** Calls come first: they make no debt until they have run, so queries still get their turn. */
+  /** Releases calls first. They add no debt until they are applied, so queries are not starved. */
   private release(name: string, account: Account): void {
     const { nowMs } = this
     const isPaid = account.debtMs === 0
@@ -219,7 +237,10 @@ export class Share {
     }
   }
 
-  /** Once a tick. Calls that a change of leader has dropped never come out of the log, so they are forgotten after a while. */
+  /**
+   * Called once per tick. Calls dropped by a leader change are never applied, so the in-flight count is reset after a
+   * while.
+   */
   tick(): void {
     const { machine, isLeader } = this.options.standing
     const { nowMs } = this

@@ -1,7 +1,7 @@
 /** Counts the calls of each deployed program, and hands the counts to the metrics once a tick. */
 import type { Metrics } from '../../../base/index.ts'
 
-/** Failures that are told apart. A module may make up any number of others. */
+/** Failures that get their own metric label. A module can define any number of other error codes. */
 const ownOutcomes: ReadonlySet<string> = new Set([
   'BadArguments',
   'OutOfFuel',

@@ -1,4 +1,7 @@
-/** Prepares modules beside a member's other work: in slices on its thread, and by the engine's compiler apart from it. */
+/**
+ * Compiles deployed WebAssembly modules without blocking the member. Validation and instantiation run in time slices,
+ * and the JavaScript engine compiles in the background.
+ */
 import { NitroError, equalBytes, systemWasm } from '../../../base/index.ts'
 import { checked, hostFailed, started } from '../../../execution/wasm/index.ts'
 import type { CheckedModule, Runnable, Sliced } from '../../../execution/wasm/index.ts'
@@ -11,14 +14,17 @@ const sliceMs = 5
 export class Workshop {
   private readonly options: ModulesOptions
   private readonly types = new KnownTypes()
-  /** The module that was examined last: it will most likely come through the log next. */
+  /** Caches the module that was validated last, since it will most likely be the next one committed. */
   private spare: { readonly module: Uint8Array; readonly runnable: Runnable } | undefined
 
   constructor(options: ModulesOptions) {
     this.options = options
   }
 
-  /** Gives a module as it is to be stored, and its methods. Throws as {@link prepared}, and `LimitExceeded`. */
+  /**
+   * Validates a module, and returns its bytes for storage and its methods. Throws like {@link compile}, and
+   * `LimitExceeded`.
+   */
   async examined(bytes: Uint8Array): Promise<{ readonly module: Uint8Array; readonly methods: readonly string[] }> {
     const found = await this.inSlices(checked(bytes))
     this.types.add(found)

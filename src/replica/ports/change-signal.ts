@@ -1,4 +1,7 @@
-/** Waiting for the next change of something; the waiter then looks at it again, since the signal carries no value. */
+/**
+ * An asynchronous condition variable, used to wait for changes of role, leader, membership or readiness. It carries no
+ * value, so waiters check their condition again.
+ */
 
 /** Wakes every waiter each time the signal fires. */
 export class ChangeSignal {

@@ -1,10 +1,13 @@
-/** What folds documents. The replica knows documents as bytes only, and a large one takes longer than a turn may. */
+/**
+ * The port that folds (compacts) documents. The replica handles documents only as bytes, and folding a large one would
+ * block its event loop.
+ */
 
 /** A document as the log has it. */
 export interface FoldSource {
   /** The base, as it was folded last; empty for none. */
   readonly base: Uint8Array
-  /** What was merged since, in order. */
+  /** The updates merged since that fold, in order. */
   readonly updates: readonly Uint8Array[]
 }
 
@@ -16,16 +19,19 @@ export interface Folded {
 }
 
 /**
- * Folds and compares documents, if possible in a thread of its own. Both reject when it can't be done. The source is used up: its bytes go
- * to the thread, and are here no more.
+ * Folds and compares documents, in a worker thread if possible. Both methods reject on failure. They consume the
+ * source: its buffers are transferred to the thread.
  */
 export interface Folding {
   /** When to fold, as `documents/due.ts` explains it. Default: as in production. */
   readonly timing?: { readonly updateBytes: number; readonly quietMs: number; readonly againMs: number } | undefined
-  /** Makes a base of a document. `all`: nothing of its history stays, not even what late changes would need. */
+  /**
+   * Folds a document into a new base. With `all` it drops the entire history, even the part that late changes would
+   * need.
+   */
   fold(source: FoldSource, all: boolean): Promise<Folded>
-  /** Tells what differs between a document and a base that was made of it; undefined for nothing. */
+  /** Describes the difference between a document and a base folded from it; undefined if there is none. */
   compare(source: FoldSource, document: Uint8Array): Promise<string | undefined>
-  /** Gives up what is under way, and ends the thread. */
+  /** Aborts the work in progress and stops the thread. */
   close(): void
 }

@@ -1,5 +1,5 @@
 /**
- * How late the event loop runs, measured as the lateness of ticks. A leader that was late by an election timeout may have been
+ * Tracks event loop lag, measured as the lateness of ticks. A leader that lagged by an election timeout may have been
  * deposed without knowing it, so it confirms its leadership with a heartbeat round before it serves anything.
  */
 import type { Clock } from '../../../base/index.ts'

@@ -7,7 +7,7 @@ import { defaultSizes, defaultTiming } from './ports.ts'
 import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
 import type { Consensus } from './protocols.ts'
 
-/** The part of an invite that its cluster asks for. */
+/** The part of an invite that a joining node presents to the cluster. */
 export interface InviteProof {
   readonly number: number
   readonly secret: Uint8Array
@@ -24,13 +24,13 @@ export interface ReplicaOptions {
   readonly peers: Readonly<Record<string, string>>
   /** Addresses of a running cluster to join; empty to form one. */
   readonly join: readonly string[]
-  /** What lets this node in, if it joins by an invite. */
+  /** The credentials of this node, if it joins with an invite. */
   readonly invite: InviteProof | undefined
-  /** What founders prove to each other on encrypted links; undefined for nothing. */
+  /** The shared secret with which founders authenticate each other on encrypted links, if any. */
   readonly foundingSecret: Uint8Array | undefined
   /** The role that a joining node asks for. */
   readonly target: 'voter' | 'learner'
-  /** What orders the log. */
+  /** The consensus protocol. */
   readonly consensus: Consensus
   /** The public key of the operator who may change the members of a BFT cluster, 32 bytes. */
   readonly operator: Uint8Array | undefined
@@ -127,7 +127,10 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   }
 }
 
-/** Where members may lie, there are no users and documents. Members need their keys, so that flag can't be held back. */
+/**
+ * Returns the flags of a BFT member, which has no users or documents. Member keys are required, so their flag can't be
+ * withheld.
+ */
 function bftFlags(given: readonly number[] | undefined): readonly number[] {
   const optional = [flagNumbers.streams, flagNumbers.programOptions]
   return [flagNumbers.ground, ...optional.filter((flag) => given?.includes(flag) !== false)]

@@ -1,4 +1,7 @@
-/** Everything that a replica takes from outside: code in this folder never reads a clock, draws a random number or uses a disk itself. */
+/**
+ * The ports of a replica (clock, randomness, disk, network and so on), and its timing and size settings. Replica code
+ * reaches the outside world only through these ports, so tests can replace them.
+ */
 import type {
   Certificates,
   Clock,
@@ -42,7 +45,7 @@ export interface ReplicaObserver {
   /** A message leaves for a peer. */
   sent(message: Message): void
   leads(term: number): void
-  /** These notes are durable in the vote log of a BFT member. */
+  /** These records are durable in the vote log of a BFT member. */
   noted?(notes: readonly Note[]): void
   /** A machine was read from disk or taken from a snapshot. */
   loaded(machine: Machine): void
@@ -62,7 +65,7 @@ export interface ReplicaPorts {
   readonly secrets?: Secrets | undefined
   /** Members' keys. Default: the platform's. */
   readonly keys?: Keys | undefined
-  /** What makes and reads certificates. Default: the platform's. */
+  /** Issues and parses certificates. Default: the platform's. */
   readonly certificates?: Certificates | undefined
   readonly transport: Transport
   readonly logger: Logger
@@ -70,17 +73,20 @@ export interface ReplicaPorts {
   /** Called at named points around durable steps; a simulator may stop the world there by throwing. */
   readonly hooks?: ((point: string) => void) | undefined
   readonly observer?: ReplicaObserver | undefined
-  /** Whether members must link encrypted. Default: plain links are taken. */
+  /** Whether links between members must be encrypted. Default: plain-text links are accepted. */
   readonly mustEncrypt?: (() => boolean) | undefined
   /** Folds documents and compares folds. Without it this member does neither, so a member that may lead needs one. */
   readonly folding?: Folding | undefined
-  /** Gives the mathematics of draws, when the cluster first has to do with them. Without it this member takes no part. */
+  /**
+   * Loads the threshold cryptography of draws when the cluster first uses them. Without it this member takes no part in
+   * draws.
+   */
   readonly sharing?: (() => Promise<Sharing>) | undefined
   /** Compiles and runs deployed programs. Default: the platform's. */
   readonly wasm?: Wasm | undefined
-  /** Gets what deployed programs print. */
+  /** Receives the text that deployed programs print. */
   readonly print?: ((text: string, program: string) => void) | undefined
-  /** Keeps program methods away from everything that differs between nodes. */
+  /** Blocks program methods from using nondeterministic APIs. */
   readonly guard?: MethodGuard | undefined
 }
 
@@ -110,13 +116,13 @@ export interface ReplicaSizes {
   readonly pendingMax: number
   /** The capacity of the machine's tables, for tests; see `MachineOptions`. */
   readonly capacity?: number
-  /** The least log time between two marks, where members may lie. The same for all of them; for tests. */
+  /** BFT: the minimum log time between two checkpoint marks. Must be the same on all members; for tests. */
   readonly marksEveryMs?: number
   /** Other sizes for streams. The same for all members; for tests. */
   readonly streamSizes?: Partial<StreamSizes>
   /** Has no effect. Release 0.2.0 named a sticky BFT leader after so many quick blocks. */
   readonly quickBlocks?: number
-  /** After a block with so many commands a leader lets batches gather, where members may lie. For tests. */
+  /** BFT: after a block with this many commands, the leader delays its proposal to collect more batches. For tests. */
   readonly manyCommands?: number
   /** The bytes of blocks and batches that one BFT peer can request in a second. For tests. */
   readonly answerBytesPerSecond?: number

@@ -1,6 +1,6 @@
-/** What can order a cluster's log. */
+/** The consensus protocols that a cluster can run. */
 
 export const protocols = ['raft', 'bft'] as const
 
-/** `raft`: members may fail. `bft`: of four, one may also lie, of seven two. */
+/** `raft` tolerates members that crash. `bft` also tolerates Byzantine members: one of four, or two of seven. */
 export type Consensus = (typeof protocols)[number]

@@ -1,17 +1,21 @@
 /**
- * Commit news: appends without entries, by which a leader tells its followers how far the log is committed.
+ * Delays a Raft leader's commit notifications (appends without entries), so that the commit index can piggyback on the
+ * next entries.
  *
- * The next entries carry the same commit index, and each message costs both ends a frame and an answer. So while entries are expected soon,
- * news waits for them (ADR 0024), but not for long: followers answer reads and serve watches only up to the index that they know to be
- * committed. Entries are expected soon in two cases: more commands are under way, or entries followed each recent commit at once, as with
- * a client that writes one value after the other. Otherwise followers are told before the writer has its answer.
+ * Each notification costs both ends a frame and a response, so it is held while entries are expected soon (ADR 0024).
+ * The delay is short, because followers serve reads and watches only up to the commit index that they know. Entries are
+ * expected soon in two cases: more commands are pending, or entries followed each recent commit immediately, as with a
+ * client that writes sequentially. Otherwise followers are notified before the writer gets its response.
  */
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { Message } from '../../../consensus/index.ts'
 
-/** While more commands are under way, news waits at most this long, in ms. */
+/** The longest delay of a notification while more commands are pending, in ms. */
 const busyWaitMs = 5
-/** News waits at most this long, in ms, if entries followed at once on `steadyFrom` commits in a row. A wait in vain resets the count. */
+/**
+ * The longest delay, in ms, once entries have immediately followed `steadyFrom` commits in a row. A delay that expires
+ * resets the count.
+ */
 const nextWaitMs = 2
 const steadyFrom = 16
 
@@ -23,20 +27,23 @@ export class CommitNews {
   private readonly held = new Map<number, Message>()
   /** Since when the oldest of the held messages waits. */
   private sinceMs = 0
-  /** When the first news since the last entries came; undefined when entries have followed it. */
+  /** When the first notification since the last entries was produced; undefined once entries have followed it. */
   private newsMs: number | undefined
   /** Commits in a row that entries followed at once. */
   private followed = 0
   private armed = false
 
-  /** `wake` has to bring a turn, in which {@link due} is called. */
+  /** `wake` must schedule a turn of the driver, which calls {@link due}. */
   constructor(clock: Clock, scheduler: Scheduler, wake: () => void) {
     this.clock = clock
     this.scheduler = scheduler
     this.wake = wake
   }
 
-  /** Whether `message` is held back here. Any other append to the same peer says at least as much as the message held for it. */
+  /**
+   * Holds `message` if it is a commit notification, and returns whether it did. Any later append to the same peer
+   * supersedes a held message.
+   */
   keeps(message: Message): boolean {
     if (message.type !== 'MsgApp') return false
     if (message.entries.length > 0) {
@@ -71,8 +78,8 @@ export class CommitNews {
   }
 
   /**
-   * One timer is enough: when it fires, the held messages may be younger than the timer, and then it is set again. If it was set while the
-   * leader was busy, later news can wait for it longer than `nextWaitMs`, but never longer than `busyWaitMs`.
+   * Arms the single timer, which is armed again if the held messages are newer than it. A timer set while the leader
+   * was busy can delay a later notification beyond `nextWaitMs`, but never beyond `busyWaitMs`.
    */
   private lookAgain(leftMs: number): void {
     if (this.armed) return
@@ -86,7 +93,7 @@ export class CommitNews {
     })
   }
 
-  /** Forgets all news: a node that does not lead has nothing to tell. */
+  /** Drops all held notifications when the role or the leader changes. */
   clear(): void {
     this.held.clear()
     this.newsMs = undefined

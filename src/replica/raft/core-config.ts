@@ -1,11 +1,11 @@
-/** How a node configures its consensus core. */
+/** Creates a member's Raft core, with the production settings and the durable log as its storage. */
 import { RawNode } from '../../../consensus/index.ts'
 import type { HardState, Snapshot } from '../../../consensus/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaPorts, ReplicaTiming } from '../ports/ports.ts'
 
-/** What of a member its core begins with. */
+/** The recovered state from which the core starts. */
 export interface CoreStart {
   readonly raftId: number
   readonly log: DurableLog
@@ -42,7 +42,7 @@ export function makeCore(
     random: (bound) => Math.floor((ports.random.u32() / 0x1_0000_0000) * bound),
     logger: (level, message) => {
       if (level === 'debug' || level === 'info') ports.logger.debug({}, message)
-      // The line begins with the node's number in the core, which says nothing to people.
+      // Strip the raft id at the start of the line, which means nothing to operators.
       else ports.logger.warn({}, message.replace(/^[0-9a-f]+ /, ''))
     },
     storage: {

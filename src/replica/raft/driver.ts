@@ -1,10 +1,11 @@
 /**
- * The driver: runs a core, which by itself is pure code without clock, disk or network.
+ * The Ready loop: drives the pure Raft core with real timers, disk and network.
  *
- * An arriving message is stepped into the core at once, and brings a turn if something follows from it. Each turn does this in order: tick
- * if a tick is due, propose the waiting commands, ask for reads, then do what the core hands out. The order of effects is the contract. A
- * leader's appends, heartbeats and read messages leave at once. Votes, vote requests and acknowledgements leave after the durable write.
- * Committed entries go to the applier last, so that messages to peers and disk writes are under way before applying keeps this thread busy.
+ * An incoming message is stepped into the core at once, and schedules a turn if it produces work. Each turn does this
+ * in order: tick if one is due, propose the queued commands, request read indexes, then process the core's Readys. The
+ * order of effects is the contract. A leader's appends, heartbeats and read messages are sent at once. Votes, vote
+ * requests and acknowledgements are sent after the durable write. Committed entries go to the applier last, so that
+ * network and disk I/O are in flight while applying occupies this thread.
  */
 import type { Clock, Logger, Scheduler } from '../../../base/index.ts'
 import { isVoteRequest, localAppendThread, localApplyThread } from '../../../consensus/index.ts'
@@ -30,14 +31,17 @@ export interface DriverEvents {
   ticked(lateMs: number): void
   /** The leader's log clock, in milliseconds; 0 when this node does not lead. */
   logTimeMs(): number
-  /** Whether commands are under way on this leader that will still be open when everything up to this index is committed. */
+  /** Whether this leader has commands that will still be pending when everything up to this index is committed. */
   isBusyBeyond(index: number): boolean
   /** Whether commands wait for {@link beforeReady}. */
   hasWaiting(): boolean
   failed(error: unknown): void
 }
 
-/** A tick that is late by at most this part of a tick leaves the next tick on time, so that a busy node's clock does not run slow. */
+/**
+ * A tick that is late by at most this fraction of a tick does not shift the next one, so that a busy node's clock does
+ * not run slow.
+ */
 const littleLate = 0.2
 
 export class Driver {
@@ -147,8 +151,9 @@ export class Driver {
   }
 
   /**
-   * A late tick counts as one tick: an election timeout is never used up in one jump. The lost time passed before the messages that came
-   * with the tick. So after more than a little lateness the next tick is a whole tick away, or a leader just heard would soon seem silent.
+   * A late tick counts as one tick, so a single pause never uses up an election timeout. The pause happened before the
+   * messages that arrived with this tick. After significant lag the next tick is therefore a full interval away;
+   * otherwise a leader that was just heard would soon seem silent.
    */
   private tick(): void {
     this.tickDue = false

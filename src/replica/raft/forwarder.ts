@@ -1,9 +1,9 @@
 /**
- * The way of a follower's commands to the leader, and of their outcomes back.
+ * Forwards commands from a Raft follower to the leader, and returns their outcomes.
  *
- * Followers send commands, never entries: the leader puts the commands into its own batch. A command is forwarded at most once per attempt,
- * and the receiver never forwards it again. So there can be no loop and no silent second execution. Whether there is another attempt is
- * the sender's decision, within its session.
+ * Followers send commands, never entries: the leader puts the commands into its own batch. A command is forwarded at
+ * most once per attempt, and the receiver never forwards it again, so there are no loops and no silent second
+ * execution. The client decides whether to retry, within its session.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
@@ -70,7 +70,7 @@ export class Forwarder {
     })
   }
 
-  /** The link to a member broke: the commands under way there may or may not have been executed. */
+  /** Fails the commands in flight to a member whose link broke. They may or may not have been executed. */
   lost(to: number): void {
     for (const [tag, one] of this.underWay) {
       if (one.to !== to) continue
@@ -79,8 +79,8 @@ export class Forwarder {
   }
 
   /**
-   * Another node leads: commands under way to any other member may or may not be executed. This node does not wait for the old leader's
-   * answer, because the old leader may hang while its link stays open.
+   * After a leader change, fails the commands in flight to other members with `executed: 'maybe'`. Waiting for the old
+   * leader is no option, because it may hang with its link open.
    */
   leads(leader: number): void {
     for (const [tag, one] of this.underWay) {
@@ -89,7 +89,7 @@ export class Forwarder {
     }
   }
 
-  /** Fails everything: the node stops. */
+  /** Fails all forwarded commands when the node stops. */
   failAll(error: NitroError): void {
     for (const tag of [...this.underWay.keys()]) this.fail(tag, error)
   }
@@ -140,7 +140,10 @@ export class ForwardedOwner implements CommandOwner {
     this.completed(tag, explainedResult(error))
   }
 
-  /** The link is gone: the follower has given up the commands under way, and no process there knows these tags any more. */
+  /**
+   * Discards all results after the link has closed. The follower has already failed these commands and forgotten their
+   * tags.
+   */
   end(): void {
     this.over = true
     this.unsent.length = 0

@@ -1,4 +1,7 @@
-/** Raft messages on their way in: those that `outbox.ts` of a peer has gathered. */
+/**
+ * Decodes incoming frames of Raft messages, as written by a peer's `outbox.ts`, and passes them to the core and the log
+ * clock.
+ */
 import type { Message } from '../../../consensus/index.ts'
 import type { LogClock } from './log-clock.ts'
 import { readMessages } from './outbox.ts'

@@ -1,15 +1,17 @@
 /**
- * The log clock: time as the log tells it, used for expiry.
+ * The log clock: a node's estimate of log time, which is the timestamp on log entries and drives the expiry of leases
+ * and sessions.
  *
- * The leader adds its own monotonic elapsed time, at most `stepMaxMs` (two heartbeat intervals) at a time, so that a pause
- * makes log time late and never early. A follower *sets* its estimate to the time that heartbeats carry, and advances the estimate by
- * its own clock in between, under the same cap. A new leader starts from its estimate or from the newest stamp that it has applied,
- * whichever is larger: log time is never below that stamp, even if entries on the other link overtook a heartbeat.
+ * The leader adds its monotonic elapsed time, at most `stepMaxMs` (two heartbeat intervals) per step, so that a pause
+ * makes log time late and never early. A follower *sets* its estimate to the time in heartbeats, and advances it with
+ * its own clock in between, under the same cap. A new leader starts from its estimate or from the newest timestamp that
+ * it has applied, whichever is larger. So log time is never below that timestamp, even if entries on the bulk link
+ * overtook a heartbeat.
  *
- * This always holds: no estimate is further ahead of any stamp in the same node's log than the fastest clock runs in the real time since
- * that stamp was made. A leader's time satisfies this only for the entries that the leader has. The last entries of a node may be missing
- * in the leader's log, and the leader's time may have been too far ahead of their stamps before the leader ever knew them. So such a node
- * follows the leader's time backward, but not forward.
+ * Invariant: for every entry in a node's log, the estimate exceeds the entry's timestamp by no more than the fastest
+ * clock has advanced since the entry was stamped. A leader's time satisfies this only for the leader's own entries. A
+ * follower may have entries that the leader lacks, and the leader's time may be too far ahead of those. Such a follower
+ * therefore adopts the leader's time only if that moves its clock backward.
  */
 import type { Clock } from '../../../base/index.ts'
 
@@ -36,7 +38,9 @@ export class LogClock {
     return Math.floor(this.estimateMs)
   }
 
-  /** A frame of the current leader carried this log time. `follows`: this node's log is a part of that leader's log. */
+  /**
+   * Adopts the log time in a frame of the current leader. `follows`: this node's log is a prefix of that leader's log.
+   */
   heard(logTimeMs: number, follows: boolean): void {
     this.now()
     if (follows || logTimeMs < this.estimateMs) this.set(logTimeMs)
@@ -47,7 +51,10 @@ export class LogClock {
     this.readAtMs = this.clock.monotonicMs()
   }
 
-  /** Others' clocks are behind this one by so much. */
+  /**
+   * Sets the clock back by `byMs`, because it is that far ahead of its peers, but not below the newest applied
+   * timestamp.
+   */
   ahead(byMs: number): void {
     this.estimateMs = Math.max(this.now() - byMs, this.stampMs)
   }
@@ -58,7 +65,7 @@ export class LogClock {
     if (stampMs > this.estimateMs) this.set(stampMs)
   }
 
-  /** Another state is in place, and this is its newest stamp: a follower sets its estimate to it, as to a leader's time. */
+  /** Call with the newest timestamp of a state that replaced this node's. A follower adopts it like a leader's time. */
   jumped(stampMs: number, leads: boolean): void {
     this.applied(stampMs)
     if (!leads) this.set(stampMs)

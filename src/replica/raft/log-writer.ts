@@ -1,14 +1,15 @@
 /**
- * Writes the core's hand-outs durably: one write at a time; everything that gathers meanwhile goes into the next write.
+ * Persists the entries, hard state and snapshots that the Raft core outputs, with group commit: one write runs at a
+ * time, and everything queued meanwhile goes into the next.
  *
- * Messages that depend on a write leave after it: the responses that the core attached, and vote requests, because a vote request
- * speaks for a term that must be on disk. Responses addressed to this node itself are stepped into the core like a peer's.
+ * Messages that depend on a write are sent after it. Those are the responses that the core attached, and vote requests,
+ * whose term must be on disk. Responses addressed to this node are stepped into the core like a peer's.
  */
 import { assert } from '../../../base/index.ts'
 import type { Entry, HardState, Message } from '../../../consensus/index.ts'
 import type { DurableLog, LogBatch } from '../../storage/index.ts'
 
-/** One hand-out of the core: what to write and what may leave afterwards. */
+/** The storage work of one Ready, and the messages to send after it. */
 interface Job {
   readonly message: Message | undefined
   readonly held: readonly Message[]
@@ -29,7 +30,7 @@ export class LogWriter {
   private readonly events: LogWriterEvents
   private jobs: Job[] = []
   private stopped = false
-  /** Whether a durable write is under way. */
+  /** Whether a write is in flight. */
   writing = false
 
   constructor(log: DurableLog, events: LogWriterEvents) {
@@ -37,7 +38,7 @@ export class LogWriter {
     this.events = events
   }
 
-  /** Adds a hand-out. The messages in `held` leave together with the hand-out's responses. */
+  /** Queues a `MsgStorageAppend`. The messages in `held` are released together with its responses. */
   push(message: Message | undefined, held: readonly Message[]): void {
     if (message === undefined && this.jobs.length === 0 && !this.writing) {
       this.events.release(held)
@@ -47,13 +48,13 @@ export class LogWriter {
     if (!this.writing) this.start()
   }
 
-  /** Starts no more writes; the write under way ends by itself. */
+  /** Starts no more writes. A write in flight still completes. */
   stop(): void {
     this.stopped = true
     this.jobs = []
   }
 
-  /** Resolves when no write is under way. */
+  /** Resolves when no write is in flight. */
   async idle(): Promise<void> {
     while (this.current !== undefined) await this.current
   }
@@ -120,7 +121,7 @@ export class LogWriter {
   }
 }
 
-/** The hard state that a hand-out asks to persist; all zero means that there is none. */
+/** Returns the hard state in a `MsgStorageAppend`; all zero means that there is none. */
 function hardStateOf(message: Message): HardState | undefined {
   const { term, vote, commit } = message
   return term === 0 && vote === 0 && commit === 0 ? undefined : { term, vote, commit }

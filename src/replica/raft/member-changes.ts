@@ -1,6 +1,6 @@
 /**
- * Membership and leadership of a running group: proposes the changes that `membership.ts` plans, waits until they are in force,
- * promotes learners that have caught up, and hands leadership over.
+ * Carries out membership and leadership changes in a Raft group: proposes the changes that `membership.ts` plans, waits
+ * until they are applied, promotes learners that have caught up, and transfers leadership.
  */
 import { NitroError, assert, flagNumbers, latin1, messageOf } from '../../../base/index.ts'
 import { asV2, confChangeOf, isLeaveJoint } from '../../../consensus/index.ts'
@@ -37,9 +37,9 @@ export interface MembersOptions {
   readonly barrier: (waiter: { deadlineMs: number; run(): void; failed(error: NitroError): void }) => void
   /** Another member table is in force, as of an applied index and its term. */
   readonly configured: (index: number, term: number) => void
-  /** Begins a turn of the driver soon. */
+  /** Schedules a turn of the driver. */
   readonly wake: () => void
-  /** This node's public keys; undefined while it does not offer the flag that brings them. */
+  /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   /** Fires at every change of role, leader, configuration or readiness. */
   readonly signal: ChangeSignal
@@ -73,7 +73,7 @@ export class Members {
     this.active = options.standing.machine?.activation.active
   }
 
-  /** What the rules of membership have to know about the group at this moment. */
+  /** Returns the current state of the group, for planning a membership change. */
   view(): MembershipView {
     const { core, lastIndex, peers, standing } = this.options
     const { selfId } = standing
@@ -99,7 +99,7 @@ export class Members {
     }
   }
 
-  /** What each member can run; undefined while some member can't be asked. */
+  /** The programs and flags that each member supports; undefined while a member is disconnected. */
   offers(): readonly ProgramSet[] | undefined {
     return offersOf(this.configuration, this.options.standing, this.options.peers)
   }
@@ -211,8 +211,8 @@ export class Members {
   }
 
   /**
-   * Another state, at `index`, replaced the state: the outcome of a change up to there can't be known. With a snapshot of the
-   * leader, the core jumps to that index, too; a repair moves only the machine.
+   * Call after the state was replaced by one at `index`. Pending changes up to there fail with an unknown outcome. A
+   * leader's snapshot also moves the core to that index; a repair moves only the machine.
    */
   jumpedTo(index: number, repaired: boolean): void {
     this.behind = repaired ? (this.behind ?? this.configuration) : undefined
@@ -223,7 +223,10 @@ export class Members {
     }
   }
 
-  /** Called once a tick on the leader: promotes the next learner that has caught up, or makes a member known by its keys. */
+  /**
+   * Called once per tick on the leader. Promotes the next learner that has caught up, or records a member's public
+   * keys.
+   */
   tick(): void {
     this.ticks++
     if (this.ticks % promotionTicks !== 0 || this.pending) return
@@ -237,7 +240,7 @@ export class Members {
 
   /** Hands leadership to another member, because a leader without state can't apply entries. */
   handOver(): void {
-    // If no member has state, leadership must not go round as fast as messages travel.
+    // Rate-limited: if no member has a state, leadership would otherwise circulate as fast as messages travel.
     const { core, ports, timing } = this.options
     const nowMs = ports.clock.monotonicMs()
     if (nowMs < this.handOverAtMs) return
@@ -276,7 +279,7 @@ export class Members {
     throw new NitroError('Unavailable', `${peers.nameOf(to)} did not take over in time`, { executed: 'maybe' })
   }
 
-  /** Fails every change that waits: the node stops. */
+  /** Fails all pending changes when the node stops. */
   failAll(error: NitroError): void {
     for (const waiter of this.waiters.values()) waiter.reject(error)
     this.waiters.clear()

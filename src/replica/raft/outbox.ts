@@ -1,8 +1,9 @@
 /**
- * Raft messages on their way out: gathered for each peer and channel during a turn, and sent as one frame at the end of the turn.
+ * Batches outgoing Raft messages per peer and channel, and sends each batch as one frame at the end of the driver's
+ * turn.
  *
- * Appends with entries go over the bulk link and all other messages over the control link, so that a megabyte of entries never
- * delays a vote or a heartbeat. Each control frame of a leader carries the leader's log clock.
+ * Appends use the bulk link and all other messages the control link, so that a megabyte of entries never delays a vote
+ * or a heartbeat. Each frame of a leader carries its log time.
  */
 import { ByteReader, ByteWriter } from '../../../base/index.ts'
 import { decodeMessage, encodeMessage } from '../../../consensus/index.ts'

@@ -1,5 +1,6 @@
 /**
- * The way of commands into the log: on the leader, waiting commands become entries; on a follower, they are forwarded to the leader.
+ * Moves queued commands into the Raft log. The leader batches them into entries, and a follower forwards them to the
+ * leader.
  */
 import { ByteWriter, NitroError, isNitroError } from '../../../base/index.ts'
 import type { RawNode } from '../../../consensus/index.ts'
@@ -24,15 +25,18 @@ export interface ProposerOptions {
   readonly logClock: LogClock
   readonly writer: LogWriter
   readonly peers: Peers
-  /** Whether a forwarded command may be proposed; if not, its owner has been told. */
+  /** Whether a forwarded command may be proposed now. If not, `Intake` has failed or deferred it. */
   readonly admit: (command: Uint8Array, owner: CommandOwner, tag: number) => boolean
-  /** What each member can run; undefined while some member can't be asked. */
+  /** The programs and flags that each member supports; undefined while a member is disconnected. */
   readonly offers: () => readonly ProgramSet[] | undefined
-  /** Begins a turn of the driver soon. */
+  /** Schedules a turn of the driver. */
   readonly wake: () => void
 }
 
-/** Commands wait at most this long for more commands, in ms: those come after a commit, which takes long if members are far apart. */
+/**
+ * The longest that commands wait for a fuller batch, in ms. More arrive after the next commit, which is slow if members
+ * are far apart.
+ */
 const gatherMs = 5
 
 export class Proposer {
@@ -42,7 +46,7 @@ export class Proposer {
   private readonly followers = new Map<number, ForwardedOwner>()
   private timeEntry = 0
   private activationEntry = 0
-  /** Until when waiting commands wait for more commands; undefined while no command does. */
+  /** When the wait for a fuller batch ends; undefined while there is no such wait. */
   private gatheringUntilMs: number | undefined
 
   constructor(options: ProposerOptions) {
@@ -51,7 +55,7 @@ export class Proposer {
     this.forwarder = new Forwarder((to, channel, kind, payload) => peers.send(to, channel, kind, payload))
   }
 
-  /** Commands that were passed on to the leader and have no outcome yet. */
+  /** The number of commands that were forwarded to the leader and have no outcome yet. */
   get forwarding(): number {
     return this.forwarder.pending
   }
@@ -63,9 +67,9 @@ export class Proposer {
   }
 
   /**
-   * Once a turn, before the core hands out: proposes or forwards the waiting commands. While the leader can't be reached, commands wait as
-   * they do when there is no leader: most often the leader has died. Clients whose commands were refused would retry at ever longer
-   * intervals, and so perhaps long after a new leader is there.
+   * Proposes or forwards the queued commands, once per turn before the Ready is taken. While the leader is unreachable
+   * they stay queued, as if there were no leader, because usually it has died. Rejected clients would back off, and
+   * might retry long after a new leader is elected.
    */
   turn(): void {
     const { proposals, standing } = this.options
@@ -96,8 +100,9 @@ export class Proposer {
   }
 
   /**
-   * An entry costs every member a write and some frames, whether it has ten commands or a thousand. So while fewer commands wait than are
-   * under way, they wait for the commands that clients send after the next answers: clients form two groups that take turns (ADR 0024).
+   * Whether to propose now. An entry costs every member a write and a few frames, whether it has ten commands or a
+   * thousand. So while fewer commands are queued than in flight, the leader waits for those that clients send after the
+   * next responses. Clients then settle into two alternating groups (ADR 0024).
    */
   private isWorthIt(): boolean {
     const { ports, proposals, wake } = this.options
@@ -118,7 +123,7 @@ export class Proposer {
     return this.builder.finish(this.options.logClock.now(), Math.floor(this.options.ports.clock.wallMs()))
   }
 
-  /** Proposes an empty entry when something is due by log time and no other entry carries the time. */
+  /** Proposes an empty entry to advance log time, when a deadline is due and no such entry is pending. */
   proposeTime(machine: Machine): void {
     const due = machine.nextDeadline
     if (due === undefined || due > this.options.logClock.now() || this.timeEntry > machine.appliedIndex) return
@@ -144,7 +149,7 @@ export class Proposer {
   /** Proposes a command that nobody but the leader may bring into the log. Returns the index of its entry; undefined if it was dropped. */
   proposeOwn(program: string, method: string, args: Uint8Array): number | undefined {
     const writer = new ByteWriter(args.length + 16)
-    // Users may ask for a hold, too, so the machine wants to know whose it is.
+    // Users can request a hold too, so the machine checks the caller.
     encodeCommand(writer, { program, method, args, caller: method === 'hold' ? 'owner' : undefined })
     this.builder.clear()
     this.builder.add(writer.take())

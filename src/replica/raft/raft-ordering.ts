@@ -1,4 +1,4 @@
-/** Raft as the order of a group's commands: joins the core with its log, its links, and the changes of members. */
+/** Implements `Ordering` with Raft: connects the Raft core to the log, the peer links and membership changes. */
 import type { NitroError } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Snapshot, SoftState } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
@@ -34,15 +34,15 @@ export interface RaftOptions {
   readonly standing: Standing
   readonly peers: Peers
   readonly proposals: Proposals
-  /** This node's public keys; undefined while it does not offer the flag that brings them. */
+  /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
-  /** Whether a forwarded command may be proposed; if not, its owner has been told. */
+  /** Whether a forwarded command may be proposed now. If not, `Intake` has failed or deferred it. */
   readonly admit: (command: Uint8Array, owner: CommandOwner, tag: number) => boolean
   /** Throws if a command that another member has admitted may not come into the log. */
   readonly check: (command: Uint8Array) => void
   /** The newest flushed position, for peers that need a snapshot. */
   readonly newestSnapshot: () => Snapshot | 'snapshotTemporarilyUnavailable'
-  /** Between two entries: writes the state as it is, and gives a view of it. */
+  /** Flushes the current state and returns a view of it. Call between two entries. */
   readonly viewHere: () => Promise<StateView | undefined>
   readonly barrier: (waiter: BarrierWaiter) => void
   /** Fires at every change of role, leader, configuration or readiness. */
@@ -62,7 +62,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   private readonly members: Members
   private readonly proposer: Proposer
   private leaderId = 0
-  /** In so many more ticks this founder opens the cluster's first election, unless there has been one. */
+  /** The remaining ticks in which this founder tries to start the cluster's first election. */
   private openingTicks = 0
 
   constructor(options: RaftOptions) {
@@ -167,7 +167,8 @@ export class RaftOrdering implements Ordering, InboxParts {
     } = this.configuration
     // The only voter need not wait for an election timeout.
     if (voters.length === 1 && voters[0] === raftId) this.core.campaign()
-    // Nor is there a leader to wait for in a new cluster. Its id draws one founder, so that votes are not split.
+    // A new cluster has no leader to wait for either. The cluster id selects one founder to campaign, which avoids
+    // split votes.
     else if (parts.isFounded && voters[(clusterId[0] ?? 0) % voters.length] === raftId)
       this.openingTicks = timing.electionTicks
   }
@@ -277,7 +278,10 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (state.role === 'leader' && this.options.standing.machine === undefined) this.members.handOver()
   }
 
-  /** Asks again and again, because founders that are still making their files hear nothing. A pre-vote raises no term. */
+  /**
+   * Campaigns on every tick, because founders that are still creating their files miss the request. Pre-votes do not
+   * raise the term.
+   */
   private openElection(): void {
     this.openingTicks--
     if (this.term === this.options.parts.position.term) this.core.campaign()

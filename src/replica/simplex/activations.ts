@@ -1,8 +1,9 @@
 /**
- * Programs and flags come into force when every member has them: a member that is linked proposes that, and the others
- * check it. They take turns, since one of them may lie.
+ * Activates programs and flags (feature gates) in a BFT cluster once every member supports them. One connected member
+ * proposes the activation and the others validate it. The proposer rotates, because any one member may be Byzantine.
  *
- * Voters can refuse an activation. So it travels in a batch without commands of clients, and that batch is never sent again.
+ * Voters may reject an activation, so it goes into a batch without client commands, and that batch is never
+ * resubmitted.
  */
 import { ByteWriter, isNitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
@@ -30,7 +31,7 @@ const everyMs = 1_000
 export class Activations {
   private readonly options: ActivationsOptions
   private proposedAtMs = -Infinity
-  /** Since when something is to come into force. */
+  /** Since when this member has offered more than is active. */
   private sinceMs: number | undefined
 
   constructor(options: ActivationsOptions) {
@@ -62,7 +63,7 @@ export class Activations {
     submit(builder.finish(0, 0))
   }
 
-  /** Whether a command of another member may come into the log. */
+  /** Decides whether a command from another member may enter the log. */
   judge(command: Uint8Array): Verdict {
     try {
       this.options.check(command)
@@ -89,7 +90,7 @@ export class Activations {
   }
 }
 
-/** The programs and flags that a command switches on; undefined unless it is an activation as members make them. */
+/** Returns the programs and flags that a command activates; undefined unless it is a well-formed activation. */
 function activationIn(command: Uint8Array): ProgramSet | undefined {
   try {
     const { args, caller, method, program, session } = decodeCommand(command)

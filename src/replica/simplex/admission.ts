@@ -1,4 +1,7 @@
-/** A process that is let in checks first that the members who say so are those whom the operator has chosen. */
+/**
+ * Verifies the response to a join request in a BFT cluster. The joining node checks that the member table was
+ * authorized by its operator, since the responding member may be Byzantine.
+ */
 import { NitroError, equalBytes, present } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
 import type { Vault } from '../data/vault.ts'
@@ -7,8 +10,9 @@ import type { Admission } from '../members/formation.ts'
 import { Epochs } from './epochs.ts'
 
 /**
- * An admission with the newest member table, proven from the founding list on, in which the operator has named this process. Keeps the
- * proof in the data directory. Throws `Unavailable`, `MalformedFrame`.
+ * Verifies an admission's proof from the founding list to the newest member table, which must contain this process.
+ * Stores the proof in the data directory, and returns the admission with that table. Throws `Unavailable`,
+ * `MalformedFrame`.
  */
 export async function provenBy({ id, proof }: Admission, vault: Vault): Promise<Admission> {
   const { identity, keys, options, ports } = vault

@@ -1,4 +1,4 @@
-/** A token bucket for each peer, which limits the bytes of blocks and batches that it can request. */
+/** Rate-limits the bytes of blocks and batches that each BFT peer can request, with a token bucket per peer. */
 import type { Clock } from '../../../base/index.ts'
 
 export class AnswerQuota {

@@ -1,10 +1,13 @@
 /**
- * Batches of commands on their way into the log. The member that was asked sends its commands as a batch to all members, and a block only
- * names it. All of them keep it until a block with it is final, or until no block may have it any more.
+ * The mempool of a BFT member: stores batches of commands until they are ordered, selects them for proposals, and
+ * validates the batches of other members' proposals.
  *
- *   batch   u64 last view, u32 salt, u32 kind, an entry without times        its id is the SHA-256 of all that
+ * The member that receives commands from clients broadcasts them as a batch, and a block contains only the batch's id.
+ * Every member keeps a batch until a block with it is final, or until it expires after its last view.
  *
- * Kind 1 is a mark (`marks.ts`), kind 0 anything else.
+ *   batch   u64 last view, u32 salt, u32 kind, an entry without timestamps        its id is the SHA-256 of these bytes
+ *
+ * Kind 1 is a checkpoint mark (`marks.ts`), kind 0 anything else.
  */
 import { ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
@@ -13,28 +16,36 @@ import { EntryBuilder, forEachCommandOf, isWithinEntryLimits, readEntryHeader } 
 import { Marks } from './marks.ts'
 import type { MarkTiming } from './marks.ts'
 
-/** A batch may be ordered up to so many views after it was made. For so long it is known what was ordered. */
+/**
+ * A batch expires this many views after it was made. Ordered ids are remembered equally long, which is enough to reject
+ * duplicates.
+ */
 export const viewsAllowed = 32
 export const batchesPerBlock = 64
-/** What a peer may have here that is not final. Honest members have two batches, and send others' when they are asked. */
+/**
+ * The quota of pending batches per peer. An honest member has two of its own in flight, and relays others on request.
+ */
 const heldDefault = { batches: 64, bytes: 16 << 20 }
 
-/** Conditional batches join others only in every third view, so that voters who refuse them can't lose every block that way. */
+/**
+ * Conditional batches share a block with others only in every third view, so that their rejection can't fail every
+ * block.
+ */
 const conditionalEveryViews = 3
 
 /**
- * Whether a command may come into the log. `conditional`: it may for now, but other honest members can disagree. `wait`: it may not by
- * this member's state or links, which can lag. `never`: no honest member sends it.
+ * Whether a command may enter the log. `conditional`: yes for now, but other honest members may disagree. `wait`: not
+ * according to this member's state or links, which may lag. `never`: no honest member sends it.
  */
 export type Verdict = Judgement | 'conditional'
 const verdictsBestFirst: readonly Verdict[] = ['yes', 'conditional', 'wait', 'never']
 
-/** How far the block has come that names a missing batch. */
+/** The progress of the block that refers to a missing batch. */
 type Stage = 'proposed' | 'certified' | 'final'
 
 export interface Batch {
   readonly id: string
-  /** As it travels. */
+  /** The wire encoding. */
   readonly bytes: Uint8Array
   readonly entry: Uint8Array
   readonly commands: number
@@ -47,7 +58,9 @@ export interface Batch {
 }
 
 const headBytes = 16
-/** Among the batches that were ordered lately, this id stands for all that are not known here. */
+/**
+ * A sentinel among the recently ordered ids. Its view is the last one whose ordered batches this member does not know.
+ */
 const unknownId = latin1(new Uint8Array(32))
 
 /** The salt has 32 bits. Without an entry, the batch is a mark. */
@@ -80,22 +93,22 @@ export function readBatch(bytes: Uint8Array, from: number, crypto: Crypto): Batc
 }
 
 export class Batches implements Omit<Content, 'change'> {
-  /** Those that are in no final block. */
+  /** The batches that are not in a final block. */
   private readonly open = new Map<string, Batch>()
-  /** The bodies of those in final blocks that are not applied yet. */
+  /** The batches of final blocks that are not applied yet. */
   private readonly final = new Map<string, Batch>()
-  /** Those that were ordered lately, by the view of their block. */
+  /** The ids of recently ordered batches, each with the view of its block. */
   private done = new Map<string, number>()
   /** Batches that are missing here. */
   readonly missing = new Map<string, Stage>()
   private readonly crypto: Crypto
   private readonly admit: (command: Uint8Array) => Verdict
   private readonly marks: Marks
-  /** What the batches of a block may have. */
+  /** The limit on the total size of a block's batches. */
   private readonly blockBytes: number
   private readonly held: typeof heldDefault
 
-  /** `admit` says whether a command may come into the log. One that no machine can read would stop all members. */
+  /** `admit` validates each command, because one that the machine cannot decode would halt all members. */
   constructor(
     crypto: Crypto,
     admit: (command: Uint8Array) => Verdict,
@@ -115,7 +128,7 @@ export class Batches implements Omit<Content, 'change'> {
     return false
   }
 
-  /** Whether a mark can be ordered, and none is on its way. */
+  /** Whether a mark is allowed now and none is pending. */
   get lacksMark(): boolean {
     return this.marks.isDue && ![...this.open.values()].some(({ isMark }) => isMark)
   }
@@ -129,7 +142,10 @@ export class Batches implements Omit<Content, 'change'> {
     this.open.set(batch.id, batch)
   }
 
-  /** Takes a batch of a peer, or one that was asked for. Returns whether it is new. Throws `MalformedFrame` and the like. */
+  /**
+   * Stores a batch received from a peer. Returns whether it was new and accepted. Throws `MalformedFrame` and similar
+   * errors.
+   */
   hear(bytes: Uint8Array, from: number): boolean {
     const batch = readBatch(bytes.slice(), from, this.crypto)
     const { id } = batch
@@ -143,7 +159,8 @@ export class Batches implements Omit<Content, 'change'> {
       this.missing.delete(id)
       return false
     }
-    // What a proposal names may come beside what its sender has here. If that is too much, too, another member is asked.
+    // For a batch that a block needs, the sender's quota is doubled. If that is exceeded too, another member will be
+    // asked.
     if (!this.hasRoom(batch, stage === undefined ? 1 : 2)) return false
     if (stage === undefined && batch.isMark && !this.marks.isDue) return false
     const verdict = this.verdictOn(batch)
@@ -171,13 +188,13 @@ export class Batches implements Omit<Content, 'change'> {
     this.open.set(batch.id, verdict === 'yes' ? batch : { ...batch, isConditional: true })
   }
 
-  /** What was kept on disk. */
+  /** Restores a batch from the vote log. */
   restore(bytes: Uint8Array): void {
     const batch = readBatch(bytes, 0, this.crypto)
     if (!this.done.has(batch.id)) this.keep(batch, this.verdictOn(batch))
   }
 
-  /** Whether the sender of a batch may have one more here, or `times` as many as usual. */
+  /** Whether a batch fits into `times` its sender's quota. */
   private hasRoom({ bytes, from }: Batch, times: number): boolean {
     const held = { batches: 1, bytes: bytes.length }
     for (const batch of this.open.values()) {
@@ -211,7 +228,10 @@ export class Batches implements Omit<Content, 'change'> {
     return all.filter((batch) => batch.isConditional !== true || ['yes', 'conditional'].includes(this.verdictOn(batch)))
   }
 
-  /** Whether one of these batches, whose blocks are certified but not final, is not here. They are asked for then. */
+  /**
+   * Whether any of these batches, whose blocks are certified but not final, is missing. Marks the missing ones to be
+   * fetched.
+   */
   lacks(ids: Iterable<string>): boolean {
     let isLacking = false
     for (const id of ids) {
@@ -228,7 +248,7 @@ export class Batches implements Omit<Content, 'change'> {
 
   judge(block: Block, taken: ReadonlySet<string>): Judgement {
     const { batches, view } = block
-    // What the blocks before this one name must be here, too. A certificate does not say that anybody still has it.
+    // The ancestors' batches must be available too. A certificate does not prove that any member still has them.
     if (this.lacks(taken)) return 'wait'
     if (batches.length === 0) return 'yes'
     if (view <= this.blindUntil) return 'wait'
@@ -251,10 +271,10 @@ export class Batches implements Omit<Content, 'change'> {
     const { batches, view } = block
     if (this.bodiesOf(batches).some(({ isMark }) => isMark)) {
       this.marks.ordered(block)
-      // One was enough for all who have asked.
+      // One mark serves all members that wanted one.
       for (const [id, { isMark }] of this.open) if (isMark && !batches.includes(id)) this.open.delete(id)
     }
-    // What was only proposed does not come any more.
+    // Stop fetching batches of blocks that are not final. They are marked again if they are still needed.
     for (const [id, stage] of this.missing) if (stage !== 'final') this.missing.delete(id)
     for (const id of batches) {
       const batch = this.open.get(id)
@@ -269,7 +289,7 @@ export class Batches implements Omit<Content, 'change'> {
     }
   }
 
-  /** The entries of a final block's batches, which are given out once; undefined while one is missing. */
+  /** Removes and returns a final block's batches. Returns undefined while one is missing. */
   take({ batches }: Block): readonly Batch[] | undefined {
     const found = batches.map((id) => this.final.get(id))
     if (!found.every((batch) => batch !== undefined)) return undefined
@@ -277,7 +297,7 @@ export class Batches implements Omit<Content, 'change'> {
     return found
   }
 
-  /** The batches of a final block are not needed here. */
+  /** Drops the batches of a final block that this member does not need to apply. */
   forget({ batches }: Block): void {
     for (const id of batches) {
       this.final.delete(id)
@@ -285,7 +305,7 @@ export class Batches implements Omit<Content, 'change'> {
     }
   }
 
-  /** Forgets what may not be ordered any more, and returns it. */
+  /** Removes and returns the batches that have expired. */
   expire(finalView: number): readonly Batch[] {
     const over = [...this.open.values()].filter(({ lastView }) => lastView <= finalView)
     for (const { id } of over) this.open.delete(id)
@@ -294,19 +314,22 @@ export class Batches implements Omit<Content, 'change'> {
     return over
   }
 
-  /** Up to this view this member can't know whether a batch was ordered before. */
+  /** Up to this view, this member can't detect duplicate batches, because it lacks the recent history. */
   get blindUntil(): number {
     const view = this.done.get(unknownId)
     return view === undefined ? 0 : view + viewsAllowed
   }
 
-  /** What was ordered up to this view is not known; undefined if nothing was. */
+  /** Records that the batches ordered up to this view are unknown. Undefined means that none are unknown. */
   missed(view: number | undefined): void {
     this.done.delete(unknownId)
     if (view !== undefined) this.done.set(unknownId, view)
   }
 
-  /** Learns what final blocks have ordered that follow each other, up to one that is known here; `areAll` since the founding. */
+  /**
+   * Learns the ordered batch ids from consecutive final blocks that end at a known one. `areAll`: they go back to the
+   * founding.
+   */
   recall(blocks: readonly Block[], areAll: boolean): void {
     const unknownUntil = this.done.get(unknownId)
     const first = blocks[0]
@@ -323,7 +346,7 @@ export class Batches implements Omit<Content, 'change'> {
     this.done = new Map([...this.done].sort(([, one], [, other]) => one - other))
   }
 
-  /** What was ordered lately, for a restart. */
+  /** The recently ordered ids, to be persisted for a restart. */
   get recent(): ReadonlyMap<string, number> {
     return this.done
   }
@@ -344,12 +367,15 @@ function sendersInTurn(batches: readonly Batch[]): readonly Batch[] {
   return ranked.sort((a, b) => a.rank - b.rank).map(({ batch }) => batch)
 }
 
-/** Whether a block of a view may have a batch. One that may come later than others remember it could come twice. */
+/**
+ * Whether a block of this view may include a batch. A batch that stayed valid for longer than ids are remembered could
+ * be ordered twice.
+ */
 function mayBeIn(view: number, { lastView }: Batch): boolean {
   return lastView >= view && lastView <= view + viewsAllowed
 }
 
-/** Whether an error says that bytes of a peer are bad, and not that this member has a mistake. */
+/** Whether an error was caused by a peer's malformed data, as opposed to a failure of this member. */
 export function isBadBytes(error: unknown): boolean {
   return (
     isNitroError(error) &&

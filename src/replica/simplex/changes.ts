@@ -1,6 +1,7 @@
 /**
- * The signed change of members that waits to be ordered. Each member tells it to the others, so that whoever leads next can propose it. It
- * ends the epoch that it names, or nothing.
+ * Holds the operator-signed membership change that is waiting to be ordered in a BFT cluster. The member that receives
+ * it broadcasts it, so that the next leader can propose it. A change is valid only in the epoch that it names, which it
+ * ends.
  */
 import { NitroError, equalBytes } from '../../../base/index.ts'
 import type { Block, Content } from '../../../consensus/simplex/index.ts'
@@ -26,7 +27,7 @@ export class Changes {
     this.epochs = epochs
   }
 
-  /** Takes a change that a client brings. Resolves when it is in force here. Throws why it can't be made. */
+  /** Accepts a change from a client, and resolves when this member has applied it. Throws if it is not possible. */
   async ask(signed: Uint8Array): Promise<void> {
     this.check(signed)
     if (this.waiting !== undefined && !equalBytes(this.waiting, signed))
@@ -40,14 +41,14 @@ export class Changes {
     epochs.after(epochs.newest, signed)
   }
 
-  /** Tells the change again that a client has brought here: a member whose link was down has not got it. */
+  /** Rebroadcasts a client's pending change every `afterMs`, since a disconnected member has missed it. */
   late(nowMs: number, afterMs: number, tell: (signed: Uint8Array) => void): void {
     if (this.waiting === undefined || this.asked.length === 0 || nowMs - this.toldAtMs < afterMs) return
     this.toldAtMs = nowMs
     tell(this.waiting)
   }
 
-  /** Takes a change that a peer tells. Returns whether it is new. */
+  /** Accepts a change from a peer. Returns whether it is new and valid. */
   hear(signed: Uint8Array): boolean {
     if (this.waiting !== undefined || !this.mayEnd(signed)) return false
     this.waiting = signed
@@ -64,12 +65,12 @@ export class Changes {
     }
   }
 
-  /** An epoch is over: what was signed for it can't be made any more. */
+  /** Drops the pending change when its epoch has ended. */
   ended(): void {
     this.waiting = undefined
   }
 
-  /** The state has the member table that a change has made. */
+  /** Settles the clients' requests after a change was applied. */
   applied(signed: Uint8Array): void {
     const { asked } = this
     this.asked = []
@@ -84,7 +85,7 @@ export class Changes {
     this.asked = []
   }
 
-  /** What the core may order: batches once they have gathered, and the change. */
+  /** Returns the core's `Content`: the batches, subject to the proposal delay, and the pending change. */
   with(batches: Batches, gathering: Gathering): Content {
     const waiting = (): Uint8Array | undefined => this.waiting
     return {

@@ -1,4 +1,7 @@
-/** Turns final blocks into entries, in order, as far as their batches are here: for the machine at once, for the log on disk later. */
+/**
+ * Converts finalized BFT blocks into log entries, in order, as soon as their batches are available. The entries are
+ * applied at once and written to the log later.
+ */
 import type { Entry } from '../../../consensus/index.ts'
 import { nextIndexOf } from '../../../consensus/simplex/index.ts'
 import type { FinalBlock } from '../../../consensus/simplex/index.ts'
@@ -15,12 +18,12 @@ export interface CommitterOptions {
   readonly own: OwnBatches
   readonly finalLog: FinalLog
   readonly apply: (run: CommittedRun) => void
-  /** The entry at this index is a mark, in a final block with this hash. It is told before it is applied. */
+  /** Reports that the entry at this index is a checkpoint mark, before it is applied. */
   readonly marked: (index: number, block: FinalBlock) => void
 }
 
 export class Committer {
-  /** Up to this entry the machine has all, or gets it. */
+  /** The last index that is applied or queued for applying. */
   index: number
   private readonly options: CommitterOptions
   /** Final blocks whose batches are not all here. */
@@ -40,12 +43,14 @@ export class Committer {
     this.waiting.push(...blocks)
   }
 
-  /** Forgets what waits: the order goes on elsewhere. */
+  /** Drops the waiting blocks when consensus restarts from another base. */
   clear(): void {
     this.waiting = []
   }
 
-  /** Hands out what is complete. Returns whether that was anything, and nothing waits any more. */
+  /**
+   * Commits the blocks whose batches are complete. Returns true if it produced entries and no block is left waiting.
+   */
   run(): boolean {
     const { apply, batches, finalLog, marked, own } = this.options
     const entries: Entry[] = []
@@ -53,7 +58,7 @@ export class Committer {
     for (let final = this.waiting[0]; final !== undefined; final = this.waiting[0]) {
       const { block, certificate } = final
       const bodies = batches.take(block)
-      // What the state has already need not come again, and perhaps nobody has it any more.
+      // Missing batches are not needed if the state already covers the block, and peers may have discarded them.
       if (bodies === undefined && nextIndexOf(block) > this.index + 1) break
       this.waiting.shift()
       for (const [at, id] of block.batches.entries()) {

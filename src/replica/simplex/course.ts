@@ -1,8 +1,9 @@
 /**
- * The core that is at work. Each epoch has one of its own, and so has the order behind a state that came from a peer.
+ * Owns the running Simplex core of a BFT member, and starts a new instance for each epoch and after each state
+ * transfer.
  *
- * What proves the end of an epoch is on disk before the members change, and all that before the next epoch begins: a member that starts
- * again knows in which epoch it has voted.
+ * The proof that an epoch has ended is made durable first, then the membership change, and only then does the next
+ * epoch start. So a member that restarts knows in which epoch it has voted.
  */
 import { latin1 } from '../../../base/index.ts'
 import { Simplex } from '../../../consensus/simplex/index.ts'
@@ -27,9 +28,9 @@ export interface CourseOptions {
   readonly committer: Committer
   readonly finalLog: FinalLog
   readonly jump: Jump
-  /** Whether own votes are on their way to the disk. */
+  /** Whether this member has votes that are waiting for the disk. */
   readonly hasVotes: () => boolean
-  /** Something was written, or another core is at work: does what follows. */
+  /** Processes a core's output, after a write has completed or a new core has started. */
   readonly goOn: (core: Simplex) => void
   readonly failed: (error: unknown) => void
 }
@@ -39,9 +40,9 @@ export class Course {
   readonly gathering: Gathering
   private readonly options: CourseOptions
   private isWriting = false
-  /** Where an earlier process may have voted, which no core may forget. */
+  /** The views reserved by an earlier process, which every new core must respect. */
   private readonly reserves: Note[] = []
-  /** What an earlier process has signed, for the first core. */
+  /** The votes of an earlier process, for the first core. */
   private ownVotes: readonly Note[] = []
 
   constructor(options: CourseOptions) {
@@ -50,8 +51,8 @@ export class Course {
   }
 
   /**
-   * Goes on after a start. Whoever was let in lately may have a state from before that, and know the order only from then on: it has to ask
-   * for the blocks between.
+   * Resumes after a restart. A recently admitted member may have a state older than its base, and must first fetch the
+   * blocks in between.
    */
   resume(base: Base, notes: readonly Note[]): void {
     const { committer, jump } = this.options
@@ -60,7 +61,7 @@ export class Course {
     else this.begin(base, notes)
   }
 
-  /** Begins at a place of the log, with what this member has noted since. */
+  /** Starts a core at `base`, with the vote log records written since. */
   begin(base: Base, notes: readonly Note[]): Simplex {
     const { batches, delayMs, electorate, nowMs, ports, selfId: self } = this.options
     const members = electorate.epochs.votersOf(base.epoch)
@@ -76,7 +77,7 @@ export class Course {
     return end === undefined || this.options.electorate.isProven(end)
   }
 
-  /** Goes on towards the next epoch, if this one is over. */
+  /** Takes the next step towards a new epoch, if the current one has ended. */
   turn(core: Simplex): void {
     const { committer, electorate, failed, finalLog, goOn } = this.options
     const { end } = core
@@ -95,13 +96,16 @@ export class Course {
   private beginBehind(end: FinalBlock): Simplex {
     this.options.electorate.changes.ended()
     const core = this.begin(baseBehind(end), [])
-    // Whoever knows more answers that.
+    // Peers that are further ahead reply with their latest finalization.
     core.greet(0)
     core.contentChanged(this.options.nowMs())
     return core
   }
 
-  /** The blocks behind a state that came from a peer: the core begins anew with them, unless it can follow them as it is. */
+  /**
+   * Handles the blocks that follow a transferred state. Starts a new core from them, unless the current core can extend
+   * its chain with them.
+   */
   goOnBehind(from: number, message: Extract<Message, { type: 'chain' }>): void {
     const { core } = this
     const { batches, committer, electorate, hasVotes, jump, nowMs } = this.options
@@ -114,11 +118,11 @@ export class Course {
       const isFirst = base.hash === latin1(electorate.epochs.clusterId)
       batches.missed(isFirst ? undefined : base.view)
       const next = this.begin(base, core?.ballots.ownVotes ?? this.ownVotes)
-      // It remembers no votes of views that were final for the one before, so it must not vote there.
+      // The new core has no votes of the views that the old core had finalized, so it must not vote in them.
       if (core?.epoch === base.epoch) next.skipTo(core.view)
     }
     this.core?.step(from, message, nowMs())
-    // Not all that is behind the state may have fitted into one answer.
+    // The blocks after the state may not all have fitted into one response.
     this.core?.greet(0)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Who votes: the epochs that are known here, the change of members that is wanted, and the member table that is in force. What proves the
- * members to others is on disk before they count.
+ * Tracks the voters of a BFT cluster: the known epochs, the pending membership change, and the applied member table.
+ * The proof of a new membership is durable before that membership takes effect.
  */
 import { NitroError, equalBytes } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
@@ -23,15 +23,15 @@ export interface ElectorateOptions extends Pick<Signing, 'verify'> {
   readonly ports: ReplicaPorts
   readonly peers: Peers
   readonly post: () => Post
-  /** The founding list, if this member has taken part in it. */
+  /** The founding list, if this member is a founder. */
   readonly founders: readonly Founder[] | undefined
   readonly events: Pick<OrderingEvents, 'configured' | 'failed'>
-  /** A change of members waits to be ordered. */
+  /** Called when a membership change is waiting to be ordered. */
   readonly wanted: () => void
 }
 
 export class Electorate {
-  /** The member table that the state has. */
+  /** The member table of the applied state. */
   configuration: Configuration
   epochs!: Epochs
   readonly changes = new Changes(() => this.epochs)
@@ -54,30 +54,35 @@ export class Electorate {
     this.isOpen = true
   }
 
-  /** All others that are members by the state here or by the newest epoch. */
+  /** All peers that are members according to the applied state or the newest epoch. */
   get others(): readonly number[] {
     const ids = new Set([...this.configuration.confState.voters, ...(this.isOpen ? this.epochs.votersOf() : [])])
     ids.delete(this.options.selfId)
     return [...ids]
   }
 
-  /** Whether what all these members say of the state at an index is true. */
+  /**
+   * Whether these members are enough to vouch for the state at an index, because at least one of them must be honest.
+   */
   isTrue(members: readonly number[], index: number): boolean {
     return this.isOpen && this.epochs.areBelieved(members, index)
   }
 
-  /** Whether the members behind the end of an epoch can be known after a restart. */
+  /** Whether the proof of the membership that follows this epoch-ending block is durable. */
   isProven({ block }: FinalBlock): boolean {
     return this.provenEpoch > block.epoch
   }
 
-  /** Makes the members behind the end of an epoch known for good. */
+  /** Persists the proof of the membership that follows an epoch-ending block. */
   prove(end: FinalBlock): Promise<void> {
     if (this.epochs.newest === end.block.epoch) this.epochs.learn(end)
     return this.save()
   }
 
-  /** Writes the proofs, one after the other: this member may find the end of an epoch while a peer proves it. */
+  /**
+   * Writes the proofs. Writes are serialized, because this member may reach the end of an epoch while a peer's proof is
+   * being saved.
+   */
   private save(): Promise<void> {
     const { dataDir, ports } = this.options
     this.saving = this.saving.then(async () => {
@@ -88,14 +93,14 @@ export class Electorate {
     return this.saving
   }
 
-  /** Asks somebody who speaks of an epoch that is not known here, but each at most once in a while. */
+  /** Requests the membership proof from a peer that uses an unknown epoch. Sends at most one request per `everyMs`. */
   doubt(from: number, nowMs: number, everyMs: number): void {
     if (nowMs - this.doubtedAtMs < everyMs) return
     this.doubtedAtMs = nowMs
     this.options.post().doubt(from, this.epochs.newest)
   }
 
-  /** Takes what a peer tells about members. */
+  /** Returns the handlers for a peer's membership frames. */
   reader(from: number): Pick<PostReader, 'change' | 'doubt' | 'proof'> {
     return {
       change: (signed) => {
@@ -108,7 +113,7 @@ export class Electorate {
     }
   }
 
-  /** A peer has shown who the members are. Throws `MalformedFrame` if that proves nothing. */
+  /** Verifies a peer's membership proof, and adopts it if it is newer. Throws `MalformedFrame` if it is invalid. */
   private believe(proof: Uint8Array): void {
     const { events, peers, ports, verify } = this.options
     const epochs = Epochs.read(proof, { crypto: ports.crypto, verify })
@@ -121,7 +126,7 @@ export class Electorate {
     if (base !== undefined && configuration !== undefined) peers.heard({ index: base.nextIndex - 1, configuration })
   }
 
-  /** The entry of a block is due. */
+  /** Applies the log entry of a block, with its membership change if it has one. */
   configure(machine: Machine, { data, index, term }: Entry): void {
     const { change, epoch } = changeIn(data)
     const table = change && this.epochs.tableOf(epoch + 1)
@@ -132,7 +137,7 @@ export class Electorate {
     this.options.events.configured(index, term)
   }
 
-  /** Another state is in place. */
+  /** Adopts the member table of a state that has replaced this member's. */
   jumped({ configuration }: Machine): void {
     this.configuration = decodeConfiguration(configuration)
   }
@@ -149,7 +154,7 @@ export class Electorate {
     return done
   }
 
-  /** Why members don't change without a signature. */
+  /** The error for a membership change that is not signed. */
   get refusal(): NitroError {
     if (this.epochs.operator === undefined) return new NitroError('ProtocolMismatch', membersStay)
     const message = "only the key of the cluster's operator changes its members: give --operator-key"

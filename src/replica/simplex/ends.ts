@@ -1,4 +1,7 @@
-/** What is kept of a final block, in the log and as the proof that an epoch has ended: the block, and the votes that made it final. */
+/**
+ * Encodes a finalized BFT block together with its certificate, as stored in the log and in the proof that an epoch has
+ * ended.
+ */
 import { ByteReader, NitroError, emptyBytes } from '../../../base/index.ts'
 import type { ByteWriter } from '../../../base/index.ts'
 import {
@@ -14,7 +17,7 @@ const tailMax = 4096
 
 export type Proven = Pick<FinalBlock, 'block' | 'certificate' | 'tail'>
 
-/** blob block, blob certificate or nothing, u8 count, {blob block behind it}* */
+/** Layout: blob block, blob certificate (may be empty), uint count, {blob block of the tail}*. */
 export function writeProven(writer: ByteWriter, { block, certificate, tail }: Proven): void {
   writer.blob(encodeBlock(block))
   writer.blob(certificate === undefined ? emptyBytes : encodeCertificate(certificate))
@@ -22,7 +25,7 @@ export function writeProven(writer: ByteWriter, { block, certificate, tail }: Pr
   for (const one of tail) writer.blob(encodeBlock(one))
 }
 
-/** The inverse of {@link writeProven}. Throws `MalformedFrame`. */
+/** The inverse of {@link writeBlockProof}. Throws `MalformedFrame`. */
 export function readProven(reader: ByteReader): Proven {
   const block = decodeBlock(reader.blob())
   const proof = reader.blob()
@@ -33,14 +36,14 @@ export function readProven(reader: ByteReader): Proven {
   return { block, certificate, tail }
 }
 
-/** The place behind a final block that is known by its own votes, or that has ended its epoch. */
+/** Returns the base that follows a final block, which must have its own certificate or end its epoch. */
 export function baseBehind({ block, certificate, hash }: Omit<FinalBlock, 'tail'>): Base {
   const { logTime, view, wallTime } = block
   const epoch = block.change === undefined ? block.epoch : block.epoch + 1
   return { epoch, view, hash, nextIndex: nextIndexOf(block), logTime, wallTime, certificate }
 }
 
-/** What the entry of a block says about the members. */
+/** Reads the epoch and the membership change from a block's log entry. */
 export function changeIn(data: Uint8Array): Pick<Block, 'change' | 'epoch'> {
   return decodeBlock(new ByteReader(data).blob())
 }

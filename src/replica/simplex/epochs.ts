@@ -1,10 +1,12 @@
 /**
- * Who votes in which epoch, with the proofs of that: for each epoch that is over, the block that ended it, which the members of that epoch
- * made final. Whoever knows the cluster's id can check them, from the founding list to the present members. They stand in the file `epochs`
- * of the data directory, which is written before anything of the new epoch.
+ * The verifiable membership history of a BFT cluster. For each past epoch it stores the block that ended the epoch,
+ * finalized by that epoch's members. Given the cluster id, the history can be verified from the founding list to the
+ * current members. It is stored in the file `epochs` of the data directory, which is written before any data of the new
+ * epoch.
  *
- *   u32 magic, proof, u32 checksum of all before it (base checksum32)
- *   proof   u8 format, blob first member table, blob operator's public keys or nothing, uint count, {block with its votes, see `ends.ts`}*
+ *   u32 magic, proof, u32 checksum of the preceding bytes (base checksum32)
+ *   proof   u8 format, blob first member table, blob operator's public keys or nothing, uint count,
+ *           {block with its certificate, see `ends.ts`}*
  */
 import {
   ByteReader,
@@ -45,13 +47,16 @@ export interface EpochsPorts {
 }
 
 export class Epochs {
-  /** The operator's public keys; undefined if the members stay as they are. */
+  /** The operator's public keys; undefined if the membership is fixed. */
   readonly operator: Uint8Array | undefined
   private readonly ports: EpochsPorts
   private readonly tables: Configuration[]
   private readonly ends: Proven[] = []
 
-  /** The epochs of a data directory. `founders` is the founding list, if this member has taken part in it. Throws `LogDamaged`. */
+  /**
+   * Loads the epochs of a data directory. `founders` is the founding list, if this member is a founder. Throws
+   * `LogDamaged`.
+   */
   static async open(
     files: Files,
     directory: string,
@@ -72,7 +77,7 @@ export class Epochs {
     return Epochs.read(bytes.subarray(4, end), ports)
   }
 
-  /** Reads the proof that a member has shown, and checks all of it. Throws `MalformedFrame`, and what a change can be refused for. */
+  /** Decodes and fully verifies a membership proof. Throws `MalformedFrame`, or the error of an invalid change. */
   static read(proof: Uint8Array, ports: EpochsPorts): Epochs {
     const reader = new ByteReader(proof)
     const found = reader.u8()
@@ -111,8 +116,9 @@ export class Epochs {
   }
 
   /**
-   * Whether one at least of these members must be honest, and can know the state at an index. As those who came last may have no state yet,
-   * what was before them is known by so many of the others as could not all lie then.
+   * Whether these members include an honest one that can vouch for the state at an index. Normally that takes f + 1
+   * current members. New members may have no state yet, so for an index before the current epoch, the previous epoch's
+   * f + 1 among the members that stayed is enough.
    */
   areBelieved(members: readonly number[], index: number): boolean {
     const { newest } = this
@@ -124,7 +130,7 @@ export class Epochs {
     return index < (this.baseOf(newest)?.nextIndex ?? 0) && stayed.length > faultyOf(before.length)
   }
 
-  /** The name of somebody who is or was a member; empty for an unknown id. */
+  /** Returns the name of a current or former member; empty for an unknown id. */
   nameOf(id: number): string {
     const table = this.tables.findLast((one) => memberById(one, id) !== undefined)
     return (table && memberById(table, id)?.name) ?? ''
@@ -134,7 +140,7 @@ export class Epochs {
     return (this.tables[0] as Configuration).clusterId
   }
 
-  /** Where the order of an epoch begins; undefined for the first one. */
+  /** Returns the base from which an epoch starts; undefined for the first epoch. */
   baseOf(epoch: number): Base | undefined {
     const end = this.ends[epoch - 1]
     return end && baseBehind({ ...end, hash: this.hashOf(end.block) })
@@ -144,18 +150,18 @@ export class Epochs {
     return latin1(this.ports.crypto.sha256(encodeBlock(block)))
   }
 
-  /** Whether the signer of a vote has signed it, and is a member in its epoch. */
+  /** Whether a vote's signature is valid and its signer is a member in its epoch. */
   hasSigned(vote: Vote): boolean {
     return this.isSignedBy(vote.signer, vote.epoch, voteText(this.clusterId, vote), vote.signature)
   }
 
-  /** Whether somebody is a member in an epoch, and has signed a text. */
+  /** Whether `signer` is a member in an epoch and has signed a text. */
   isSignedBy(signer: number, epoch: number, text: Uint8Array, signature: Uint8Array): boolean {
     const keys = this.tables[epoch] && memberById(this.tables[epoch], signer)?.keys
     return keys !== undefined && this.ports.verify(keys, text, signature)
   }
 
-  /** The member table after a change that is to end this epoch. Throws why that may not be. */
+  /** Returns the member table after a signed change that ends this epoch. Throws if the change is invalid. */
   after(epoch: number, signed: Uint8Array): Configuration {
     const table = this.tables[epoch]
     if (this.operator === undefined) {
@@ -169,7 +175,7 @@ export class Epochs {
     return tableAfter(table, change)
   }
 
-  /** Takes what ended the newest epoch. Throws if it proves nothing. */
+  /** Verifies the block that ended the newest epoch, and adds the next epoch. Throws if the proof is invalid. */
   learn({ block, certificate, tail }: Proven): void {
     const { newest } = this
     const blocks = [block, ...tail]
@@ -186,7 +192,7 @@ export class Epochs {
     this.ends.push({ block, certificate, tail })
   }
 
-  /** What proves the members of all epochs to others. */
+  /** The encoded proof of the membership of all epochs. */
   get proof(): Uint8Array {
     const writer = new ByteWriter(2048)
     writer.u8(format)

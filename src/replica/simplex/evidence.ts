@@ -1,8 +1,8 @@
 /**
- * Which members have lied, with the proof. Each member tells its proofs to all others, and keeps them in the file `evidence` of its data
- * directory. One proof for each liar is enough.
+ * Collects evidence against Byzantine members: pairs of conflicting signed votes. Each member sends its evidence to all
+ * peers and stores it in the file `evidence` of its data directory. One proof per Byzantine member is kept.
  *
- *   evidence   u32 magic, u32 checksum of the rest, {blob vote, blob vote}*        votes are notes of the core
+ *   evidence   u32 magic, u32 checksum of the rest, {blob vote, blob vote}*        votes are encoded as vote log records
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, messageOf, replaceFile } from '../../../base/index.ts'
 import { decodeNote, encodeNote, excludeEachOther } from '../../../consensus/simplex/index.ts'
@@ -13,7 +13,7 @@ import type { Epochs } from './epochs.ts'
 
 const name = 'evidence'
 const magic = 0x4e534531
-/** So many proofs of one peer may wait until the members of their epochs are known here. */
+/** The most proofs per peer that may be deferred until the members of their epochs are known. */
 const unclearMax = 16
 
 export interface EvidenceOptions {
@@ -30,9 +30,9 @@ export class Evidence {
   private readonly options: EvidenceOptions
   /** In the order in which they were found. */
   private readonly proofs = new Map<MemberId, Contradiction>()
-  /** How many of the proofs each member has been told. */
+  /** How many of the proofs have been sent to each member. */
   private readonly told = new Map<MemberId, number>()
-  /** Proofs about epochs that are not known here yet, and who has told them. */
+  /** Proofs from epochs that this member does not know yet, with their senders. */
   private unclear: { readonly from: MemberId; readonly proof: Contradiction }[] = []
   private written: Promise<void> = Promise.resolve()
 
@@ -44,7 +44,7 @@ export class Evidence {
     return proof.every((vote) => this.options.epochs().hasSigned(vote))
   }
 
-  /** Reads what earlier processes have found. A damaged file costs only that. */
+  /** Loads the stored evidence. A damaged file is logged and otherwise ignored. */
   async load(): Promise<void> {
     const { dataDir, ports } = this.options
     try {
@@ -62,14 +62,14 @@ export class Evidence {
     this.count()
   }
 
-  /** Two votes that exclude each other have come; their signatures may be wrong. */
+  /** Handles two conflicting votes whose signatures are not verified yet. */
   suspect(one: Vote, other: Vote): void {
     if (this.proofs.has(one.signer)) return
     if (this.isRight([one, other])) this.keep([one, other])
     else this.options.forged(one.signer)
   }
 
-  /** Another member tells a proof. Throws `MalformedFrame`. */
+  /** Handles a proof from a peer. Throws `MalformedFrame`. */
   hear(from: MemberId, bytes: Uint8Array): void {
     const reader = new ByteReader(bytes)
     const proof = readProof(reader)
@@ -77,7 +77,7 @@ export class Evidence {
     this.judge(from, proof)
   }
 
-  /** Whoever is behind can't judge votes of an epoch whose members it does not know. It can later. */
+  /** Verifies and stores a proof, or defers it if this member lags and does not know the members of its epoch. */
   private judge(from: MemberId, proof: Contradiction): void {
     const [{ epoch, signer }] = proof
     if (this.proofs.has(signer)) return
@@ -114,7 +114,7 @@ export class Evidence {
     return out.take()
   }
 
-  /** Tells these members what they have not been told yet. */
+  /** Sends these members the proofs that they have not been sent yet. */
   tell(members: readonly MemberId[]): void {
     for (const { from, proof } of this.unclear.splice(0)) this.judge(from, proof)
     if (this.proofs.size === 0) return
@@ -130,7 +130,7 @@ export class Evidence {
     }
   }
 
-  /** What this member was told may be lost. */
+  /** The proofs sent to this peer may be lost, so they will be sent again. */
   linkLost(member: MemberId): void {
     this.told.delete(member)
   }

@@ -1,9 +1,11 @@
 /**
- * The log of what is final: each block as an entry, then one entry for each of its batches. Nobody waits for its disk,
- * because the votes that made a block final came after the block was durable, with its batches, on a quorum
- * (`notes.ts`). So it is written now and then.
+ * Writes finalized BFT blocks to the replicated log, and reads them back for peers that lag. A block is one entry,
+ * followed by one entry for each of its batches.
  *
- *   block   a block with its votes (`ends.ts`), then the first 16 bytes of each batch
+ * No response waits for these writes: a quorum made the block and its batches durable in their vote logs (`notes.ts`)
+ * before voting to finalize it. So entries are written periodically.
+ *
+ *   block   a block with its certificate (`ends.ts`), then the first 16 bytes of each batch
  */
 import { ByteReader, ByteWriter, NitroError, concatBytes } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
@@ -19,24 +21,24 @@ import type { Proven } from './ends.ts'
 import type { Standpoint } from './notes.ts'
 
 const headBytes = 16
-/** Entries are written at most so often. */
+/** The minimum interval between writes. */
 const restMs = 50
-/** What a member that was away is sent at once. */
+/** The target size of one response to a peer that lags. */
 const answerBytes = 4 << 20
 /** The receiver ends the link if a chain has more than 4,096 blocks. */
 const answerBlocks = 2_048
 
-/** A final block as it stands in the log. */
+/** A final block as stored in the log. */
 export interface StoredBlock extends Proven {
   /** The first bytes of each batch. */
   readonly heads: readonly Uint8Array[]
 }
 
-/** Blocks that follow each other, with their batches, up to one that is known to be final. */
+/** Consecutive blocks with their batches, ending with one that has a finalization. */
 export interface History {
   readonly blocks: readonly Block[]
   readonly certificate: Certificate
-  /** Blocks behind them that are not in the log, the last of which has the certificate. */
+  /** Further blocks that are not in the log. If there are any, the certificate refers to the last one. */
   readonly tail: readonly Block[]
   readonly batches: readonly Uint8Array[]
 }
@@ -74,7 +76,7 @@ export class FinalLog {
   private readonly scheduler: Scheduler
   private readonly events: FinalLogEvents
   private waiting: Entry[] = []
-  /** The last entry that is in the log, or on its way there. */
+  /** The last index that is written or queued for writing. */
   private lastIndex: number
   /** The blocks of the last views, oldest first. */
   private readonly recent: { readonly index: number; readonly view: number }[] = []
@@ -108,7 +110,10 @@ export class FinalLog {
     while ((recent[1]?.view ?? Infinity) < entry.term - viewsAllowed) recent.shift()
   }
 
-  /** What comes after this index must stay: whoever takes a state has to know which batches were ordered lately. */
+  /**
+   * Entries after this index must not be compacted: after a state transfer, a peer needs to know which batches were
+   * ordered recently.
+   */
   get neededFrom(): number {
     return (this.recent[0]?.index ?? Infinity) - 1
   }
@@ -130,7 +135,7 @@ export class FinalLog {
     this.begin(this.persist(waiting), standpoint)
   }
 
-  /** Nothing else is written until this is over. */
+  /** Tracks `work` as the write in flight. No other write starts until it ends. */
   private begin(work: Promise<void>, standpoint?: Standpoint): void {
     const ended = (): void => {
       if (this.writing === writing) this.writing = undefined
@@ -150,7 +155,7 @@ export class FinalLog {
     this.writing = writing
   }
 
-  /** What is on disk from an index on. Throws `LogDamaged` if the log begins behind it. */
+  /** Returns the stored entries from an index on. Throws `LogDamaged` if the log starts after it. */
   entriesFrom(index: number): readonly Entry[] {
     const { log } = this
     const found = index > log.lastIndex() ? [] : log.entries(index, log.lastIndex() + 1, Number.MAX_SAFE_INTEGER)
@@ -175,7 +180,7 @@ export class FinalLog {
       await this.log.write({ entries, hardState: { term: last.term, vote: 0, commit: last.index } })
   }
 
-  /** Another state is in place: the log begins behind it. */
+  /** Restarts the log after the index of a state that has replaced this member's. */
   restart(index: number, term: number): void {
     this.waiting = []
     this.recent.length = 0
@@ -185,7 +190,7 @@ export class FinalLog {
     this.begin(before.then(() => this.log.write({ entries: [], snapshot: { index, term } })))
   }
 
-  /** Writes what waits, and then nothing more. */
+  /** Writes the queued entries, and then stops writing. */
   async stop(): Promise<void> {
     while (this.writing !== undefined) await this.writing
     this.isStopped = true
@@ -195,8 +200,8 @@ export class FinalLog {
   }
 
   /**
-   * What came from an index on, and in the `viewsBefore` if the log goes back so far; undefined if it does not go back to the index, or has
-   * nothing that is known to be final.
+   * Returns the blocks from an index on, preceded by those of `viewsBefore` earlier views as far as the log has them.
+   * Returns undefined if the index is compacted or none of the blocks has a finalization.
    */
   historyFrom(index: number, viewsBefore = 0): History | undefined {
     const { log } = this
@@ -221,7 +226,7 @@ export class FinalLog {
       for (const one of own) bytes += one.length
       if (stored.certificate !== undefined) whole = blocks.length
       const isFull = bytes > answerBytes || blocks.length >= answerBlocks
-      // Nobody can follow into the next epoch before this one is over for them.
+      // Stop at the end of an epoch: the receiver must finish it before it can verify the next one.
       if ((isFull && whole > 0) || stored.block.change !== undefined) break
       at = nextIndexOf(stored.block)
     }
@@ -236,7 +241,10 @@ export class FinalLog {
     }
   }
 
-  /** The blocks before an index whose batches could come again behind it, oldest first, as far as the log has them. */
+  /**
+   * Returns the blocks before an index whose batches may not have expired yet, oldest first, as far as the log has
+   * them.
+   */
   blocksBefore(index: number): readonly Block[] {
     const blocks: Block[] = []
     if (index > this.log.lastIndex() + 1) return blocks
@@ -248,7 +256,7 @@ export class FinalLog {
     return blocks.reverse()
   }
 
-  /** Where the first block is that the log has whole, or would have. */
+  /** The index of the first block entry in the log, or the next index if there is none. */
   get firstBlock(): number {
     let at = this.log.firstIndex()
     while (at <= this.log.lastIndex() && this.entryAt(at)?.type !== 'block') at++

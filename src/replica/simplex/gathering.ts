@@ -1,11 +1,12 @@
 /**
- * A view costs each member the same signatures and syncs however much it orders. So under load a leader lets batches gather before it
- * proposes. It waits twice as long as the votes for the block before have taken: hardly at all where members have time to spare.
+ * Delays a BFT leader's proposal under load, so that its block collects more batches. A view costs each member the same
+ * signatures and syncs however much it orders. The delay is twice the time that voting on the previous block took, so
+ * it is close to zero when members have spare capacity.
  */
 import type { Batches } from './batches.ts'
 
 const waitMsMax = 25
-/** With so many bytes a block is worth its view. */
+/** A block of this size is proposed without delay. */
 const enoughBytes = 1 << 20
 
 /** The newest block that this member has voted for. */
@@ -13,12 +14,12 @@ interface Seen {
   readonly view: number
   readonly atMs: number
   readonly isLoaded: boolean
-  /** Until when the next one waits, from the moment at which it could be proposed. */
+  /** When the next block's delay ends. Set when that block could first be proposed. */
   untilMs?: number
 }
 
 export class Gathering {
-  /** When this member's wait as a leader is over; infinite if it does not wait. */
+  /** When the current delay ends; infinite if there is none. */
   untilMs = Infinity
   private readonly batches: Pick<Batches, 'get'>
   private readonly nowMs: () => number
@@ -32,19 +33,19 @@ export class Gathering {
     this.nowMs = nowMs
   }
 
-  /** Whether a wait has just ended. */
+  /** Returns true once when the delay has elapsed. */
   isOver(): boolean {
     const isOver = this.untilMs <= this.nowMs()
     if (isOver) this.untilMs = Infinity
     return isOver
   }
 
-  /** This member votes for a block with these batches. */
+  /** Records that this member votes for a block with these batches. */
   seen(view: number, ids: readonly string[]): void {
     this.last = { view, atMs: this.nowMs(), isLoaded: this.sum(ids, 'commands') >= this.manyCommands }
   }
 
-  /** What the leader of a view proposes of these batches: all, or none yet. */
+  /** Returns the batches to propose now: all of `ids`, or none during the delay. */
   next(view: number, ids: readonly string[]): readonly string[] {
     if (this.waits(view, ids)) return []
     if (ids.length > 0) this.seen(view, ids)

@@ -1,4 +1,4 @@
-/** What the other members tell about the order goes to whoever is concerned. Whoever sends a wrong signature is cut off. */
+/** Dispatches incoming BFT frames to the components that handle them, and bans peers that send invalid signatures. */
 import { NitroError } from '../../../base/index.ts'
 import { epochOf } from '../../../consensus/simplex/index.ts'
 import type { Message, Simplex } from '../../../consensus/simplex/index.ts'
@@ -41,7 +41,7 @@ export class Inbox {
     const { batches, course, electorate, jump, lies } = this.options
     const { nowMs, questions, reads, states } = this.options
     const { core } = course
-    // Who needs a state before all else is told of states alone.
+    // A new member that has no state yet handles only state digest frames.
     if (core === undefined && jump.landedAt === undefined && !isOfStates(payload)) return
     try {
       readPost(payload, {

@@ -1,4 +1,7 @@
-/** The order of commands where members may lie. A process that runs Raft loads nothing of it. */
+/**
+ * The exports of the BFT implementation of `Ordering`, which uses Simplex. A process that runs Raft never loads this
+ * module.
+ */
 export { provenBy } from './admission.ts'
 export { SimplexOrdering } from './simplex-ordering.ts'
 export type { SimplexOrderingOptions } from './simplex-ordering.ts'

@@ -1,6 +1,7 @@
 /**
- * A member that was away for so long that the others' logs begin behind its own takes a state from one of them, and goes on behind it. The
- * blocks that follow must be final by a quorum's votes; the state itself is believed, until the next comparison of hashes.
+ * Decides when a lagging BFT member needs a state transfer, and where consensus resumes afterwards. A transfer is
+ * needed when peers have compacted the entries that the member lacks. The blocks that follow the state must carry a
+ * quorum's finalization; the state itself is verified in `state-search.ts`.
  */
 import { faultyOf, quorumOf } from '../../../consensus/simplex/index.ts'
 import type { Base, Block, Certificate, Vote } from '../../../consensus/simplex/index.ts'
@@ -14,9 +15,9 @@ export interface JumpOptions {
   /** The members of an epoch, by default of the newest; none if they are not known. */
   readonly voters: (epoch?: number) => readonly number[]
   readonly hashOf: (block: Block) => string
-  /** Whether the signer of a vote has signed it. */
+  /** Verifies a vote's signature. */
   readonly verify: (vote: Vote) => boolean
-  /** The last entry that is here. */
+  /** The last index that this member has. */
   readonly reached: () => number
   /** A state at or above this index is needed. */
   readonly needState: (index: number) => void
@@ -24,22 +25,25 @@ export interface JumpOptions {
 
 export class Jump {
   private readonly options: JumpOptions
-  /** Who has said that the entries are gone, and where its log begins. */
+  /** The peers that reported the entries as compacted, with the index at which each one's log starts. */
   private readonly told = new Map<number, number>()
   private isAsked = false
-  /** A state is here, up to this entry, that the core's blocks don't lead to: the blocks behind it are needed. */
+  /** The index of a state that the core's chain does not lead to. Set until the blocks after it have been fetched. */
   landedAt: number | undefined
 
   constructor(options: JumpOptions) {
     this.options = options
   }
 
-  /** A member no longer has what this one lacks. A single one may lie. */
+  /**
+   * Handles a peer's report that it has compacted the entries we lack. Acts only on f + 1 reports, since peers may be
+   * Byzantine.
+   */
   gone(from: number, index: number): void {
     this.told.set(from, index)
     if (this.isAsked || this.told.size <= faultyOf(this.options.voters().length)) return
     this.isAsked = true
-    // Of so many, one at least is honest.
+    // At least one of these reports is honest.
     const begin = Math.min(...this.told.values())
     const reached = this.options.reached()
     if (begin > reached + 1) return this.options.needState(begin - 1)
@@ -47,13 +51,16 @@ export class Jump {
     this.landed()
   }
 
-  /** What was missing is here, or can be asked for anew. */
+  /** Clears the reports, once the missing data has arrived or can be requested again. */
   landed(): void {
     this.told.clear()
     this.isAsked = false
   }
 
-  /** Where the order goes on behind a state, by blocks that begin in it or right behind it; undefined if they prove nothing. */
+  /**
+   * Returns the base from which consensus resumes, given finalized blocks that start within or right after the state.
+   * Returns undefined if they fail verification.
+   */
   baseOf({ blocks, certificate }: Chain): Base | undefined {
     const { hashOf, verify } = this.options
     const [first] = blocks

@@ -1,8 +1,10 @@
 /**
- * The state as it was at one place of the log, with its digest, for members that need one.
+ * Keeps a checkpoint for BFT peers that need a state transfer: a frozen view of the state at one log index, with its
+ * digest.
  *
- * The place is a mark. If nothing is being ordered, it is the end of the log instead: perhaps the member that needs a state is needed for a
- * quorum, and then no mark could come.
+ * All members take their checkpoint at a mark (`marks.ts`), so that digests are comparable. If nothing is being ordered
+ * they use the end of the log instead: the member that needs the state may be required for a quorum, and then no mark
+ * could be ordered.
  */
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
@@ -13,7 +15,10 @@ import type { Digest, DigestPorts } from './state-digest.ts'
 import { encodeAnswer } from './state-frames.ts'
 import type { StateQuestion } from './state-frames.ts'
 
-/** A place in the log, and the hash of its block, which nobody knew before. */
+/**
+ * A log index, and a salt for the digest. The salt is the hash of the index's block, which could not be known in
+ * advance.
+ */
 export interface Place {
   readonly index: number
   readonly salt: Uint8Array
@@ -21,16 +26,16 @@ export interface Place {
 
 interface Held extends Place {
   readonly state: StateView
-  /** What comes after this entry must stay in the log, for who goes on behind the state. */
+  /** Entries after this index must not be compacted, because the receiver of the state needs them. */
   readonly neededFrom: number
-  /** Who still reads it. */
+  /** The reference count of the view. */
   users: number
   digest: Digest | undefined
 }
 
 export interface KeptStateOptions {
   readonly ports: DigestPorts & { readonly logger: Logger }
-  /** The least time between two states. */
+  /** The minimum time between two checkpoints. */
   readonly everyMs: number
   readonly viewHere: () => Promise<StateView | undefined>
   readonly neededFrom: () => number
@@ -43,11 +48,13 @@ export interface KeptStateOptions {
   readonly damaged: (error: unknown) => void
 }
 
-/** After so long without an entry, nothing is being ordered. */
+/** After this long without an entry, the log counts as idle. */
 const restMs = 1_000
-/** A state is kept for so long after somebody has asked. */
+/** How long a checkpoint is kept after the last request. */
 const patienceMs = 10_000
-/** After a digest, none is made for so many times as long: nobody can keep this member busy by asking. */
+/**
+ * After a digest, no other is computed for this multiple of its duration, so that requests can't keep this member busy.
+ */
 const restFactor = 3
 
 export class KeptState {
@@ -57,7 +64,7 @@ export class KeptState {
   private held: Held | undefined
   /** Marks that are not applied yet. */
   private marks: readonly Place[] = []
-  /** Who waits for an answer, and the least index that helps. */
+  /** The peers that wait for a digest, each with the lowest index that it can use. */
   private readonly askers = new Map<MemberId, number>()
   private isOver = false
   private appliedMs = -Infinity
@@ -142,7 +149,7 @@ export class KeptState {
       held.digest = await digestOf(state.view, salt, ports, () => this.isOver || this.held !== held)
       this.answer()
     } catch (error) {
-      // Nothing follows from a state that was given up meanwhile.
+      // Ignore errors of a checkpoint that was released meanwhile.
       if (this.isOver || this.held !== held) return
       this.release()
       throw error
@@ -165,13 +172,13 @@ export class KeptState {
     return { position, view: { pages: (range) => view.pages(range), close } }
   }
 
-  /** Gives up a state that nobody needs any more. Called once a tick. */
+  /** Releases a checkpoint that is no longer needed. Called once per tick. */
   tick(): void {
     const untilMs = Math.max(this.takenMs + this.options.everyMs, this.askedMs + patienceMs, this.restUntilMs)
     if (this.working === undefined && this.nowMs() > untilMs) this.release()
   }
 
-  /** Gives up the state, for example because another one has taken its place here. */
+  /** Releases the checkpoint, for example because this member's state was replaced. */
   release(): void {
     const { held } = this
     this.held = undefined

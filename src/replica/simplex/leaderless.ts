@@ -1,4 +1,7 @@
-/** What an order of commands in which nobody leads says to questions about leaders, and to changes of members, which the operator signs. */
+/**
+ * The base class of the BFT `Ordering`. It implements the methods that assume a stable leader as no-ops or errors, and
+ * accepts only membership changes that the operator has signed.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { MemberPlan, SignedMembers } from '../commands/ordering.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -22,7 +25,7 @@ export abstract class Leaderless {
   }
 
   snapshotSent(): void {
-    // Members ask for a state when they need one; nobody offers any.
+    // Members request a state when they need one. The protocol sends no snapshots.
   }
 
   snapshotHere(): void {

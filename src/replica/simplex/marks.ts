@@ -1,17 +1,18 @@
 /**
- * Marks: batches without commands. Where one stands in the log, all members digest their states, for a member that needs one. As that is
- * work for everybody, there is at most one in a while of log time; voters see to that.
+ * Rate-limits checkpoint marks in a BFT cluster. A mark is a batch without commands, at whose log index every member
+ * computes a digest of its state for a peer that needs a state transfer. That is expensive, so voters allow at most one
+ * mark per interval of log time.
  */
 import type { Block } from '../../../consensus/simplex/index.ts'
 import type { Batch } from './batches.ts'
 
-/** In production. All members must have the same. */
+/** The production interval. It must be the same on all members. */
 export const marksEveryMs = 60_000
-/** A block's time may be so far behind its leader's clock. */
+/** How far a block's timestamp may be behind its leader's clock. */
 const behindMsMax = 1_000
 
 export interface MarkTiming {
-  /** The least log time between two of them. Default: as in production. */
+  /** The minimum log time between two marks. Default: `marksEveryMs`. */
   readonly everyMs: number | undefined
   /** Log time by this member's clock. */
   readonly now: () => number
@@ -20,7 +21,7 @@ export interface MarkTiming {
 export class Marks {
   private readonly everyMs: number
   private readonly now: () => number
-  /** The log time of the last one. A member that has just started does not know it, and lets the next one pass. */
+  /** The log time of the last mark. A member that has just started does not know it, and allows the next mark. */
   private lastMs = -Infinity
 
   constructor({ everyMs = marksEveryMs, now }: MarkTiming) {
@@ -28,7 +29,7 @@ export class Marks {
     this.now = now
   }
 
-  /** Whether it is time for one. */
+  /** Whether a new mark is allowed. */
   get isDue(): boolean {
     return this.now() - behindMsMax - this.lastMs >= this.everyMs
   }

@@ -1,4 +1,4 @@
-/** Metrics of how the order goes on. */
+/** Updates the metrics of BFT consensus: views, nullified views, and finalized blocks and batches. */
 import type { Metrics } from '../../../base/index.ts'
 import type { Effects } from '../../../consensus/simplex/index.ts'
 
@@ -10,7 +10,7 @@ export class Measures {
     this.metrics = metrics
   }
 
-  /** The core has handed out effects, and is in this view. */
+  /** Counts the core's effects. `view` is its current view. */
   add({ final, notes }: Effects, view: number): void {
     const { metrics } = this
     if (view > (this.view ?? view)) metrics.add('nitrostate_bft_views_total', view - (this.view ?? view))

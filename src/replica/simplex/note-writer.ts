@@ -1,24 +1,27 @@
-/** Writes what the core notes, one write at a time, and lets go what it holds back until then. */
+/**
+ * Writes the Simplex core's records to the vote log, one write at a time, and then releases the votes that were waiting
+ * for them to be durable.
+ */
 import type { Effects, Note } from '../../../consensus/simplex/index.ts'
 import type { Batches } from './batches.ts'
 import type { Kept, Notes, Standpoint } from './notes.ts'
 
-/** What nobody waits for is written when so much has gathered. */
+/** Records that no message waits for are written once this many effects are queued. */
 const waitingMax = 64
 
 export interface NoteWriterEvents {
-  /** These effects are durable, so what they hold back may leave. */
+  /** The records of these effects are durable, so their held messages may be sent. */
   saved(effects: readonly Effects[]): void
   failed(error: unknown): void
 }
 
 export class NoteWriter {
-  /** Resolves when the write under way has ended. */
+  /** Resolves when the write in flight has ended. */
   writing: Promise<void> | undefined
   private readonly notes: Notes
   private readonly batches: Batches
   private readonly events: NoteWriterEvents
-  /** What waits for the write under way. */
+  /** The effects queued for the next write. */
   private waiting: { readonly effects: Effects; readonly notes: readonly Kept[] }[] = []
   private standpoint: Standpoint | undefined
 
@@ -28,7 +31,7 @@ export class NoteWriter {
     this.events = events
   }
 
-  /** Takes notes together with their batches, which are forgotten as soon as they are applied. */
+  /** Queues records. Their batches are captured now, because the mempool drops batches as soon as they are applied. */
   add(effects: Effects): void {
     if (effects.notes.length === 0) return
     this.waiting.push({ effects, notes: effects.notes.map((note) => ({ note, batches: this.batchesOf(note) })) })
@@ -39,12 +42,15 @@ export class NoteWriter {
     return note.proposal.block.batches.flatMap((id) => this.batches.get(id)?.bytes ?? [])
   }
 
-  /** The log is on disk up to here, which the next write notes. */
+  /** Reports how far the entry log is durable. The next write records it. */
   reached(standpoint: Standpoint): void {
     this.standpoint = standpoint
   }
 
-  /** Writes if something is held back, or much has gathered. What comes meanwhile goes into the next write. */
+  /**
+   * Starts a write if a message is waiting for one, or the queue is long. Records that arrive meanwhile go into the
+   * next write.
+   */
   write(): void {
     const { events, notes, standpoint, waiting } = this
     const isDue = waiting.length >= waitingMax || waiting.some(({ effects }) => effects.held.length > 0)
@@ -64,12 +70,12 @@ export class NoteWriter {
     )
   }
 
-  /** Whether own votes are on their way to the disk, after which they leave. */
+  /** Whether this member may have votes that are waiting for the disk. */
   get hasVotes(): boolean {
     return this.writing !== undefined || this.waiting.some(({ effects }) => effects.votes.length > 0)
   }
 
-  /** Closes the notes behind the write under way. */
+  /** Closes the vote log after the write in flight. */
   async close(): Promise<void> {
     await this.writing
     await this.notes.close()

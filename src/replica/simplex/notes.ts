@@ -1,11 +1,13 @@
 /**
- * What a member must not forget: its own votes, the certificates by which it came into its views, and the blocks that
- * it voted for with their batches. They stand in a log of their own, in `votes/` of the data directory. Whoever lost
+ * The vote log of a BFT member, in `votes/` of the data directory. Its records (`Note`) are the member's own votes, the
+ * certificates by which it entered its views, and the blocks that it voted for, with their batches. A member that lost
  * them might sign two blocks of one view.
  *
- *   0 note         as the core has it
- *   1 batch        as it travels
- *   2 base         where the log of entries stands on disk, and the last reserve; what was noted of earlier views is not needed any more
+ * The first byte of an entry is its kind:
+ *
+ *   0 note    a record of the core, see `encodeNote`
+ *   1 batch   in its wire encoding
+ *   2 base    the last reserved view, and how far the entry log is durable; records of earlier views are obsolete
  */
 import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
 import { decodeCertificate, decodeNote, encodeCertificate, encodeNote } from '../../../consensus/simplex/index.ts'
@@ -18,7 +20,7 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 
 const kinds = { note: 0, batch: 1, base: 2 } as const
 
-/** A place of the log, and what was ordered shortly before. */
+/** The final block from which a restart resumes, and the ids of the batches ordered shortly before. */
 export interface Standpoint {
   readonly base: Base
   readonly recent: ReadonlyMap<string, number>
@@ -29,7 +31,7 @@ export interface Remembered extends Standpoint {
   readonly batches: readonly Uint8Array[]
 }
 
-/** A note, and the batches that it is about. */
+/** A record, and the batches that it refers to. */
 export interface Kept {
   readonly note: Note
   readonly batches: readonly Uint8Array[]
@@ -40,7 +42,7 @@ interface Written {
   readonly view: number
 }
 
-/** Where the log of a member begins that has not taken part yet; undefined if it has. */
+/** Returns the initial base of a member that has not taken part in consensus yet; undefined if it has. */
 export function foundingOf({ log, machine, position }: GroupParts, clusterId: string): Base | undefined {
   const isNew = log.lastIndex() === log.firstIndex() - 1 && machine?.appliedIndex === log.lastIndex()
   if (!isNew) return undefined
@@ -52,14 +54,14 @@ export function foundingOf({ log, machine, position }: GroupParts, clusterId: st
 export class Notes {
   private readonly log: DurableLog
   private next: number
-  /** Which notes are about views that may not be over on disk, oldest first. */
+  /** The records of views that the durable entry log does not cover yet, oldest first. */
   private live: Written[] = []
-  /** The last reserve, which each base repeats. */
+  /** The last reserved view. Each base record repeats it, so that it survives compaction. */
   private reservedUntil = 0
 
   /**
-   * Opens the notes of a directory. `founding` is where the log begins; undefined if the member has taken part before.
-   * Throws `LogDamaged`.
+   * Opens and reads the vote log. `founding` is the initial base; undefined if the member has taken part before. Throws
+   * `LogDamaged`.
    */
   static async open(
     ports: ReplicaPorts,
@@ -103,7 +105,9 @@ export class Notes {
     return { ...standpoint, notes, batches }
   }
 
-  /** Makes notes durable. `standpoint` says that the entries up to there are on disk. */
+  /**
+   * Makes records durable. With `recoveryPoint`, up to which the entry log is durable, it also compacts older records.
+   */
   async write(notes: readonly Kept[], standpoint?: Standpoint): Promise<void> {
     const bodies: Uint8Array[] = []
     const add = (kind: number, body: Uint8Array): void => {
@@ -129,7 +133,7 @@ export class Notes {
     else this.live.push({ index, view: viewOf(note) })
   }
 
-  /** Forgets what is about views up to this one. The batches of a note stand right before it. */
+  /** Drops the records of views up to this one. A record's batches are stored right before it, and stay with it. */
   private async forget(view: number): Promise<void> {
     this.live = this.live.filter((one) => one.view > view)
     const first = this.live[0]?.index ?? this.next - 1

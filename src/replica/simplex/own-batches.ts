@@ -1,6 +1,6 @@
 /**
- * The commands and reads of this member's own clients, on their way into the log as batches. A batch that no block
- * took in time was certainly not ordered, so its commands go into another one.
+ * Packs the commands and reads of a BFT member's own clients into batches, and tracks those until they are final. A
+ * batch that expires was certainly not ordered, so its commands are resubmitted in a new one.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Clock, Crypto, Metrics, Random } from '../../../base/index.ts'
@@ -9,13 +9,13 @@ import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
 import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
 
-/** While so many are on their way, commands gather for the next one. */
+/** While this many batches are in flight, commands accumulate for the next one. */
 const underWayMax = 2
 
 interface Own {
   readonly entry: Uint8Array
   readonly proposed: ProposedBatch
-  /** The reads that wait for a place in the log. */
+  /** The reads that use this batch's log index as their read index. */
   readonly reads: readonly Uint8Array[]
   readonly madeAtMs: number
 }
@@ -50,12 +50,12 @@ export class OwnBatches {
     this.reads.push(context)
   }
 
-  /** Something is due by the time of the log, which only an entry brings. */
+  /** Requests a batch even without commands, because a deadline is due and only an entry advances log time. */
   needTime(): void {
     this.wantsTime = true
   }
 
-  /** The next batch; undefined if nothing waits, or if it has to wait. */
+  /** Builds the next batch. Returns undefined if there is nothing to send or too many batches are in flight. */
   next(view: number): Batch | undefined {
     const { proposals } = this.options
     const { reads } = this
@@ -86,7 +86,7 @@ export class OwnBatches {
     return batch
   }
 
-  /** Batches that take long: a member whose link was down has not got them. */
+  /** Returns the batches to retransmit after `afterMs`, since a disconnected member has missed them. */
   late(nowMs: number, afterMs: number): readonly Batch[] {
     const late: Batch[] = []
     for (const sent of this.underWay.values()) {
@@ -97,7 +97,10 @@ export class OwnBatches {
     return late
   }
 
-  /** A batch is final, at this index and view. Its commands get their answers when the entry is applied, unless that has happened. */
+  /**
+   * Handles a batch that became final at this index and view. Its commands are answered when the entry is applied. If a
+   * transferred state already covers it (`isApplied`), their outcome is lost.
+   */
   ordered(id: string, index: number, view: number, isApplied: boolean): void {
     const own = this.underWay.get(id)
     if (own === undefined) return
@@ -114,7 +117,7 @@ export class OwnBatches {
     for (const context of own.reads) readState(context, index)
   }
 
-  /** These batches may not be ordered any more: what was in those of this member goes into others. */
+  /** Returns replacements for this member's own batches among the expired ones. */
   again(expired: readonly Batch[], view: number): readonly Batch[] {
     return expired.flatMap(({ id }) => {
       const own = this.underWay.get(id)
@@ -123,7 +126,7 @@ export class OwnBatches {
     })
   }
 
-  /** The node stops: whether these commands are ordered is unknown. */
+  /** Fails the commands in flight when the node stops. Their outcome is unknown. */
   failAll(error: NitroError): void {
     for (const { proposed } of this.underWay.values()) this.options.proposals.refuse(proposed, error)
     this.underWay.clear()

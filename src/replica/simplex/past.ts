@@ -1,7 +1,10 @@
 /**
- * Which batches were ordered shortly before the place where this member began. Whoever has taken a state gets the blocks behind it from
- * one member, whose log may begin too late, or who may lie about that. Until it knows them, it can't tell whether a batch comes twice, and
- * votes for none. So it asks all others in turn. The blocks need no votes: their hashes lead to one that is final here.
+ * Fetches the blocks just before a BFT member's starting point, to learn which batches were ordered recently.
+ *
+ * After a state transfer the member gets its first blocks from one peer, whose log may start too late, or which may
+ * falsely claim so. Without the earlier blocks it can't detect duplicate batches, and votes for no block that has
+ * batches. So it asks all peers round-robin. These blocks need no certificate, because they are hash-linked to a block
+ * known to be final.
  */
 import { latin1 } from '../../../base/index.ts'
 import type { Block, Simplex } from '../../../consensus/simplex/index.ts'
@@ -27,7 +30,7 @@ export class Past {
     this.options = options
   }
 
-  /** Asks the next member, if there is something to vote for that this one can't judge. */
+  /** Asks the next peer, if work is pending and this member can't yet detect duplicates. */
   tick(core: Pick<Simplex, 'chain' | 'isBusy' | 'view'>): void {
     const { batches, electorate, post } = this.options
     this.lastHash = undefined
@@ -40,14 +43,14 @@ export class Past {
     post.past(to, nextIndex)
   }
 
-  /** Somebody wants the blocks before an index. Returns those that were sent. */
+  /** Serves a peer's request for the blocks before an index. Returns the blocks sent. */
   wanted(from: number, index: number): readonly Block[] {
     const blocks = this.options.finalLog.blocksBefore(index)
     if (blocks.length > 0) this.options.post.add(from, { type: 'chain', blocks, certificate: undefined })
     return blocks
   }
 
-  /** Takes blocks that a peer has sent. Returns whether they are those that were asked for. */
+  /** Handles blocks from a peer. Returns whether they are the requested ones. */
   hear(blocks: readonly Block[]): boolean {
     const { batches, electorate } = this.options
     let hash = this.lastHash

@@ -1,17 +1,18 @@
 /**
- * What members tell each other about the order, as frames. What is told within a turn leaves together at its end.
+ * Encodes, sends and decodes the frames that BFT members exchange. Consensus messages are batched per peer until
+ * `flush`. The first byte of a frame is its kind:
  *
- *   0 messages   as the core makes them, and small batches, one behind the other
- *   1 batch      as it travels
- *   2 wanted     uint count, {32 bytes of a batch's id}*
- *   3 gone       u64 index: what was wanted lies before this entry, and is not in the log any more
- *   4 evidence   as `evidence.ts` writes a proof
- *   5 change     a signed change of members
- *   6 doubt      uint epoch: the newest one whose members the sender knows
- *   7 proof      what proves the members of all epochs
- *   8 state      as `state-frames.ts` has it
- *   9 read       a question or an answer of `reads.ts`
- *   10 past      u64 index: the blocks before this entry are wanted (`past.ts`)
+ *   0 messages   a sequence of core messages and small batches
+ *   1 batch      one batch (`batches.ts`)
+ *   2 wanted     requests batches: uint count, {32 bytes of a batch's id}*
+ *   3 gone       u64 index: the requested blocks are before this entry, and have been compacted
+ *   4 evidence   a proof of equivocation (`evidence.ts`)
+ *   5 change     a signed membership change
+ *   6 doubt      requests the membership proof: uint newest epoch that the sender knows
+ *   7 proof      the membership proof of all epochs (`epochs.ts`)
+ *   8 state      a state digest request or response (`state-frames.ts`)
+ *   9 read       a quorum read request or response (`reads.ts`)
+ *   10 past      u64 index: requests the blocks before this entry (`past.ts`)
  */
 import { ByteReader, ByteWriter, NitroError, fromLatin1, latin1 } from '../../../base/index.ts'
 import { readMessage, writeMessage } from '../../../consensus/simplex/index.ts'
@@ -35,7 +36,7 @@ const kinds = {
 } as const
 const wantedMax = 256
 const idBytes = 32
-/** A batch up to this size does not hold up the votes behind it. */
+/** A batch up to this size goes over the control link, since it hardly delays the votes after it. */
 const smallBytes = 4096
 
 export interface PostReader {
@@ -61,21 +62,21 @@ export interface PostOptions {
 export class Post {
   private readonly options: PostOptions
   private readonly open = new Map<MemberId, ByteWriter>()
-  /** Who was greeted, and has got everything since then. */
+  /** The peers that were sent our latest finalization, and have lost no frame since. */
   private readonly greeted = new Set<MemberId>()
 
   constructor(options: PostOptions) {
     this.options = options
   }
 
-  /** Adds a message; 0 stands for everybody. */
+  /** Queues a message; 0 means all peers. */
   add(to: MemberId, message: Message): void {
     const writer = new ByteWriter(512)
     writeMessage(writer, message)
     for (const one of this.receivers(to)) this.letterTo(one).raw(writer.view())
   }
 
-  /** Adds a new batch of this member for everybody. */
+  /** Broadcasts a new batch of this member. */
   own(bytes: Uint8Array): void {
     if (bytes.length <= smallBytes) this.add(0, { type: 'batch', bytes })
     else this.batch(0, bytes)
@@ -94,7 +95,7 @@ export class Post {
   /** Sends the messages that were added. */
   flush(): void {
     if (this.open.size === 0) return
-    // Each frame takes a while to send, and the others wait for the leader.
+    // Send to the leader first: each send takes time, and all members wait for the leader.
     const leader = this.options.core()?.leader
     for (const [to, letter] of this.open) if (to === leader) this.send(to, letter)
     for (const [to, letter] of this.open) this.send(to, letter)
@@ -106,8 +107,8 @@ export class Post {
   }
 
   /**
-   * Greets whoever may have missed something: its link has come up, or could not take all that was sent. While nothing is ordered, nobody
-   * else tells it what is final.
+   * Calls `greet` for each peer that may have missed frames, because its link is new or was full. In an idle cluster it
+   * would not otherwise learn of the latest final block.
    */
   greet(greet: (to: MemberId) => void): void {
     for (const to of this.options.others()) {
@@ -117,7 +118,7 @@ export class Post {
     }
   }
 
-  /** What was sent to a member may be lost. */
+  /** Records that frames to this member may be lost. */
   linkLost(member: MemberId): void {
     this.greeted.delete(member)
   }
@@ -126,7 +127,7 @@ export class Post {
     return to === 0 ? this.options.others() : [to]
   }
 
-  /** The leader gets it first, as the others wait for its block anyway. */
+  /** Sends a batch over the bulk link. The leader gets it first, since the others wait for its block anyway. */
   batch(to: MemberId, bytes: Uint8Array): void {
     const payload = framed(kinds.batch, bytes)
     const receivers = this.receivers(to)
@@ -150,7 +151,7 @@ export class Post {
     this.tell(to, 'control', writer.take())
   }
 
-  /** Sends messages behind batches that left before. */
+  /** Sends a message over the bulk link, in order with the batches sent there. */
   behind(to: MemberId, message: Message): void {
     const writer = new ByteWriter(1024)
     writer.u8(kinds.messages)
@@ -190,7 +191,7 @@ export class Post {
     this.tell(to, 'control', framed(kinds.read, frame))
   }
 
-  /** Returns whether it is on its way. */
+  /** Returns whether the link accepted the frame. */
   evidence(to: MemberId, proof: Uint8Array): boolean {
     return this.options.peers.send(to, 'control', frameKinds.bft, framed(kinds.evidence, proof))
   }
@@ -208,7 +209,7 @@ function framed(kind: number, bytes: Uint8Array): Uint8Array {
   return payload
 }
 
-/** Whether a frame is about states. */
+/** Whether a frame is a state digest request or response. */
 export const isOfStates = (payload: Uint8Array): boolean => payload[0] === kinds.state
 
 /** Reads a frame. Throws `MalformedFrame`. */

@@ -1,4 +1,4 @@
-/** Asking others for what is missing here, a different one each time, and answering them within a quota. */
+/** Fetches missing blocks and batches from BFT peers, round-robin, and serves their requests within a quota. */
 import { latin1 } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
 import type { Block, FinalBlock, Simplex } from '../../../consensus/simplex/index.ts'
@@ -11,12 +11,12 @@ import { Past } from './past.ts'
 import type { Post } from './post.ts'
 
 const askAgainMs = 50
-/** A proposal often comes before a batch that it names, which has another way. */
+/** The wait before fetching a batch. A proposal often overtakes its batches, which come over another link. */
 const underWayMs = 20
 /** The bytes that are charged for a block with its certificate, and for the id of each of its batches. */
 const priceOfBlock = 512
 const priceOfId = 32
-/** Stands for no block. */
+/** The hash in a request that names only an index. */
 const noHash = latin1(new Uint8Array(32))
 
 export interface QuestionsOptions {
@@ -43,8 +43,8 @@ export class Questions {
   }
 
   /**
-   * Asks for what is missing, if it is time: batches of proposals, those of a final block, which others have in their logs, and the blocks
-   * behind a state that has come.
+   * Requests missing data, rate-limited: the batches of proposals, the batches of a final block (which peers read from
+   * their logs), and the blocks after a transferred state.
    */
   ask(lacking: FinalBlock | undefined, landedAt: number | undefined): void {
     const { batches, clock, post } = this.options
@@ -63,11 +63,12 @@ export class Questions {
     if (landedAt !== undefined) post.add(to, { type: 'want', hash: noHash, index: landedAt + 1 })
   }
 
-  /** Somebody lacks a block, or all from an index on. */
+  /** Serves a peer's request for a block, or for all blocks from an index on. */
   wanted(core: Simplex | undefined, from: number, hash: string, index: number): void {
     const { batches, finalLog, post } = this.options
     if (!this.quota.allows(from)) return
-    // Whoever has just taken a state, too, does not know what was ordered before. Others do.
+    // After its own state transfer this member lacks the recent history that the requester needs. Another peer will
+    // answer.
     if (hash === noHash && (core?.view ?? 0) <= batches.blindUntil) return
     const history = finalLog.historyFrom(index, hash === noHash ? viewsAllowed : 0)
     const block = core?.chain.get(hash)
@@ -82,7 +83,7 @@ export class Questions {
     else if (history === undefined) post.gone(from, finalLog.firstBlock)
   }
 
-  /** Somebody lacks batches. */
+  /** Serves a peer's request for batches. */
   wantedBatches(from: number, ids: readonly string[]): void {
     const { batches, post } = this.options
     for (const id of ids) {
@@ -93,7 +94,7 @@ export class Questions {
     }
   }
 
-  /** Somebody lacks the blocks before an index. */
+  /** Serves a peer's request for the blocks before an index. */
   wantedPast(from: number, index: number): void {
     if (this.quota.allows(from)) this.charge(from, this.past.wanted(from, index))
   }

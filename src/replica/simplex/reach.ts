@@ -1,6 +1,6 @@
 /**
- * Whether this member reaches a quorum, itself included. Then it counts as its own leader towards the rest of the node, since it has its
- * clients' commands ordered itself.
+ * Tracks whether a BFT member is connected to a quorum, itself included. While it is, it appears as the leader to the
+ * rest of the node, because it submits its clients' commands itself.
  */
 import { quorumOf } from '../../../consensus/simplex/index.ts'
 import type { OrderingStatus } from '../commands/ordering.ts'
@@ -31,7 +31,7 @@ export class Reach {
     return id === this.options.selfId || this.options.peers.connected(id)
   }
 
-  /** Looks at the links, and tells what has changed. */
+  /** Recounts the connected voters, and reports a change of status. */
   look(): void {
     const { changed, configuration, selfId } = this.options
     const { voters } = configuration().confState
@@ -46,7 +46,7 @@ export class Reach {
     return { role: this.leader === 0 ? 'candidate' : 'leader', leaderId: this.leader, term: this.options.view() }
   }
 
-  /** What the rules of membership look at. */
+  /** Returns the current `MembershipView`. */
   viewAt(lastIndex: number): MembershipView {
     const configuration = this.options.configuration()
     return {

@@ -1,13 +1,15 @@
 /**
- * Linearizable reads without a place in the log.
+ * Linearizable reads in a BFT cluster, without a log entry.
  *
- * What a client was told is final, because a quorum has voted for that. Any other quorum has an honest member in common with this one. So
- * a member asks a quorum up to which view they have voted to finalize, waits until all that is final here, and then may answer from its own
- * state. If that takes too long, perhaps because a member names a view that will never come, the read gets a place in the log after all,
- * and that member is not asked for a while.
+ * An acknowledged write is final, so a quorum voted to finalize it, and any other quorum shares an honest member with
+ * that one. A member therefore asks a quorum for the highest view that each has voted to finalize, waits until it has
+ * delivered that view, and then reads its own state. For example, with the responses 7, 7 and 8 it waits for view 8.
  *
- *   question   u8 0, 16 random bytes
- *   answer     u8 1, those bytes, u64 view, 64 bytes of a signature
+ * If that takes too long, perhaps because a Byzantine member named a view that will never come, the read goes through
+ * the log instead, and that member's responses are ignored for a while.
+ *
+ *   request    u8 0, 16 random bytes
+ *   response   u8 1, those bytes, u64 view, 64 bytes of a signature
  */
 import { ByteReader, ByteWriter, equalBytes } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
@@ -27,10 +29,10 @@ export interface ReadsOptions {
   readonly sign: (text: Uint8Array) => Uint8Array
   /** Sends a frame; 0 stands for all others. */
   readonly tell: (to: MemberId, frame: Uint8Array) => void
-  /** The last entry that the machine has or gets; undefined while final ones are missing. */
+  /** The last index that is applied or queued for applying; undefined while a final block lacks batches. */
   readonly reached: () => number | undefined
   readonly readState: (context: Uint8Array, index: number) => void
-  /** Gives a read a place in the log. */
+  /** The fallback, which orders a read through the log. */
   readonly inLog: (context: Uint8Array) => void
 }
 
@@ -45,10 +47,10 @@ interface Question {
 
 export class Reads {
   private readonly options: ReadsOptions
-  /** A read that is not asked for yet. A later one is for all that wait. */
+  /** The read barrier that has not been requested yet. A later one supersedes it, and covers all waiting reads. */
   private waiting: Uint8Array | undefined
   private question: Question | undefined
-  /** What others have asked in this turn. */
+  /** The nonces of the peers' requests in this turn. */
   private readonly asked = new Map<MemberId, Uint8Array>()
   private readonly doubtedUntilMs = new Map<MemberId, number>()
 
@@ -61,7 +63,7 @@ export class Reads {
     this.question = undefined
   }
 
-  /** Answers the others, and asks them. */
+  /** Responds to the peers' requests, and sends this member's request. */
   turn(core: Simplex, nowMs: number): void {
     const { epochs, random, selfId, sign, tell } = this.options
     if (this.asked.size === 0 && this.waiting === undefined) return
@@ -86,7 +88,7 @@ export class Reads {
     tell(0, writer.take())
   }
 
-  /** A member asks or answers. Throws `MalformedFrame`. */
+  /** Handles a peer's request or response. Throws `MalformedFrame`. */
   hear(from: MemberId, frame: Uint8Array, nowMs: number): void {
     const reader = new ByteReader(frame)
     const isAnswer = reader.u8() === 1
@@ -107,11 +109,11 @@ export class Reads {
     if (epochs.isSignedBy(from, question.epoch, text, signature)) question.views.set(from, view)
   }
 
-  /** Lets the read go on if all that it must see is here. */
+  /** Reports the read index once all blocks that the read must see are committed locally. */
   settle(core: Simplex): void {
     const { question } = this
     if (question === undefined || core.end !== undefined) return
-    // Others may have ordered more since.
+    // The members of the new epoch may have ordered more, so ask again.
     if (question.epoch !== core.epoch) return this.add(question.context)
     const index = this.options.reached()
     if (index === undefined || core.chain.delivered.view < this.viewOf(question)) return
@@ -119,14 +121,14 @@ export class Reads {
     this.options.readState(question.context, index)
   }
 
-  /** The newest view that a quorum has voted to finalize; infinite until a quorum has answered. */
+  /** The highest view in the responses; infinite until a quorum has responded. */
   private viewOf({ epoch, views }: Question): number {
     const voters = this.options.epochs().votersOf(epoch)
     const answers = voters.flatMap((id) => views.get(id) ?? [])
     return answers.length < quorumOf(voters.length) ? Infinity : Math.max(...answers)
   }
 
-  /** Gives a read that takes longer than this a place in the log. */
+  /** Orders the read through the log if it has waited for `afterMs`. */
   late(core: Simplex, nowMs: number, afterMs: number): void {
     const { question } = this
     if (question === undefined || nowMs - question.askedAtMs < afterMs) return

@@ -1,4 +1,6 @@
-/** Signatures of votes by the members' keys, and who has sent wrong ones. */
+/**
+ * Signs and verifies BFT votes with the members' keys, and attributes invalid signatures to the peer that sent them.
+ */
 import { voteText } from '../../../consensus/simplex/index.ts'
 import type { MemberId, Message, SimplexPorts, Vote } from '../../../consensus/simplex/index.ts'
 import type { Epochs } from './epochs.ts'
@@ -11,7 +13,7 @@ export interface Signing {
 
 export class Signatures {
   readonly ports: Pick<SimplexPorts, 'hashOf' | 'sign' | 'verify'>
-  /** Whether the signer of a vote has signed it, without a consequence for who sent it. */
+  /** Verifies a vote's signature, without counting a failure against the sender. */
   readonly isRight: (vote: Vote) => boolean
   /** How many signatures of members were wrong. */
   private wrong = 0
@@ -30,8 +32,8 @@ export class Signatures {
   }
 
   /**
-   * Takes a message by `take`. Returns whether it had a wrong signature for which its sender is to blame. Members verify all that they pass
-   * on, except what proves the proposal of another one.
+   * Processes a message with `take`, and returns whether it had an invalid signature for which the sender is to blame.
+   * Members verify everything that they relay, except the proof in another member's proposal.
    */
   isForged(from: MemberId, message: Message, take: () => void): boolean {
     const before = this.wrong

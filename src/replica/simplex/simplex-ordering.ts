@@ -1,10 +1,10 @@
 /**
- * Simplex as the order of a group's commands: joins the core (`consensus/simplex`) with its notes, its links and the
- * log.
+ * Implements `Ordering` for BFT clusters: connects the Simplex core (`consensus/simplex`) to the vote log, the peer
+ * links and the entry log.
  *
- * Each member has its own clients' commands ordered and answers them itself, so nobody forwards anything, and each
- * counts as its own leader towards the rest of the node. A turn does this in order: tick if it is due, ask for reads,
- * send the next batch, then do what the core hands out. What the core holds back leaves when the notes are durable.
+ * Each member submits and answers its own clients' commands, so nothing is forwarded, and each member appears as the
+ * leader to the rest of its node. A turn does this in order: request read indexes, send the next batch, then process
+ * the core's effects. Messages that the core holds back are sent once its vote log records are durable.
  */
 import { latin1 } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
@@ -45,9 +45,9 @@ import { Ticker } from './ticker.ts'
 import { voteClock } from './vote-clock.ts'
 
 export interface SimplexOrderingOptions extends RaftOptions, Signing, VotesPlace {
-  /** The founding list, if this member has taken part in it. */
+  /** The founding list, if this member is a founder. */
   readonly founders: readonly Founder[] | undefined
-  /** Refuses a member for a minute. */
+  /** Bans a member for a minute. */
   readonly cutOff: (member: string) => void
 }
 
@@ -75,7 +75,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private writer: NoteWriter | undefined
   private readonly reach: Reach
   private isStopped = false
-  /** Half an election timeout, after which what was told may have got lost. */
+  /** Half an election timeout. After this time a message is presumed lost. */
   private readonly delayMs: number
 
   constructor(options: SimplexOrderingOptions) {
@@ -251,12 +251,12 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     ports.observer?.noted?.(remembered.notes)
     this.batches.remember(remembered.recent)
     for (const bytes of remembered.batches) this.batches.restore(bytes)
-    // What the log has on disk and the state lacks. A damaged state may have been replaced meanwhile.
+    // Replay the entries that the log has and the state lacks. A damaged state may have been replaced meanwhile.
     const applied = Math.max(parts.machine?.appliedIndex ?? parts.position.index, this.jump.landedAt ?? 0)
     const entries = this.finalLog.entriesFrom(applied + 1)
     this.committer.index = Math.max(this.committer.index, parts.log.lastIndex())
     if (entries.length > 0) events.apply({ entries })
-    // Whoever has just been let in needs the state before it can follow the order.
+    // A newly admitted member needs a state before it can follow consensus.
     if (parts.machine?.appliedIndex === 0) events.needState(1)
     else this.course.resume(remembered.base, remembered.notes)
     this.ticker.start()
@@ -271,7 +271,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     await this.writer?.writing
     await this.lies.idle()
     await this.states.idle()
-    // What a failed disk refuses here is in the notes already, and the disk's failure was told.
+    // Errors are ignored: these entries are already in the vote log, and a disk failure has been reported.
     await this.finalLog.stop().catch(() => undefined)
     await this.writer?.close().catch(() => undefined)
   }
@@ -321,7 +321,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     core.contentChanged(this.nowMs())
   }
 
-  /** Does what the core has handed out. */
+  /** Carries out the core's effects. */
   private settle(core: Simplex): void {
     if (this.course.gathering.isOver()) core.contentChanged(this.nowMs())
     while (core.hasEffects) {
@@ -350,7 +350,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.ticker.guarded(() => this.settle(core))
   }
 
-  /** Hands final blocks to the machine. What no block took in time goes into another batch, once all of them are known. */
+  /** Applies final blocks. Once all of them are known, resubmits this member's expired batches. */
   private commit(core: Simplex): void {
     if (!this.committer.run()) return
     this.jump.landed()
@@ -368,7 +368,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     return true
   }
 
-  /** A member has sent a wrong signature. Its links end behind the work under way. */
+  /** Bans a member that sent an invalid signature. Its links close at the end of this turn. */
   private cutOff(member: number): void {
     const { cutOff, peers, ports } = this.options
     ports.scheduler.endOfTurn(() => {

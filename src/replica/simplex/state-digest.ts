@@ -1,4 +1,7 @@
-/** Digests a stored state in short slices, so that the member goes on with its work meanwhile. */
+/**
+ * Computes the salted digest by which BFT members verify a transferred state. It works in short time slices, so that
+ * the member keeps serving.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { KvView } from '../../../base/index.ts'
 import { metadataKey } from '../../../execution/index.ts'
@@ -10,16 +13,16 @@ export type DigestPorts = Pick<ReplicaPorts, 'clock' | 'crypto' | 'scheduler'>
 
 export interface Digest {
   readonly sum: Uint8Array
-  /** What the records have in a snapshot. */
+  /** The size of the records in a snapshot. */
   readonly bytes: number
 }
 
 const workMs = 4
 const pauseMs = 5
-/** What a snapshot has beside the key and value of a record. */
+/** The overhead per record in a snapshot, beside key and value. */
 const lengthsBytes = 8
 
-/** Throws `StateDamaged`, `UnsupportedFormat`, and `Closed` once `isOver` says so. */
+/** Throws `StateDamaged`, `UnsupportedFormat`, and `Closed` once `isOver` returns true. */
 export async function digestOf(
   view: KvView,
   salt: Uint8Array,

@@ -1,8 +1,9 @@
 /**
- * What members tell each other about states. A member that needs one asks all others, and they answer with the digest of theirs.
+ * Encodes the frames with which a BFT member requests its peers' state digests before a state transfer, and their
+ * responses.
  *
- *   0 question   u64 least index, u8 whether the answers so far differ
- *   1 answer     u64 index, 32 bytes salt, 32 bytes digest, u64 bytes of the snapshot
+ *   0 request    u64 lowest usable index, u8 whether the responses so far disagree
+ *   1 response   u64 index, 32 bytes salt, 32 bytes digest, u64 size of the snapshot
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 
@@ -11,7 +12,7 @@ const hashBytes = 32
 
 export interface StateQuestion {
   readonly minIndex: number
-  /** Answers have come, but they differ: another state is needed. */
+  /** The responses so far disagree, so a new checkpoint is needed. */
   readonly isUnclear: boolean
 }
 

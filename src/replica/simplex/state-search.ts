@@ -1,8 +1,10 @@
 /**
- * The search for a state that this member can believe, because it has damaged its own or the others' logs begin behind it.
+ * Selects the peer from which a BFT member fetches a state, and verifies the state received. A member needs one if its
+ * own is damaged, or its peers have compacted the entries that it lacks.
  *
- * It asks all others for the digests of theirs. What so many say that one of them must be honest is right. Then it asks for the state
- * itself: first who told the shortest one, and nobody may send more than it told. So liars can't keep it busy for long.
+ * It asks all peers for their state digests. A digest reported by f + 1 members is correct, since one of them is
+ * honest. It then requests the state, first from the peer that announced the smallest size. No peer may send more than
+ * it announced, so Byzantine members can't keep it busy for long.
  */
 import { NitroError, equalBytes, isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { KvView, Logger } from '../../../base/index.ts'
@@ -16,12 +18,12 @@ import type { StateAnswer } from './state-frames.ts'
 
 export interface StateSearchOptions {
   readonly ports: DigestPorts & { readonly logger: Logger }
-  /** Whether what all these members say of the state at an index is true. */
+  /** Whether these members are enough to vouch for the state at an index. */
   readonly isTrue: (members: readonly MemberId[], index: number) => boolean
   readonly connected: (id: MemberId) => boolean
   /** Sends a frame to all others. */
   readonly tellAll: (frame: Uint8Array) => void
-  /** It is known now how a state at or above this index must be. */
+  /** Called when the correct digest of a state at or above this index is known. */
   readonly found: (minIndex: number) => void
   readonly viewAt: (index: number) => StateView
 }
@@ -34,19 +36,19 @@ interface Promised {
 
 /** After so long without agreement another mark is needed. */
 const unclearMs = 5_000
-/** What a state may take at first: this, and a second for each megabyte. */
+/** The timeout of a first transfer is this plus a second per megabyte. */
 const patienceMs = 30_000
 const bytesPerMs = 1_000
-/** What only a sender can have done wrong. */
+/** Error codes for which the sender is to blame. */
 const falseCodes = ['SnapshotInvalid', 'StateDamaged', 'UnsupportedFormat', 'MalformedFrame']
 
 export class StateSearch implements StateChecks {
   private readonly options: StateSearchOptions
   private readonly answers = new Map<MemberId, StateAnswer>()
   private readonly promised = new Map<MemberId, Promised>()
-  /** Who has sent a false state. */
+  /** The peers that have sent an invalid state. */
   private readonly liars = new Set<MemberId>()
-  /** While no right state is known: what is searched for, and since when. */
+  /** The wanted index and the start of the search, while no digest is confirmed. */
   private search: { readonly minIndex: number; readonly sinceMs: number } | undefined
   private isOver = false
 
@@ -64,7 +66,7 @@ export class StateSearch implements StateChecks {
     const [best] = this.senders(minIndex)
     const sinceMs = this.search?.sinceMs ?? nowMs
     this.search = best === undefined ? { minIndex, sinceMs } : undefined
-    // Who is asked keeps its state for a while.
+    // The request is sent even if a peer is already chosen, because it makes peers retain their checkpoints.
     const answered = this.answersFrom(minIndex).map(([id]) => id)
     const isUnclear = nowMs - sinceMs > unclearMs && this.options.isTrue(answered, minIndex)
     tellAll(encodeQuestion({ minIndex, isUnclear }))
@@ -82,7 +84,7 @@ export class StateSearch implements StateChecks {
     return [...this.answers].filter(([, { index }]) => index >= minIndex)
   }
 
-  /** Who has a state that enough members have told of, the best one first. */
+  /** Returns the peers whose digest is confirmed by enough members, best candidate first. */
   private senders(minIndex: number): readonly (readonly [MemberId, StateAnswer])[] {
     const answers = this.answersFrom(minIndex)
     const { connected, isTrue } = this.options
@@ -108,7 +110,7 @@ export class StateSearch implements StateChecks {
     const promised = this.promised.get(from)
     if (promised === undefined) return undefined
     const { answer, times } = promised
-    // Whoever was too slow gets more time at the next attempt: perhaps the network is slow.
+    // The timeout doubles with each attempt, in case the network is slow.
     return { bytes: answer.bytes, patienceMs: (patienceMs + answer.bytes / bytesPerMs) * 2 ** (times - 1) }
   }
 
@@ -123,7 +125,7 @@ export class StateSearch implements StateChecks {
     if (!isNitroError(error) || !falseCodes.includes(error.code)) return
     this.options.ports.logger.warn({ from, reason: messageOf(error) }, 'a member has sent a false state')
     this.liars.add(from)
-    // So many can't lie: the mistake is somewhere else.
+    // More than f members can't be Byzantine, so the fault must be elsewhere.
     if (this.options.isTrue([...this.liars], this.promised.get(from)?.answer.index ?? Infinity)) this.liars.clear()
   }
 

@@ -1,4 +1,7 @@
-/** Whole states between members that may lie: joins the search for one with the one that is kept for others. */
+/**
+ * Combines the two sides of verified state transfer in a BFT cluster: finding a correct state for this member
+ * (`state-search.ts`), and keeping a checkpoint for its peers (`kept-state.ts`).
+ */
 import { fromLatin1 } from '../../../base/index.ts'
 import type { Base, FinalBlock, MemberId } from '../../../consensus/simplex/index.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
@@ -10,7 +13,7 @@ import { marksEveryMs } from './marks.ts'
 import { readStateFrame } from './state-frames.ts'
 import { StateSearch } from './state-search.ts'
 
-/** What the order of commands knows, and does for states. */
+/** The parts of the BFT ordering that state transfer uses. */
 export interface StatesOrder {
   readonly batches: Batches
   /** The present view. */
@@ -59,7 +62,7 @@ export class States extends StateSearch {
     })
   }
 
-  /** What comes after this index must stay in the log. */
+  /** Entries after this index must not be compacted. */
   get neededFrom(): number {
     return this.kept.neededFrom
   }
@@ -74,7 +77,7 @@ export class States extends StateSearch {
     this.kept.applied(index)
   }
 
-  /** Another state is in place. */
+  /** Releases the checkpoint after this member's state was replaced. */
   jumped(): void {
     this.kept.release()
   }

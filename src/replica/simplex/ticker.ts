@@ -1,4 +1,7 @@
-/** Runs a turn at the end of each turn of the event loop in which something happened, and ticks in between. */
+/**
+ * Schedules the work of the BFT ordering: periodic ticks, one alarm, and one `turn` callback at the end of each turn of
+ * the event loop in which something happened.
+ */
 import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
 
 export interface TickerEvents {
@@ -44,7 +47,7 @@ export class Ticker {
     })
   }
 
-  /** Makes sure that `due` is told at this time, unless it is to be told before. */
+  /** Schedules the `due` callback at this time, unless it is already scheduled earlier. */
   alarm(atMs: number): void {
     if (this.isStopped || atMs >= (this.alarmed?.atMs ?? Infinity)) return
     this.alarmed?.timer.cancel()
@@ -55,7 +58,7 @@ export class Ticker {
     this.alarmed = { atMs, timer }
   }
 
-  /** Runs work whose failure ends this member. */
+  /** Runs work, and stops this member if it throws. */
   guarded(run: () => void): void {
     if (this.isStopped) return
     try {

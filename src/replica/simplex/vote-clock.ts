@@ -1,14 +1,17 @@
-/** What votes tell of the time. */
+/**
+ * Connects the log clock to Simplex: supplies the timestamps of this member's votes, and sets the clock back when it is
+ * ahead of its peers'.
+ */
 import type { Clock } from '../../../base/index.ts'
 import type { SimplexPorts } from '../../../consensus/simplex/index.ts'
 import type { LogClock } from '../raft/log-clock.ts'
 
-/** How far a member's clock may be ahead of the others': what votes need on their way, and small differences, are no mistake. */
+/** How far a member's clock may be ahead of its peers'. This allows for network delay and small drift. */
 const aheadMsMax = 250
 
 /**
- * Members keep their clocks together, so that log time does not leap when others vote. Who is behind takes the time of each entry; who is
- * ahead goes back here.
+ * Keeps members' clocks close, so that log time does not jump when a different quorum votes. A clock that is behind
+ * catches up with each applied entry; one that is ahead is set back here.
  */
 export function voteClock(logClock: LogClock, clock: Clock): Pick<SimplexPorts, 'times' | 'middle'> {
   return {

@@ -1,11 +1,12 @@
 /**
- * Comparing state between nodes while they run.
+ * Detects diverged replicas by comparing state hashes at run time.
  *
- * At every 1,024th index each node tells the others its state hash. The hash on which a quorum of voters agrees is right; a node with
- * another hash must stop serving. Where members may lie, the hash is right on which one more of the other voters agree than may lie.
+ * At every 1,024th index each node sends its state hash to its peers. The hash on which a majority of voters agree is
+ * correct, and a node with another hash must stop serving. With BFT, the correct hash is the one on which f + 1 other
+ * voters agree.
  *
- * "Not enough answers" is a result of its own and never counts as agreement (etcd's v3.5 post-mortem: failures to compare were taken for
- * passes).
+ * Too few responses are a result of their own and never count as agreement (etcd's v3.5 post-mortem: failures to
+ * compare were taken for passes).
  */
 import { ByteReader, ByteWriter, NitroError, hex } from '../../../base/index.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -18,14 +19,17 @@ export type HashVerdict = 'agreed' | 'diverged' | 'undecided'
 
 const roundsKept = 8
 
-/** Collects hashes by index and judges this node's own. */
+/** Collects hashes by index, and compares this node's hash with them. */
 export class HashCheck {
-  /** What each node has told, by index. Nobody can push out what others have told. */
+  /** The reported hashes by node and index. Each node has its own limit, so it can't evict another node's hashes. */
   private readonly told = new Map<number, Map<number, string>>()
   /** Highest index at which a quorum agreed with this node. */
   agreedIndex = 0
 
-  /** Takes the hash of node `from`; returns the verdict on node `self` at that index. `liarsMax` voters may lie; undefined for none. */
+  /**
+   * Records the hash of node `from`, and returns the verdict on node `self` at that index. `faultyMax` is f with BFT,
+   * and otherwise undefined.
+   */
   add(
     index: number,
     from: number,
@@ -43,7 +47,7 @@ export class HashCheck {
       const text = this.told.get(id)?.get(index)
       if (text !== undefined && (liarsMax === undefined || id !== self)) counts.set(text, (counts.get(text) ?? 0) + 1)
     }
-    // Of one more than may lie, one at least is honest.
+    // Of f + 1 members, at least one is honest.
     const enough = liarsMax === undefined ? Math.floor(voters.length / 2) + 1 : liarsMax + 1
     for (const [text, count] of counts) {
       if (count < enough) continue
@@ -80,14 +84,14 @@ export function decodeHashNote(payload: Uint8Array): { readonly index: number; r
 export interface HashExchangeOptions {
   readonly selfId: number
   readonly members: () => Configuration
-  /** How many of so many members may lie; undefined where none does. */
+  /** Returns f for a cluster of this size; undefined without BFT. */
   readonly liarsAmong?: (members: number) => number | undefined
   readonly send: (to: number, note: Uint8Array) => void
   /** Called when this node's state at `index` differs from the state of a quorum. */
   readonly diverged: (index: number) => void
 }
 
-/** Sends and receives hashes, and judges them by {@link HashCheck}. */
+/** Sends and receives hashes, and compares them with {@link HashCheck}. */
 export class HashExchange {
   private readonly options: HashExchangeOptions
   private readonly check = new HashCheck()
@@ -101,7 +105,7 @@ export class HashExchange {
     return this.check.agreedIndex
   }
 
-  /** Tells every peer this node's hash at an index. */
+  /** Sends this node's hash at an index to every peer. */
   tell(index: number, hash: Uint8Array): void {
     const { selfId, members, send } = this.options
     const note = encodeHashNote(index, hash)

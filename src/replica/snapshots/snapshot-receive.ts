@@ -37,7 +37,7 @@ export interface ReceivingOptions {
   readonly unable: (error: unknown) => void
   /** The snapshot was not taken; `cleared` settles when nothing of it is left on disk. */
   readonly failed: (cleared: Promise<void>, error: unknown) => void
-  /** Where members may lie: how long the state may be, in bytes, and what throws if it is another one than it should be. */
+  /** With BFT: the maximum size of the state in bytes, and a check that throws unless it has the expected digest. */
   readonly check?: { readonly bytes: number; readonly run: (state: KvView) => Promise<void> } | undefined
 }
 
@@ -91,7 +91,7 @@ export class Receiving {
       const { check } = this.options
       if (check !== undefined && reader.bytes > check.bytes)
         throw new NitroError('SnapshotInvalid', 'the snapshot is longer than was said')
-      // Before it is known to be right, nothing may follow from what it says.
+      // Verify the state before acting on its content.
       if (complete === 'done') await check?.run(replacement.kv)
       this.queue.shift()
       this.next++

@@ -1,8 +1,9 @@
 /**
- * Sending a snapshot to one peer: with a window of chunks in flight. After a broken link, sending goes on from where the receiver says.
+ * Sends a snapshot to one peer, with a window of chunks in flight. After a broken link it resumes at the chunk that the
+ * receiver requests.
  *
- * The view of the state is frozen when the sending starts, so the state may change meanwhile. The log from the view's index on is kept
- * until the receiver has caught up (`neededFrom` in `snapshots.ts`).
+ * It reads from a frozen view, so the state may change meanwhile. The log from the view's index on is kept until the
+ * receiver has caught up (`neededFrom` in `snapshots.ts`).
  */
 import { messageOf } from '../../../base/index.ts'
 import type { KvSnapshot, Logger } from '../../../base/index.ts'
@@ -130,7 +131,7 @@ export class Sending {
     this.pump()
   }
 
-  /** Ends the sending: the receiver has said that it is over, or the snapshot is of no use any more. */
+  /** Ends the transfer, because the receiver has finished or the snapshot is obsolete. */
   finish(ok: boolean): void {
     if (this.over) return
     this.over = true

@@ -40,7 +40,7 @@ export interface SnapshotsOptions {
   /** A snapshot that the core had asked for was sent, or failed. */
   readonly finished: (to: number, ok: boolean) => void
   readonly term: () => number
-  /** Where members may lie. */
+  /** Set in a BFT cluster. */
   readonly checks?: StateChecks | undefined
 }
 
@@ -51,7 +51,7 @@ const holdMs = 10_000
 const requestEveryTicks = 20
 /** A sender that is silent for this long has ended or is cut off: its snapshot is dropped, and another sender may begin. */
 const silenceMs = 15_000
-/** A sender speaks within this time after its link is back, if it is still the same process and still has something to send. */
+/** After a reconnect, a sender resumes within this time if it is the same process and still has something to send. */
 const resumptionMs = 3_000
 
 export class Snapshots {
@@ -61,7 +61,7 @@ export class Snapshots {
   private readonly starting = new Map<number, boolean>()
   private readonly holds: { readonly index: number; readonly untilMs: number }[] = []
   private receiving: Receiving | undefined
-  /** A whole state that the core was told of. */
+  /** A fully received state that has been offered to the core. */
   private staged: { readonly state: ReceivedState; accepted: boolean } | undefined
   /** The last snapshot that was received completely, in case its sender did not hear of that. */
   private whole: { readonly from: number; readonly id: number } | undefined
@@ -76,7 +76,7 @@ export class Snapshots {
   private stopped = false
   /** The snapshot that is being received is dropped if its sender is silent until then. */
   private silentUntilMs = 0
-  /** It is dropped then in any case. */
+  /** The deadline of the incoming snapshot, even if its sender is active. */
   private endMs = Infinity
 
   constructor(options: SnapshotsOptions) {
@@ -118,9 +118,10 @@ export class Snapshots {
       if (!repair) this.options.finished(to, false)
     }
     const other = this.sendings.get(to)?.options.repair ?? this.starting.get(to)
-    // The core waits for the result of its own snapshot. Behind a repair it would wait for ever, so it is refused.
+    // The core waits for the outcome of its snapshot. A running repair would never report one, so the request fails at
+    // once.
     if (other !== undefined) return other ? refuse() : undefined
-    // Where members may lie, none can keep another one from its state.
+    // BFT has no such limit, because Byzantine members could occupy the slots and keep an honest one from its state.
     const isFull = checks === undefined && this.sendings.size + this.starting.size >= sendingsMax
     if (isFull || this.stopped) return refuse()
     this.starting.set(to, repair)
@@ -310,8 +311,8 @@ export class Snapshots {
   }
 
   /**
-   * Offers a state to the core, which accepts it in the turn that follows, or never: then its sender does not lead any more, and another
-   * one has to begin.
+   * Offers a state to the core, which accepts it in the next turn or never. If not, its sender no longer leads, and the
+   * state is discarded.
    */
   private offer(state: ReceivedState): void {
     const staged = { state, accepted: false }

@@ -38,7 +38,7 @@ export class StateExchange {
     await this.install(received)
   }
 
-  /** Switches to a received state, after any exchange that is still under way. */
+  /** Switches to a received state, after any replacement still in progress. */
   install(received: ReceivedState): Promise<void> {
     return this.inTurn(() => this.switchTo(received))
   }
@@ -53,7 +53,7 @@ export class StateExchange {
     const { applier, flusher, ports, exchanged, snapshots } = this.options
     await applier.boundary()
     const isAsked = received.message === undefined
-    // The log has led further meanwhile.
+    // Applying the log has overtaken the requested state.
     if (isAsked && received.machine.appliedIndex <= (applier.machine?.appliedIndex ?? -1))
       return snapshots.drop(received)
     applier.exchange(undefined)

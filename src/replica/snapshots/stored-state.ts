@@ -1,7 +1,6 @@
 /**
- * The state of a running member on its disk: written there in the background, sent to peers, and replaced by theirs.
- *
- * Each of these has a file of its own; this file joins them.
+ * Connects the components that maintain a running member's on-disk state: background flushes, log compaction, sending
+ * snapshots to peers, and installing theirs.
  */
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
@@ -87,8 +86,8 @@ export class StoredState {
   }
 
   /**
-   * Writes the state as it is, and gives a view of it; nothing is applied meanwhile. To be called between two entries. Undefined while the
-   * state is being repaired or replaced. Throws `Unavailable` when it can't be written.
+   * Flushes the current state and returns a view of it, pausing the applier meanwhile. Call between two entries.
+   * Returns undefined while the state is being repaired or replaced. Throws `Unavailable` if the flush fails.
    */
   async viewHere(): Promise<StateView | undefined> {
     this.isHeld = true

@@ -1,9 +1,10 @@
 /**
- * Watchers that are at the same place of the event log, and how they move on together.
+ * Delivers events to a cohort, which is a set of watchers at the same position in the event log.
  *
- * A pass walks the event log from the cohort's place, encodes each event once for all groups that want it in the same form, and hands
- * each group's events to its watchers. A pass is bounded in events and bytes. It ends between two revisions, or inside a revision that is
- * large: then the revision is marked as incomplete for the watchers that got a part of it. A watcher that can't take more stays behind.
+ * A pass reads the log from the cohort's position, encodes each event once per form that is wanted, and gives each
+ * group's events to its watchers. A pass is bounded in events and bytes. It ends between two revisions, or inside a
+ * large revision, which is then marked as incomplete for the watchers that got a part of it. A watcher that can't
+ * accept more is left behind.
  */
 import { ByteWriter, emptyBytes } from '../../../base/index.ts'
 import { writeEvent } from '../../../execution/index.ts'
@@ -55,7 +56,7 @@ export class Watcher {
 
 export interface PassEvents {
   given(watcher: Watcher, buffer: EventBuffer): void
-  /** A watcher could not take its events; it keeps its old place, outside the cohort. */
+  /** A watcher could not accept its events. It leaves the cohort and keeps its old position. */
   leftBehind(watcher: Watcher): void
 }
 
@@ -108,7 +109,7 @@ export class Cohort {
     this.position = position
   }
 
-  /** Adds a watcher that is at the same place as the cohort. */
+  /** Adds a watcher that is at the cohort's position. */
   add(watcher: Watcher): void {
     const { group } = watcher
     let same = this.members.get(group)
@@ -131,7 +132,7 @@ export class Cohort {
     this.size--
   }
 
-  /** Takes all members of another cohort that is at the same place, between two revisions. */
+  /** Takes over the watchers of another cohort at the same position, between two revisions. */
   absorb(other: Cohort): void {
     for (const watcher of other.watchers()) this.add(watcher)
     other.members = new Map()
@@ -157,7 +158,8 @@ export class Cohort {
       if (more) this.midway.add(group)
       const buffer = { bytes: draft.writer.view(), count: draft.count, more, through: to.revision - 1 }
       const goesOn = wasMidway.has(group)
-      // Watchers may have a part of a revision that ended before the draft begins: the draft then also tells them of that end.
+      // Watchers may hold part of a revision that ended before this draft begins. The draft then also marks that
+      // revision's end.
       this.give(
         group,
         buffer,

@@ -1,10 +1,11 @@
 /**
- * The watch hub of one node: every watcher has a place in the event log, and the hub moves the watchers on.
+ * Serves the watches of one node. Each watcher is a position in the event log, which the hub advances as it delivers
+ * events.
  *
- * Watchers at the same place form one cohort. Most watchers are at the end of the log and move on with it, once a turn. A watcher that
- * resumes or was left behind moves on by itself, until it reaches the place of others. The hub buffers nothing for a watcher: events that
- * the watcher can't take stay in the log. If they are compacted there before the watcher comes for them, the watch ends with
- * `Compacted`. Work is bounded for each turn; the rest is done in the next turns.
+ * Watchers at the same position form a cohort. Most are at the end of the log and advance with it, once per turn. A
+ * watcher that resumes or was left behind advances alone until it catches up with others. The hub buffers nothing:
+ * events that a watcher can't accept stay in the log. If they are compacted before it reads them, the watch ends with
+ * `Compacted`. The work per turn of the event loop is bounded.
  */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
@@ -27,7 +28,7 @@ export interface WatchHubOptions {
   readonly barrier: (waiter: BarrierWaiter) => void
   /** The limits of one pass. Default: 1,024 events or 256 KiB. */
   readonly pass?: PassSizes | undefined
-  /** Another hub with watches on the same outlets, to which `progressAll` speaks, too. */
+  /** Another hub with watches on the same outlets. `progressAll` covers its watches too. */
   readonly other?: (() => WatchHub | undefined) | undefined
   /** Called when reading events finds damaged state. */
   readonly failed: (error: unknown) => void
@@ -37,7 +38,7 @@ const sliceMs = 5
 const watchersPerLook = 256
 const barrierTimeoutMs = 5_000
 const watchesMax = 100_000
-/** Watchers without events are told how far they are after this many revisions, or after `progressMs`. */
+/** Idle watchers get a progress notification after this many revisions, or after `progressMs`. */
 const progressRevisions = 10_000
 const progressMs = 1_000
 
@@ -53,7 +54,7 @@ export class WatchHub implements PassEvents, Watching {
   private readonly options: WatchHubOptions
   private readonly matcher = new Matcher()
   private readonly outlets = new Map<WatchOutlet, Map<number, Watcher>>()
-  /** Cohorts that have events to read, in the order of their turns. */
+  /** The queue of cohorts that have events to read. */
   private readonly ready: Cohort[] = []
   /** The ready cohorts that are between two revisions, by the later revision. */
   private readonly readyAt = new Map<number, Cohort>()
@@ -61,7 +62,7 @@ export class WatchHub implements PassEvents, Watching {
   private readonly waiting = new WaitingCohorts()
   /** Cohorts inside a revision that the state does not have, because an older state replaced it. */
   private readonly ahead: Cohort[] = []
-  /** Watches that asked to be told when they have all events. */
+  /** Watches that requested a progress notification for when they have caught up. */
   private readonly asked = new Set<Watcher>()
   private readonly touched = new Set<WatchOutlet>()
   private scheduled = false
@@ -156,13 +157,13 @@ export class WatchHub implements PassEvents, Watching {
   *list(): Generator<OpenWatch, undefined> {
     const next = (this.options.source()?.revision ?? 0) + 1
     for (const { outlet, caller, group, cohort, revision } of this.all()) {
-      // Until a watch has begun it has no place.
+      // A watch has no position until it has started.
       const behind = revision === 0 ? 0 : Math.max(0, next - (cohort?.revision ?? revision))
       yield { outlet, caller, spec: group.spec, behind, isSlow: cohort === undefined && revision > 0 }
     }
   }
 
-  /** Lets a watcher go on from its place. */
+  /** Adds a watcher to the cohort at its position, or to a new one. */
   private join(watcher: Watcher): void {
     const { revision, position } = watcher
     const there = position === 0 ? (this.waiting.at(revision) ?? this.readyAt.get(revision)) : undefined

@@ -1,9 +1,10 @@
 /**
- * Finds the watchers that an event concerns. Watchers of the same keys and options form one group. Each event is looked up once: its key
- * in a map of single keys, the beginnings of its key in one map for each length of prefix in use, and then every other range in turn.
+ * Finds the watchers that match an event. Watchers with the same keys and options form a group. Each event is looked up
+ * once: its key in a map of single keys, its key's prefixes in one map per prefix length in use, and then in a list of
+ * the remaining ranges.
  *
- * A range whose first and last keys begin alike is found by that beginning, as all its keys have it. So are watches of documents: each is
- * over the few records of one document, and there may be thousands.
+ * A range whose bounds share a prefix is indexed by that prefix, which all its keys have. This matters for document
+ * watches: each covers the few records of one document, and there may be thousands.
  */
 import { prefixEnd } from '../../../base/index.ts'
 import type { EventKind, EventView } from '../../../execution/index.ts'
@@ -38,7 +39,7 @@ export class Matcher {
   private readonly groups = new Map<string, Group>()
   private readonly keys = new Map<string, Group[]>()
   private readonly prefixes: Beginnings = new Map()
-  /** Groups by what all keys of their range begin with; not all such keys are in the range. */
+  /** Groups by the common prefix of their range. Not every key with that prefix is in the range. */
   private readonly stems: Beginnings = new Map()
   private readonly ranges: Group[] = []
 

@@ -1,4 +1,7 @@
-/** The two sides between which the watch hub works: the machine's event log, and the outlets of watchers. */
+/**
+ * The interfaces of the watch hub: the state machine's event log that it reads, the connections (outlets) that it
+ * writes to, and its API.
+ */
 import type { NitroError } from '../../../base/index.ts'
 import type { Caller, EventView } from '../../../execution/index.ts'
 
@@ -47,9 +50,9 @@ export interface EventBuffer {
   readonly through: number
 }
 
-/** The way to the watchers of one connection. All calls are about watches that are open on that connection. */
+/** Delivers events to the watchers of one connection. All calls refer to watches that are open on that connection. */
 export interface WatchOutlet {
-  /** Who is at its other end, for operators; undefined in the node's own process. */
+  /** The client at the other end, shown to operators; undefined in the node's own process. */
   readonly client?: { readonly name: string; readonly address: string } | undefined
   /** Whether more events can be taken; if not, {@link Watching.roomAgain} tells when they can. */
   readonly hasRoom: boolean
@@ -70,13 +73,13 @@ export interface OpenWatch {
   readonly outlet: WatchOutlet
   readonly caller: Caller
   readonly spec: WatchSpec
-  /** Revisions that it has not been handed whole. */
+  /** The number of revisions that are not fully delivered to it. */
   readonly behind: number
   /** It was left behind, and waits until its reader can take more. */
   readonly isSlow: boolean
 }
 
-/** What the watchers of one node ask for. */
+/** The watch API of a node. */
 export interface Watching {
   /**
    * Opens a watch from a revision on; with 0, the watch starts after everything that was acknowledged before the call. The caller
@@ -98,7 +101,7 @@ export interface Watching {
   credit(outlet: WatchOutlet, id: number, bytes: number): void
   /** The outlet can take more. */
   roomAgain(outlet: WatchOutlet): void
-  /** Asks to tell the watch how far it is, as soon as it has all events there are. */
+  /** Requests a progress notification as soon as the watch has caught up. */
   askProgress(outlet: WatchOutlet, id: number): void
   /** The outlet is gone, with all its watches. */
   drop(outlet: WatchOutlet): void

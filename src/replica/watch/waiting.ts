@@ -1,4 +1,7 @@
-/** Cohorts that have read everything: at most one for each place, and sorted, so that cohorts with new events to read are found fast. */
+/**
+ * Holds the cohorts of watchers that have caught up with the event log. There is at most one per revision, and they are
+ * sorted, so that those with new events are found quickly.
+ */
 import type { Cohort } from './cohort.ts'
 
 export class WaitingCohorts {
@@ -11,7 +14,7 @@ export class WaitingCohorts {
     return found?.revision === revision ? found : undefined
   }
 
-  /** Adds a cohort. If there is a cohort at its place already, that one takes over its watchers. */
+  /** Adds a cohort, or merges it into an existing one at the same revision. */
   add(cohort: Cohort): void {
     const at = this.find(cohort.revision)
     const found = this.cohorts[at]

@@ -1,6 +1,7 @@
 /**
- * All watches of a node. Documents have a history of their own, so that typing does not shorten what watches of other keys can resume
- * from. A hub over that history serves their watches, by the same rules. It is made for the first of them.
+ * Routes a node's watches to one of two hubs, for keys and for documents. Documents have their own event history, so
+ * that typing does not shorten the history from which key watches can resume. Their hub is created with the first
+ * document watch.
  */
 import type { NitroError } from '../../../base/index.ts'
 import { documentsBounds } from '../../../execution/index.ts'
