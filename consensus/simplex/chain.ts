@@ -122,6 +122,6 @@ export class Chain {
 }
 
 function twoLogs(view: number): NitroError {
-  const message = `two blocks of view ${view} or before are final: more members lie than this cluster can bear`
+  const message = `two blocks of view ${view} or before are final: more members are Byzantine than this cluster tolerates`
   return new NitroError('StateDiverged', message, { details: { view } })
 }

@@ -125,7 +125,7 @@ export function decodeNote(bytes: Uint8Array): Note {
     if (type === 'certificate') return { type, certificate: readCertificate(reader) }
     if (type === 'proposal') return { type, proposal: readProposal(reader) }
     if (type === 'reserve') return { type, view: reader.u64() }
-    throw malformed('an unknown note')
+    throw malformed('an unknown type of vote log record')
   })
 }
 
@@ -248,7 +248,7 @@ function readList<T>(reader: ByteReader, most: number, read: (reader: ByteReader
 
 function readOptional<T>(reader: ByteReader, read: (reader: ByteReader) => T): T | undefined {
   const isThere = reader.u8()
-  if (isThere > 1) throw malformed('an unclear mark')
+  if (isThere > 1) throw malformed('an invalid presence flag')
   return isThere === 1 ? read(reader) : undefined
 }
 
@@ -260,5 +260,5 @@ function whole<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T {
 }
 
 function malformed(what: string): NitroError {
-  return new NitroError('MalformedFrame', `a message about the order has ${what}`)
+  return new NitroError('MalformedFrame', `a BFT message has ${what}`)
 }

@@ -256,7 +256,7 @@ function notWithBft(program: string): NitroError {
 }
 
 function notActive(program: string): NitroError {
-  return new NitroError('Unavailable', `${program} is not in force yet: not every member offers it, or was asked`, {
+  return new NitroError('Unavailable', `${program} is not in force yet: not every member is known to offer it`, {
     executed: 'no',
     retryable: true,
   })

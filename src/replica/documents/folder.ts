@@ -171,7 +171,7 @@ export class Folder {
     if (!(await this.propose(leading, 'fold', args))) return false
     const now = documents()?.find(name)
     if (now?.created === created && now.upTo === document.upTo && whole.updates.length > 0)
-      throw new NitroError('Unavailable', 'the log did not take its new base')
+      throw new NitroError('Unavailable', 'the state machine rejected its new base')
     metrics.add('nitrostate_documents_folds_total')
     metrics.observe('nitrostate_documents_fold_duration_seconds', (clock.monotonicMs() - startedMs) / 1000)
     return isHeld || folded.historyBytes < historyBytesMax || this.hold(leading, name)
@@ -182,7 +182,7 @@ export class Folder {
     const isHeld = await this.propose(leading, 'hold', encodeDocumentKey(fromLatin1(name)))
     const document = this.options.documents()?.find(name)
     // Without this error the same fold would be retried in an endless loop.
-    if (isHeld && document?.isHeld === false) throw new NitroError('Unavailable', 'the log did not take its hold')
+    if (isHeld && document?.isHeld === false) throw new NitroError('Unavailable', 'the state machine rejected its hold')
     if (document !== undefined) leading.queue.unshift(document)
     return isHeld
   }

@@ -156,7 +156,7 @@ function unsafe(seat: Seat, ceremony: Ceremony, member: number): NitroError {
   const name = seat.nameOf(member)
   const message =
     `without ${name} too few members hold the key of draws, and it could not be dealt to the others: ` +
-    `${whyNoDealing(seat, ceremony)}; mend that and try again, ` +
+    `${whyNoDealing(seat, ceremony)}; fix that and try again, ` +
     `or give the key up for good with "nitrostate draw --new-key"`
   return new NitroError('UnsafeMembershipChange', message, {
     details: { name, reason: 'draws', unable: inabilities(seat) },

@@ -57,7 +57,8 @@ export class Keeper {
         this.failure = ''
       } catch (error) {
         const reason = messageOf(error)
-        if (reason !== this.failure && !seat.halted) seat.ports.logger.warn({ reason }, 'the key of draws is not kept')
+        if (reason !== this.failure && !seat.halted)
+          seat.ports.logger.warn({ reason }, 'this member could not maintain its share of the key of draws')
         this.failure = reason
         this.retryAtMs = seat.nowMs + afterFailureMs
         await this.excuse()

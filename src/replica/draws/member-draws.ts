@@ -31,7 +31,8 @@ export class MemberDraws implements BuiltinHooks {
   private async load(): Promise<Drawing> {
     const { ports } = this.options
     try {
-      if (ports.sharing === undefined) throw new NitroError('Unavailable', 'this node has no port that shares a key')
+      if (ports.sharing === undefined)
+        throw new NitroError('Unavailable', 'this node has no sharing port, which draws need')
       const drawing = new Drawing(this.options, await ports.sharing())
       this.drawing = drawing
       drawing.tick()

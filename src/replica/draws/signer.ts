@@ -40,7 +40,7 @@ export class Signer {
       if (!isCommitted() || shared?.round !== round || share === undefined || !(await seat.isAble())) return emptyBytes
       return await seat.sharing.parts({ share, count: shared.members.length, names })
     } catch (error) {
-      seat.ports.logger.debug({ reason: messageOf(error) }, 'no parts of draws were made')
+      seat.ports.logger.debug({ reason: messageOf(error) }, 'no partial signatures of draws were made')
       return emptyBytes
     }
   }

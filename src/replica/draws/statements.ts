@@ -34,7 +34,7 @@ export function signStatement(
 /** Throws `InvalidArgument` unless a command of the draws program may enter the log. */
 export function checkStatement(speakers: Speakers, method: number, args: Uint8Array): void {
   if (method === drawMethods.draw || isStatement(speakers, method, args)) return
-  throw new NitroError('InvalidArgument', 'of the commands of draws, all but draw are for members alone')
+  throw new NitroError('InvalidArgument', 'only members may submit commands of draws other than draw')
 }
 
 function isStatement(speakers: Speakers, method: number, args: Uint8Array): boolean {

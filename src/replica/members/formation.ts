@@ -215,7 +215,7 @@ function isStranger(error: unknown): boolean {
 function admission(answer: unknown, name: string): Admission {
   const { configuration, id, proof } = (answer ?? {}) as { configuration?: unknown; id?: unknown; proof?: unknown }
   if (!(configuration instanceof Uint8Array) || typeof id !== 'number') {
-    throw new NitroError('MalformedFrame', `the answer to ${name}'s wish to join is not an admission`)
+    throw new NitroError('MalformedFrame', `the answer to ${name}'s join request is not an admission`)
   }
   const known = proof instanceof Uint8Array ? Uint8Array.from(proof) : undefined
   return { configuration: decodeConfiguration(Uint8Array.from(configuration)), id, proof: known }

@@ -69,7 +69,7 @@ function known(view: MembershipView, name: string, id?: number): Member {
     throw new NitroError('MemberUnknown', `no member is called ${name}; members are ${names}`, { details: { name } })
   }
   if (id === undefined || member.id === id) return member
-  throw new NitroError('ProposalDropped', `${name} is another process than when this was asked for; ask again`, {
+  throw new NitroError('ProposalDropped', `${name} was replaced after this request was made; ask again`, {
     executed: 'no',
   })
 }
@@ -104,7 +104,7 @@ export function planJoin(view: MembershipView, request: JoinRequest): ConfChange
   }
   if (member !== undefined && isClaimed(member)) throw identityLost(name)
   if (place !== (member?.id ?? view.configuration.nextId)) {
-    throw new NitroError('ProposalDropped', `the place for ${name} is another now; ask again`, { executed: 'no' })
+    throw new NitroError('ProposalDropped', `the place for ${name} has changed; ask again`, { executed: 'no' })
   }
   if (member === undefined) {
     return change([{ type: 'addLearner', nodeId: place }], [{ id: place, name, address, incarnation, target, ...keys }])

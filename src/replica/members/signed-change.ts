@@ -133,7 +133,7 @@ function checkNew(before: Configuration, members: readonly Member[], one: Member
 function checkSize(before: number, staying: number, after: number): void {
   const why =
     after === 0 || after === 2 || after === 3
-      ? `${after} members can't bear one that lies: BFT needs four, or one for trying. Add others first, or in the same change`
+      ? `${after} members can't tolerate a Byzantine member: BFT needs four, or one for trying. Add others first, or in the same change`
       : after > membersMax
         ? `${after} members are more than ${membersMax}`
         : staying <= 2 * Math.floor((before - 1) / 3)

@@ -149,7 +149,7 @@ function operatorKey({ consensus, join = [], operator }: ReplicaSettings): Uint8
 
 function checkFounders(members: number): void {
   if (members === 2 || members === 3)
-    bad('peers', `${members} members can't bear one that lies: BFT needs four, or one for trying`)
+    bad('peers', `${members} members can't tolerate a Byzantine member: BFT needs four, or one for trying`)
 }
 
 function bad(option: string, why: string): never {

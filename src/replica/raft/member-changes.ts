@@ -234,7 +234,7 @@ export class Members {
     const cc = nextPromotion(view) ?? nextKeys(view)
     if (cc === undefined) return
     this.propose(cc).catch((error: unknown) => {
-      this.options.ports.logger.info({ reason: messageOf(error) }, 'change of members put off')
+      this.options.ports.logger.info({ reason: messageOf(error) }, 'membership change postponed')
     })
   }
 

@@ -87,7 +87,7 @@ export function readBatch(bytes: Uint8Array, from: number, crypto: Crypto): Batc
   const kind = reader.u32()
   const entry = bytes.subarray(headBytes)
   const { count, logTime, wallTime } = readEntryHeader(entry)
-  if (logTime !== 0 || wallTime !== 0) throw new NitroError('MalformedFrame', 'a batch tells a time')
+  if (logTime !== 0 || wallTime !== 0) throw new NitroError('MalformedFrame', 'a batch has a timestamp')
   if (kind > 1 || (kind === 1 && count > 0)) throw new NitroError('MalformedFrame', 'a batch of an unknown kind')
   return { id: latin1(crypto.sha256(bytes)), bytes, entry, commands: count, lastView, isMark: kind === 1, from }
 }

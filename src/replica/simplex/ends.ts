@@ -31,7 +31,7 @@ export function readProven(reader: ByteReader): Proven {
   const proof = reader.blob()
   const certificate = proof.length === 0 ? undefined : decodeCertificate(proof)
   const count = reader.uint()
-  if (count > tailMax) throw new NitroError('MalformedFrame', `${count} blocks behind the end of an epoch`)
+  if (count > tailMax) throw new NitroError('MalformedFrame', `${count} blocks after the end of an epoch`)
   const tail = Array.from({ length: count }, () => decodeBlock(reader.blob()))
   return { block, certificate, tail }
 }

@@ -93,7 +93,7 @@ export class Evidence {
     this.proofs.set(one.signer, proof)
     this.count()
     const facts = { member: epochs().nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
-    ports.logger.warn(facts, 'a member has signed two things that exclude each other')
+    ports.logger.warn(facts, 'a member has signed two conflicting votes')
     const file = this.encode()
     this.written = this.written
       .then(() => replaceFile(ports.files, dataDir, name, file))
@@ -155,7 +155,7 @@ function readProof(reader: ByteReader): Contradiction {
   const one = readVote(reader)
   const other = readVote(reader)
   if (excludeEachOther(one, other)) return [one, other]
-  throw new NitroError('MalformedFrame', 'two votes that go together are no evidence')
+  throw new NitroError('MalformedFrame', 'the two votes of this evidence do not conflict')
 }
 
 function readVote(reader: ByteReader): Vote {

@@ -159,7 +159,7 @@ export class FinalLog {
   entriesFrom(index: number): readonly Entry[] {
     const { log } = this
     const found = index > log.lastIndex() ? [] : log.entries(index, log.lastIndex() + 1, Number.MAX_SAFE_INTEGER)
-    if (typeof found === 'string') throw new NitroError('LogDamaged', `the log begins behind entry ${index}`)
+    if (typeof found === 'string') throw new NitroError('LogDamaged', `the log begins after entry ${index}`)
     return found
   }
 

@@ -101,7 +101,7 @@ export class Notes {
         this.keep(note, index)
       }
     }
-    if (standpoint === undefined) throw new NitroError('LogDamaged', 'the votes of this member have no beginning')
+    if (standpoint === undefined) throw new NitroError('LogDamaged', 'the vote log of this member has no base record')
     return { ...standpoint, notes, batches }
   }
 

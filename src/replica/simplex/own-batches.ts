@@ -111,7 +111,7 @@ export class OwnBatches {
     if (isApplied)
       proposals.refuse(
         proposed,
-        new NitroError('Unavailable', 'the outcome was lost with a state', { executed: 'maybe' }),
+        new NitroError('Unavailable', 'the outcome was lost in a state transfer', { executed: 'maybe' }),
       )
     else proposals.record(index, proposed)
     for (const context of own.reads) readState(context, index)

@@ -45,7 +45,7 @@ export function encodeAnswer({ bytes, index, salt, sum }: StateAnswer): Uint8Arr
 export function readStateFrame(payload: Uint8Array): StateQuestion | StateAnswer {
   const reader = new ByteReader(payload)
   const kind = reader.u8()
-  if (kind > kinds.answer) throw new NitroError('MalformedFrame', 'an unknown frame about states')
+  if (kind > kinds.answer) throw new NitroError('MalformedFrame', 'an unknown state digest frame')
   const frame =
     kind === kinds.question
       ? { minIndex: reader.u64(), isUnclear: reader.u8() === 1 }

@@ -90,7 +90,7 @@ export class Receiving {
       const complete = await reader.accept(chunk)
       const { check } = this.options
       if (check !== undefined && reader.bytes > check.bytes)
-        throw new NitroError('SnapshotInvalid', 'the snapshot is longer than was said')
+        throw new NitroError('SnapshotInvalid', 'the snapshot is longer than its sender announced')
       // Verify the state before acting on its content.
       if (complete === 'done') await check?.run(replacement.kv)
       this.queue.shift()

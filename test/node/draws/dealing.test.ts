@@ -141,7 +141,9 @@ describe('the key', () => {
     cluster.habits.set('c', () => ({ deal: never }))
     await cluster.form('a', 'b', 'c')
     const asked = cluster.node('a').draws.key()
-    await cluster.world.until(() => cluster.warnings.some((line) => line.startsWith('c: the key of draws is not kept')))
+    await cluster.world.until(() =>
+      cluster.warnings.some((line) => line.startsWith('c: this member could not maintain its share')),
+    )
     // The others wait in their judgement, so that c comes back within the round.
     let judge!: () => void
     const held = new Promise<void>((resolve) => (judge = resolve))
