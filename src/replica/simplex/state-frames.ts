@@ -1,8 +1,9 @@
 /**
- * What members tell each other about states. A member that needs one asks all others, and they answer with the digest of theirs.
+ * Encodes the frames with which a BFT member requests its peers' state digests before a state transfer, and their
+ * responses.
  *
- *   0 question   u64 least index, u8 whether the answers so far differ
- *   1 answer     u64 index, 32 bytes salt, 32 bytes digest, u64 bytes of the snapshot
+ *   0 request    u64 lowest usable index, u8 whether the responses so far disagree
+ *   1 response   u64 index, 32 bytes salt, 32 bytes digest, u64 size of the snapshot
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 
@@ -11,7 +12,7 @@ const hashBytes = 32
 
 export interface StateQuestion {
   readonly minIndex: number
-  /** Answers have come, but they differ: another state is needed. */
+  /** The responses so far disagree, so a new checkpoint is needed. */
   readonly isUnclear: boolean
 }
 
@@ -44,7 +45,7 @@ export function encodeAnswer({ bytes, index, salt, sum }: StateAnswer): Uint8Arr
 export function readStateFrame(payload: Uint8Array): StateQuestion | StateAnswer {
   const reader = new ByteReader(payload)
   const kind = reader.u8()
-  if (kind > kinds.answer) throw new NitroError('MalformedFrame', 'an unknown frame about states')
+  if (kind > kinds.answer) throw new NitroError('MalformedFrame', 'an unknown state digest frame')
   const frame =
     kind === kinds.question
       ? { minIndex: reader.u64(), isUnclear: reader.u8() === 1 }
