@@ -1,6 +1,6 @@
 /**
- * Assertions for our own invariants. They are always on. A failed assertion is a bug in NitroState: the node
- * stops, rather than go on from a state that nobody has thought about.
+ * Assertions for internal invariants. They are always enabled. A failed assertion is a bug in NitroState: the node
+ * stops rather than continue from an unexpected state.
  */
 
 /** Thrown by a failed assertion. Not a NitroError: callers are not meant to handle it. */

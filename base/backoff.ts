@@ -1,4 +1,4 @@
-/** How long to wait before the next attempt. */
+/** Computes the delays between retries: exponential backoff with jitter. */
 import { fraction } from './ports/random.ts'
 import type { Random } from './ports/random.ts'
 
@@ -24,7 +24,7 @@ export class Backoff {
     return stepMs * (0.5 + fraction(this.random) / 2)
   }
 
-  /** An attempt succeeded: starts from the least delay again. */
+  /** Returns to the shortest delay. Call it after an attempt has succeeded. */
   reset(): void {
     this.stepMs = this.leastMs
   }

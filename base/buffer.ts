@@ -177,7 +177,10 @@ export class ByteWriter {
 
 /** Reads the bytes that a {@link ByteWriter} wrote. Byte strings are views into the input, not copies. */
 export class ByteReader {
-  /** Never used. It keeps one reader alive: if a full collection finds no object of a shape, V8 drops all code optimized for that shape. */
+  /**
+   * Never read. It keeps one reader alive: if a full garbage collection finds no object of a shape, V8 discards all
+   * code optimized for that shape.
+   */
   static readonly kept: ByteReader = new ByteReader(emptyBytes)
   readonly bytes: Uint8Array
   at: number

@@ -1,13 +1,13 @@
 /**
- * Errors as data: one class, a stable code, typed facts.
+ * Defines `NitroError`, the one error class of the public API, and the table of its stable error codes.
  *
- * `executed` answers the question that every caller of a replicated system has: was my request executed?
- *  - `no`    it certainly did not and will not
- *  - `maybe` it may have happened, or may still happen
- *  - `yes`   it happened; the error is about what came after
+ * Every error reports in `executed` whether the request took effect:
+ *  - `no`    it was not executed and never will be
+ *  - `maybe` it may have been executed, or may still be
+ *  - `yes`   it was executed; the error is about what came after
  *
- * NitroErrors report problems outside our code (bad input, disks, peers). A broken invariant of our own is an assertion
- * (`assert.ts`), which never becomes part of the public contract.
+ * NitroErrors report problems outside our code (bad input, disks, peers). A broken internal invariant is an assertion
+ * failure (`assert.ts`), which is never part of the public contract.
  */
 import type { ValueMap } from './value.ts'
 
@@ -161,10 +161,10 @@ export const errorCodes = {
 /** The stable name of an error. */
 export type ErrorCode = keyof typeof errorCodes
 
-/** Machine-readable facts of an error. They are canonical values, so that they can be sent to other processes. */
+/** Machine-readable details of an error. They are canonical values, so that they can be sent to other processes. */
 export type ErrorDetails = ValueMap
 
-/** Optional parts of a {@link NitroError}; for parts that are not given, the code table has the values. */
+/** Optional properties of a {@link NitroError}. The defaults come from the table of error codes. */
 export interface ErrorOptions {
   readonly retryable?: boolean
   readonly executed?: Executed
@@ -194,12 +194,15 @@ export function isNitroError(value: unknown, code?: ErrorCode): value is NitroEr
   return value instanceof NitroError && (code === undefined || value.code === code)
 }
 
-/** Whether a node or client ended because its owner closed it. If it ended by itself, the error has the reason as its cause. */
+/**
+ * Whether a node or client stopped because its owner closed it. If it stopped by itself, the error's `cause` is the
+ * reason.
+ */
 export function isClosedInOrder(error: unknown): boolean {
   return isNitroError(error, 'Closed') && error.cause === undefined
 }
 
-/** Makes an error that can be reported: a NitroError stays as it is; anything else is a defect and becomes the cause of an `Internal`. */
+/** Returns a NitroError unchanged. Anything else is a bug, and is wrapped as the cause of an `Internal` error. */
 export function asNitroError(thrown: unknown): NitroError {
   return isNitroError(thrown) ? thrown : new NitroError('Internal', messageOf(thrown), { cause: thrown })
 }
@@ -213,7 +216,10 @@ export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }
 
-/** The stack of a defect, for the log; undefined for other NitroErrors, because the place where they were made says nothing. */
+/**
+ * Returns the stack trace of a bug, for the log. Returns undefined for other NitroErrors, whose stack traces are of no
+ * use.
+ */
 export function stackOf(thrown: unknown): string | undefined {
   const defect = isNitroError(thrown, 'Internal') ? thrown.cause : thrown
   return defect instanceof Error && !isNitroError(defect) ? defect.stack : undefined

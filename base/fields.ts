@@ -1,4 +1,4 @@
-/** Reads the fields of a map that came from outside, each with the type that it must have. */
+/** Reads the fields of a decoded, untrusted map and validates their types. */
 import { NitroError } from './errors.ts'
 
 /** One map. Each method throws `MalformedFrame` if the field is missing or has another type. */
@@ -27,7 +27,7 @@ export class Fields {
     return value instanceof Uint8Array ? value : this.refuse(name)
   }
 
-  /** A safe integer from 0 on. */
+  /** Reads a non-negative safe integer. */
   count(name: string): number {
     const value = this.map[name]
     return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : this.refuse(name)
@@ -43,12 +43,12 @@ export class Fields {
     return Array.isArray(value) ? value.map(read) : this.refuse(name)
   }
 
-  /** A map within this one. */
+  /** Reads a nested map. */
   within(name: string): Fields {
     return new Fields(this.map[name], `${name} of ${this.what}`)
   }
 
-  /** One of these texts. */
+  /** Reads a string that must be one of `texts`. */
   oneOf<T extends string>(name: string, texts: readonly T[]): T {
     const value = this.text(name)
     return texts.find((one) => one === value) ?? this.refuse(name)

@@ -1,6 +1,6 @@
 /**
- * Decodes text from people, editors and shells, in files and on standard input. UTF-8 and UTF-16 are both read, with and
- * without a byte-order mark. Other encodings are refused by name, because a wrong guess would store text that nobody wrote.
+ * Decodes text that users supply in files or on standard input. Accepts UTF-8 and UTF-16, with or without a byte-order
+ * mark. Other encodings are rejected with an error that names them, because a wrong guess would store garbled text.
  */
 import { NitroError } from './errors.ts'
 

@@ -1,8 +1,8 @@
-/** Names that people give to parts of their system, and words that they cannot give because commands have them or may get them. */
+/** Naming rules for services and users, including the names that are reserved for CLI commands. */
 
 /**
- * The first words of the command line that later releases may make commands of. An unknown first word is taken for a service then, so
- * no service may have such a name, and no other command ever comes to the top.
+ * Words that are reserved for top-level CLI commands, now or in later releases. The CLI treats an unknown first word as
+ * a service name, so no service may have one of these names, and any new top-level command must come from this list.
  */
 export const reservedCommands: readonly string[] = [
   'app',
@@ -41,8 +41,8 @@ const label = '[a-z]([a-z0-9-]{0,61}[a-z0-9])?'
 const serviceName = new RegExp(`^${label}/${label}$`)
 
 /**
- * Whether this is the full name of a service, as `NAMESPACE/NAME`. Both parts can stand in keys, addresses and host names: each has 1 to 63
- * small letters, digits and dashes, begins with a letter and does not end with a dash.
+ * Whether this is the full name of a service, `NAMESPACE/NAME`. Both parts must be valid in keys, URLs and host names:
+ * each has 1 to 63 lowercase letters, digits and dashes, begins with a letter and does not end with a dash.
  */
 export function isServiceName(text: string): boolean {
   return serviceName.test(text)

@@ -1,9 +1,9 @@
 /**
- * Every number that is stored or sent and has a meaning of its own. A number is given once: it is never changed, and never used again.
- * Some belong to parts that this release does not have yet; they are here so that nothing else takes them.
+ * The registry of numbers and tags that are stored on disk or sent on the wire. Once assigned, a number is never
+ * changed or reused. Some are reserved for features that this release does not have yet.
  */
 
-/** Flags of the log: changes of what the machine does with a command, which the log switches on. */
+/** Flags (feature gates). Each changes how the state machine applies commands, and is enabled through the log. */
 export const flagNumbers = {
   auth: 1,
   ground: 2,
@@ -16,7 +16,7 @@ export const flagNumbers = {
   programOptions: 9,
 } as const
 
-/** The built-in programs, as commands name them. */
+/** The numbers by which commands refer to the built-in programs. */
 export const programNumbers = {
   kv: 1,
   session: 2,
@@ -31,7 +31,9 @@ export const programNumbers = {
   modules: 11,
 } as const
 
-/** The flag that must be in force before a command of a program may be in the log; 0 for programs that every release has. */
+/**
+ * The flag that must be enabled before a program's commands may enter the log; 0 for programs that every release has.
+ */
 export const programFlags: Readonly<Record<keyof typeof programNumbers, number>> = {
   kv: 0,
   session: 0,
@@ -76,7 +78,7 @@ export const clientFrames = {
   actFor: 42,
 } as const
 
-/** Kinds of messages between apps. The rest up to 79 belongs to them, too. */
+/** Kinds of messages between apps. The remaining numbers up to 79 are reserved for them. */
 export const serviceFrames = {
   call: 64,
   data: 65,
@@ -90,7 +92,10 @@ export const serviceFrames = {
   notice: 73,
 } as const
 
-/** What follows the zero byte of a reserved key. Nothing is stored under `program`: in permissions such a key stands for a program. */
+/**
+ * The tag after the zero byte of a reserved key. Nothing is stored under `program`: such a key represents a program in
+ * permissions.
+ */
 export const keyTags = {
   syncEntry: 's',
   syncCell: 'c',
@@ -113,13 +118,16 @@ export const helloFields = {
   capabilities: 6,
 } as const
 
-/** What a side is, as the field `role` of a hello says. */
+/** The values of the `role` field of a hello message. */
 export const helloRoles = { peer: 0, client: 1, service: 2, device: 3 } as const
 
-/** What a side can do beyond what its protocol says, as it tells in a hello. */
+/** Optional features that a peer advertises in its hello message, in addition to its protocol version. */
 export const capabilities = { ownerLogin: 1, bft: 2, rooms: 3, errorMessages: 4 } as const
 
-/** What follows from the cluster secret, each by a purpose of its own. Whoever changes one makes void what followed from it. */
+/**
+ * The labels under which keys are derived from the cluster secret. Changing a label invalidates everything derived with
+ * it.
+ */
 export const trustPurposes = {
   authority: 'authority',
   tickets: 'tickets',

@@ -1,8 +1,9 @@
 /**
- * Checks the options of public functions for callers without a compiler.
+ * Validates the options objects of public functions at run time, for callers that have no type checking.
  *
- * Programs pass one object to several functions, so an unknown field is allowed unless it is evidently meant as an option: it is a
- * misspelling or another library's name of an option that is not given, or the function lists it as unsupported.
+ * Programs often pass one object to several functions, so an unknown field is allowed unless it is evidently meant as
+ * an option: it is a misspelling of an absent option or another library's name for it, or the function lists it as
+ * unsupported.
  */
 import { NitroError } from './errors.ts'
 import { isTypoOf, nearestName } from './spelling.ts'
@@ -38,7 +39,7 @@ export interface UnsupportedOptions {
 
 /** How a function treats fields that are not its options. */
 interface UnknownFields {
-  /** Refuses all of them. */
+  /** Rejects every unknown field. */
   readonly strict?: boolean
   readonly unsupported?: readonly UnsupportedOptions[]
 }
@@ -106,7 +107,7 @@ export class OptionRules<Options> {
   readonly types: Readonly<Record<keyof Options, OptionType>>
   private readonly known: ReadonlyMap<string, OptionType>
   private readonly unknown: UnknownFields
-  /** A cache by the names of unknown fields, so that a shared object costs no comparison of spellings on every call. */
+  /** Cached by field name, so that a reused options object does not cost a spelling comparison on every call. */
   private readonly objections = new Map<string, readonly Objection[]>()
 
   constructor(types: Readonly<Record<keyof Options, OptionType>>, unknown: UnknownFields = {}) {

@@ -1,4 +1,7 @@
-/** Checks of arguments for callers without a compiler, which may pass a text in place of a list, or nothing at all. */
+/**
+ * Validates arguments at run time, for callers without type checking, which may pass a string instead of an array, or
+ * nothing at all.
+ */
 import { NitroError } from './errors.ts'
 import { timerMsMax } from './ports/clock.ts'
 
@@ -14,7 +17,10 @@ export function checkList(value: unknown, what: string, example: string): void {
   throw new NitroError('InvalidArgument', `${what} must be a list such as ${example}`)
 }
 
-/** Returns `timeoutMs` if it can be kept. Throws `InvalidArgument` if it is not above 0, or is longer than a timer can hold. */
+/**
+ * Returns `timeoutMs` if it is valid. Throws `InvalidArgument` unless it is positive and at most the longest delay of a
+ * timer.
+ */
 export function checkTimeout(timeoutMs: number): number {
   if (typeof timeoutMs === 'number' && timeoutMs > 0 && timeoutMs <= timerMsMax) return timeoutMs
   throw new NitroError('InvalidArgument', `timeoutMs is ${timeoutMs}; it must be above 0 and at most ${timerMsMax}`)

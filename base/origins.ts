@@ -1,12 +1,12 @@
-/** The web pages that may talk to a port, by their origins (RFC 6454), as browsers send them. */
+/** Parses the web origins (RFC 6454) from which browsers are allowed to connect to a listener. */
 import { NitroError } from './errors.ts'
 
 const originPattern = /^(https?):\/\/([a-z0-9._-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(\/?)(.*)$/
 const usualPorts: Readonly<Record<string, string>> = { http: '80', https: '443' }
 
 /**
- * Reads what a person typed as an origin, and returns it as browsers send it: `HTTPS://App.Example:443/` is `https://app.example`. Throws
- * `InvalidArgument`.
+ * Normalizes a user-supplied origin to the form that browsers send: `HTTPS://App.Example:443/` becomes
+ * `https://app.example`. Throws `InvalidArgument`.
  */
 export function readOrigin(typed: string, from = 'allowOrigin'): string {
   const refuse = (why: string): NitroError => {

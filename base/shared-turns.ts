@@ -1,15 +1,17 @@
-/** Lets streams that always have more to send leave time for everything else. */
+/**
+ * A time budget per turn of the event loop, shared by all outgoing streams, so that busy streams cannot starve other
+ * work.
+ */
 import type { Clock, Scheduler } from './ports/clock.ts'
 
 /** How long all streams together may send in one turn, in milliseconds. */
 const turnMs = 5
 
-/** The time in each turn that all streams share. */
 export class SharedTurns {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private waiting: (() => void)[] = []
-  /** When the time of this turn is over; undefined before the first request in this turn. */
+  /** When this turn's budget runs out; undefined before its first use in this turn. */
   private untilMs: number | undefined
 
   constructor({ clock, scheduler }: { readonly clock: Clock; readonly scheduler: Scheduler }) {

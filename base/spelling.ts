@@ -1,6 +1,6 @@
-/** Finds the name that a misspelt name stands for. */
+/** Detects misspelt names by edit distance, for "did you mean" suggestions. */
 
-/** The name in a list that is most like another one, for messages; undefined if none is like it. */
+/** Returns the closest of `names`, for a suggestion in a message; undefined if none is close. */
 export function nearestName(wanted: string, names: Iterable<string>): string | undefined {
   let best: { readonly name: string; readonly steps: number } | undefined
   const stepsMax = Math.max(1, Math.floor(wanted.length / 3))
@@ -11,7 +11,7 @@ export function nearestName(wanted: string, names: Iterable<string>): string | u
   return best?.name
 }
 
-/** How many letters must be added, removed or changed to make one text of the other (V. Levenshtein, 1966). */
+/** The number of insertions, deletions and substitutions that turn one string into the other (V. Levenshtein, 1966). */
 function stepsBetween(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, at) => at)
   for (let i = 1; i <= from.length; i++) {

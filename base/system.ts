@@ -1,6 +1,7 @@
 /**
- * System adapters of the time and randomness ports, made of web-standard globals, so they work in Node and in browsers.
- * This is the only file, except for disk and network adapters, that touches a live clock.
+ * The real implementations of the clock, scheduler, randomness and async-context ports. They use web-standard globals,
+ * so they work in Node and in browsers. Apart from the disk and network adapters, this is the only file that reads a
+ * real clock.
  */
 import type { AsyncContext } from './ports/async-context.ts'
 import type { Clock, Scheduler } from './ports/clock.ts'
@@ -26,7 +27,7 @@ interface AsyncLocalStorage {
   getStore(): unknown
 }
 
-/** Undefined where there is none, as in Node with `--jitless`. */
+/** Returns the global `WebAssembly`, or undefined if the runtime has none, as in Node with `--jitless`. */
 export function systemWasm(): Wasm | undefined {
   return (globalThis as { readonly WebAssembly?: Wasm }).WebAssembly
 }
@@ -64,7 +65,10 @@ export const systemRandom: Random = {
 /** The asynchronous context of locks. */
 export const systemAsyncContext: AsyncContext = newAsyncContext()
 
-/** Another asynchronous context of Node, whose values hide no others. Other platforms have none: there, `get` always returns undefined. */
+/**
+ * Creates an async context that is independent of all others. Only Node supports this: elsewhere, `get` always returns
+ * undefined.
+ */
 export function newAsyncContext(): AsyncContext {
   const hooks = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:async_hooks')
   if (hooks === undefined) return { run: (_value, body) => body(), get: () => undefined }
@@ -72,7 +76,10 @@ export function newAsyncContext(): AsyncContext {
   return { run: (value, body) => storage.run(value, body), get: () => storage.getStore() }
 }
 
-/** Browsers have no setImmediate. Messages come as soon; timers within timers wait for 4 ms, and for a second in hidden pages. */
+/**
+ * Browsers have no setImmediate. A channel message arrives as quickly, whereas nested timers wait 4 ms, and a second in
+ * hidden pages.
+ */
 function laterInPage(): Scheduler['endOfTurn'] {
   const waiting: (() => void)[] = []
   const { port1, port2 } = new MessageChannel()

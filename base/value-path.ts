@@ -1,7 +1,7 @@
 /**
- * Refusals that name the refused part of a value. Encoders add the path while the error passes up through the enclosing objects and
- * arrays, so a valid value costs nothing. The path is in the message only: details of errors can become results of the state machine,
- * which must be equal in all releases.
+ * Encoding errors that name the path of the invalid part of a value, such as `items[2].price`. Encoders add the path
+ * while the error propagates through the enclosing objects and arrays, so a valid value costs nothing. The path is only
+ * in the message: error details can become results of the state machine, which must be equal in all releases.
  */
 import { NitroError } from './errors.ts'
 

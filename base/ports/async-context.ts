@@ -1,4 +1,7 @@
-/** A value that follows asynchronous calls, to know on whose behalf code runs. It is a port, because only some platforms can do this. */
+/**
+ * The port for a value that propagates through asynchronous calls, like Node's `AsyncLocalStorage`. It identifies on
+ * whose behalf code runs. Only some runtimes support this.
+ */
 
 export interface AsyncContext {
   /** Runs `body`. Inside `body`, and in everything that it starts, `get` returns `value`. */

@@ -1,14 +1,17 @@
-/** Certificates as a port. They are PEM where TLS takes them, and DER where they are compared or sent. */
+/**
+ * The port for issuing, parsing and verifying X.509 certificates. They are PEM when passed to TLS, and DER when
+ * compared or sent.
+ */
 
-/** A certificate as the product reads it. */
+/** The fields of a certificate that NitroState uses. */
 export interface CertificateFacts {
-  /** Whose it is: `user/NAME` or `member/NAME`. Undefined for certificates that no cluster has issued. */
+  /** `user/NAME` or `member/NAME`. Undefined for a certificate that was not issued by a cluster. */
   readonly holder: string | undefined
-  /** The name of the authority's key, from the certificate itself; see {@link Certificates.trustOf}. */
+  /** The fingerprint of the authority's key, as the certificate itself states it; see {@link Certificates.trustOf}. */
   readonly trust: string
-  /** The last common name of the subject, which is the user in foreign certificates. */
+  /** The last common name of the subject. In a certificate from an external authority, this is the user name. */
   readonly commonName: string
-  /** The number that the authority gave it; 0 in foreign certificates. */
+  /** The serial number; 0 in a certificate from an external authority. */
   readonly serial: number
   /** Wall time in ms since 1970. */
   readonly startMs: number
@@ -21,10 +24,10 @@ export interface Certified {
   readonly key: Uint8Array
 }
 
-/** Certificates begin this long before they are issued, for clocks that are behind. */
+/** Certificates are backdated by this much, to tolerate clocks that are behind. */
 export const certificateLeadMs = 3_600_000
 
-/** What a new certificate says. */
+/** The contents of a certificate that is to be issued. */
 export interface CertificateWish {
   readonly holder: string
   /** The public key of the holder, DER. */
@@ -37,30 +40,33 @@ export interface CertificateWish {
 }
 
 export interface Certificates {
-  /** A new authority, valid between these wall times. */
+  /** Creates a certificate authority that is valid between these wall-clock times. */
   found(startMs: number, endMs: number): Promise<Certified>
   /** Issues a certificate, DER. */
   issue(authority: Certified, wish: CertificateWish): Promise<Uint8Array>
   /** A new key pair, DER. */
   newKey(): { readonly key: Uint8Array; readonly publicKey: Uint8Array }
-  /** Throws `CertificateInvalid` for bytes that are no certificate. */
+  /** Parses a certificate. Throws `CertificateInvalid` if the bytes are malformed. */
   read(certificate: Uint8Array): CertificateFacts
-  /** Whether an authority has issued the certificate. Dates are not looked at. */
+  /** Whether the authority issued the certificate. Does not check the validity period. */
   isIssuedBy(certificate: Uint8Array, authority: Uint8Array): boolean
-  /** 32 hexadecimal digits that stand for an authority's key. */
+  /** Returns the fingerprint of an authority's key: 32 hexadecimal digits. */
   trustOf(authority: Uint8Array): string
   /** The PEM form of a certificate or private key. */
   pem(kind: 'certificate' | 'key', bytes: Uint8Array): string
 }
 
-/** Whether somebody who shows these certificates is a member of the cluster whose authority has this id. Dates are not looked at. */
+/**
+ * Whether this certificate chain identifies a member of the cluster whose authority has the fingerprint `trust`. Does
+ * not check validity periods.
+ */
 export function isMemberOf(tools: Certificates, trust: string, [own, authority]: readonly Uint8Array[]): boolean {
   return (
     own !== undefined &&
     authority !== undefined &&
     tools.trustOf(authority) === trust &&
     tools.isIssuedBy(own, authority) &&
-    // Users have certificates of the same authority, and secrets are not for them.
+    // The same authority issues the certificates of users, who must not receive secrets.
     tools.read(own).holder?.startsWith('member/') === true
   )
 }

@@ -1,4 +1,4 @@
-/** Time as a port. Nothing outside an adapter reads a clock or sets a timer. */
+/** The ports for reading the time and setting timers. Only adapters use the system's clocks and timers directly. */
 
 export interface Clock {
   /** Milliseconds since some fixed point of this process; never goes back; fractions allowed. */

@@ -1,4 +1,7 @@
-/** Cryptography as a port: hot paths use the platform's implementation, pure tests one in JavaScript. */
+/**
+ * The port for hash functions and checksums. Hot paths use the runtime's native implementation; pure tests use one in
+ * JavaScript.
+ */
 
 export interface Sha256 {
   update(data: Uint8Array): void

@@ -1,15 +1,15 @@
-/** The key by which a device logs in, as a port: it signs, and is never shown. */
+/** The port for the key with which a device logs in. The private key can sign but cannot be exported. */
 
-/** A key pair on P-256 whose private half stays where it was made. */
+/** A P-256 key pair whose private key cannot be exported. */
 export interface DeviceKey {
   /** 64 bytes: the coordinates x and y of the public point. */
   readonly publicKey: Uint8Array
-  /** By ES256 of RFC 7518: 64 bytes, r and s. */
+  /** Signs with ES256 (RFC 7518). Returns 64 bytes: r and s. */
   sign(message: Uint8Array): Promise<Uint8Array>
 }
 
-/** Where a device keeps its key. */
+/** The store of a device's key. */
 export interface DeviceKeys {
-  /** The device's key, which is made when there is none. All who ask get the same one. */
+  /** Returns the device's key, and generates it on first use. All callers get the same key. */
   key(): Promise<DeviceKey>
 }

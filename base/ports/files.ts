@@ -1,7 +1,7 @@
 /**
- * Files as a port, with only the operations that a write-ahead log needs.
+ * The port for file access, with only the operations that a write-ahead log needs.
  *
- * Contract (every adapter passes `test/compliance/files.ts`): data written is visible to later reads at once, but is
+ * Contract (every adapter passes `test/compliance/files.ts`): written data is visible to later reads at once, but is
  * durable only after `sync` of the file; a created, renamed or removed name is durable only after `syncDirectory` of
  * its directory. Errors are NitroErrors: `NotFound`, `DiskFull`, `DirectoryUnusable`, `DiskFailed`.
  */

@@ -1,9 +1,9 @@
 /**
- * An ordered key-value store as a port. The state is kept in such a store.
+ * The port for the ordered key-value database in which a node persists its state.
  *
- * The port promises little, because LevelDB promises little. A synced batch is durable and atomic unless the disk is damaged. Damage may
- * show as a missing record, a wrong value, an error, or the end of the process, so callers check every record. Keys are
- * ordered by bytes.
+ * The guarantees are weak because LevelDB's are. A synced batch is durable and atomic unless the disk is damaged.
+ * Damage may appear as a missing record, a wrong value, an error or a crash of the process, so callers verify every
+ * record. Keys are in byte order.
  */
 
 /** One change of a batch; `value` undefined deletes. */

@@ -1,4 +1,4 @@
-/** Logging as a port, shaped like pino: the facts come first, then a sentence. */
+/** The port for structured logging. As in pino, the fields come first and then the message. */
 
 export type LogFields = Readonly<Record<string, unknown>>
 

@@ -1,6 +1,6 @@
 /**
- * Metrics as a port. Names are part of the public contract: `docs/reference/metrics.md` is tested against
- * {@link metricTable}. The server renders them in Prometheus text format.
+ * The port for recording metrics, and the table of all metrics. Their names are part of the public contract:
+ * `docs/reference/metrics.md` is tested against {@link metricTable}. The server renders them in Prometheus text format.
  */
 
 type Kind = 'counter' | 'gauge' | 'histogram'
@@ -170,7 +170,7 @@ export type MetricName = keyof typeof metricTable
 
 /** Records measurements; never throws. */
 export interface Metrics {
-  /** Adds to a counter. Who keeps no labels gets their sum. */
+  /** Adds to a counter. An implementation that ignores labels records the sum over all label values. */
   add(name: MetricName, amount?: number, labels?: Readonly<Record<string, string>>): void
   /** Sets a gauge. */
   set(name: MetricName, value: number): void

@@ -1,4 +1,4 @@
-/** Randomness as a port, so that a run can be repeated from its seed. */
+/** The port for random numbers, so that a simulation can be replayed from its seed. */
 
 export interface Random {
   /** A uniform integer in [0, 2^32). */

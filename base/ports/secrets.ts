@@ -1,4 +1,7 @@
-/** The functions behind passwords and tokens. They are slow on purpose, or need keys, so they are never called where the log is applied. */
+/**
+ * The port for hashing passwords and authenticating tokens. These functions are deliberately slow or need keys, so they
+ * are never called while the log is applied.
+ */
 
 /** The amount of work for deriving a key with scrypt (RFC 7914). */
 export interface ScryptCost {

@@ -1,11 +1,13 @@
 /**
- * The mathematics of a key that several hold shares of, as a port. It takes milliseconds for each step, so it runs apart from a node's
- * thread and never where the log is applied.
+ * The port for the threshold cryptography behind draws (the random beacon): distributed key generation, resharing and
+ * signing. Each step takes milliseconds, so it runs off the node's thread and never while the log is applied.
  *
- * A *sharing* is a polynomial of which each of `count` holders knows one value, its share, at its *place* from 1 to `count`.
- * Any `threshold` shares sign together. The *commitments* are public: `threshold` points of 96 bytes, the public key first.
+ * A *sharing* is a polynomial. Each of `count` holders knows one value of it, its share, at its *place* (share index)
+ * from 1 to `count`. Any `threshold` shares can sign together. The *commitments* are public: `threshold` points of 96
+ * bytes, the public key first.
  *
- * Bytes from other members may be anything. No method rejects for them: they are judged false. All reject when the work can't be done.
+ * Bytes from other members are untrusted. Malformed bytes are reported as invalid in the result; a method rejects only
+ * if the computation cannot run.
  */
 
 /** Bytes of a public key, and of each commitment. */
@@ -16,23 +18,26 @@ export const sharedSignatureBytes = 48
 export interface DealTask {
   /** 32 secret bytes. Equal tasks give equal dealings. */
   readonly seed: Uint8Array
-  /** The dealer's share of the key that is dealt again; undefined for a new key. */
+  /** When resharing, the dealer's share of the existing key; undefined for a new key. */
   readonly share: Uint8Array | undefined
   readonly threshold: number
   readonly count: number
-  /** Names cluster, round and dealer, so that nobody can pass another's dealing off as its own. */
+  /** Identifies cluster, round and dealer, so that a dealer cannot present another's dealing as its own. */
   readonly context: Uint8Array
 }
 
 export interface Dealing {
   readonly commitments: Uint8Array
-  /** Shows that the dealer knows what it deals. Without it the last dealer could cancel what the others have added to the key. */
+  /**
+   * Proves that the dealer knows the secret that it deals. Without it, the last dealer could cancel the others'
+   * contributions to the key.
+   */
   readonly proof: Uint8Array
   /** 32 bytes for each place, in order. */
   readonly shares: readonly Uint8Array[]
 }
 
-/** What was dealt to one place. */
+/** A share with its index. */
 export interface PlacedShare {
   readonly place: number
   readonly share: Uint8Array
@@ -41,16 +46,21 @@ export interface PlacedShare {
 export interface JudgeTask extends Pick<Dealing, 'commitments' | 'proof'> {
   readonly threshold: number
   readonly context: Uint8Array
-  /** If a key is dealt again: its commitments, and the dealer's place there. The dealer must deal exactly its share. */
+  /**
+   * When resharing: the old commitments and the dealer's index in the old sharing. The dealer must deal exactly its old
+   * share.
+   */
   readonly before: { readonly commitments: Uint8Array; readonly place: number } | undefined
-  /** Each must fit the commitments. */
+  /** Each share must match the commitments. */
   readonly shares: readonly PlacedShare[]
 }
 
 export interface JoinTask {
-  /** Whether the dealings add up to a new key, or each is of a share of the old one. */
+  /** True if the dealings add up to a new key; false if each reshares one share of the old key. */
   readonly isNew: boolean
-  /** Dealings that were judged good. `share` is what each gave this holder; `place` is the dealer's in the old sharing. */
+  /**
+   * Verified dealings. `share` is this holder's share of the dealing; `place` is the dealer's index in the old sharing.
+   */
   readonly dealings: readonly (PlacedShare & Pick<Dealing, 'commitments'>)[]
 }
 
@@ -70,24 +80,32 @@ export interface CombineTask {
   readonly commitments: Uint8Array
   readonly count: number
   readonly names: readonly Uint8Array[]
-  /** Of exactly `threshold` different places: what {@link Sharing.parts} gave them for these names. */
+  /** The partial signatures of these names ({@link Sharing.parts}), from exactly `threshold` different holders. */
   readonly parts: readonly { readonly place: number; readonly parts: Uint8Array }[]
 }
 
-/** The verified signature of each name; or at least one place, and only such, whose parts are false. */
+/**
+ * Either the verified signature of each name, or the indexes of one or more holders whose partial signatures are
+ * invalid. A correct holder is never listed.
+ */
 export type Combined = { readonly signatures: readonly Uint8Array[] } | { readonly wrong: readonly number[] }
 
 export interface Sharing {
-  /** Gets ready. Resolves with the reason why this process can't compute, or with undefined. After a reason it tries anew each time. */
+  /**
+   * Initializes the implementation. Resolves with undefined, or with the reason why it is unavailable in this process.
+   * After a failure, each call tries again.
+   */
   open(): Promise<string | undefined>
   deal(task: DealTask): Promise<Dealing>
-  /** Whether a dealing is good. */
+  /** Verifies a dealing. */
   judge(task: JudgeTask): Promise<boolean>
-  /** Makes one sharing of good dealings. All holders that join the same dealings get the same commitments. */
+  /**
+   * Combines verified dealings into one sharing. All holders that combine the same dealings get the same commitments.
+   */
   join(task: JoinTask): Promise<Joined>
-  /** One holder's parts of the signatures of these names. */
+  /** Computes one holder's partial signatures of these names. */
   parts(task: PartsTask): Promise<Uint8Array>
   combine(task: CombineTask): Promise<Combined>
-  /** Gives up what is under way. */
+  /** Aborts the pending computations. */
   close(): void
 }

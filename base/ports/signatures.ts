@@ -1,15 +1,18 @@
-/** Signatures that programs of others can check, as a port: ES256 of RFC 7518, which is ECDSA on the curve P-256 with SHA-256. */
+/**
+ * The port for signatures that third-party software can verify: ES256 of RFC 7518, which is ECDSA on the curve P-256
+ * with SHA-256.
+ */
 
 /** A key pair on P-256. */
 export interface SigningKey {
   /** 64 bytes: the coordinates x and y of the public point. */
   readonly publicKey: Uint8Array
-  /** 64 bytes: r and s. Each signature of a message is another one. */
+  /** Returns 64 bytes: r and s. Signing is randomized, so signatures of the same message differ. */
   sign(message: Uint8Array): Uint8Array
 }
 
 export interface Signatures {
-  /** The key pair that follows from a secret of 32 bytes; always the same one. */
+  /** Derives the key pair from a 32-byte secret, deterministically. */
   pair(secret: Uint8Array): SigningKey
   /** Whether these 64 bytes are a point on the curve. */
   isPublicKey(publicKey: Uint8Array): boolean

@@ -1,6 +1,6 @@
 /**
- * What compiles and runs WebAssembly, as a port: the part of the global `WebAssembly` that deployed programs need. It only ever gets
- * modules that were checked before, so whatever it throws besides a trap is a failure of this machine and not of the module.
+ * The port for compiling and running WebAssembly: the subset of the global `WebAssembly` that deployed programs need.
+ * It only receives validated modules, so any exception other than a trap is a failure of the host, not of the module.
  */
 
 /** A function that a module imports or exports. Arguments and results of 64 bits are bigints. */
@@ -18,6 +18,6 @@ export interface Wasm {
   readonly Memory: new (size: { initial: number; maximum: number }) => object
   /** The class of traps. */
   readonly RuntimeError: abstract new () => Error
-  /** Compiles apart from the caller's thread. */
+  /** Compiles off the caller's thread. */
   compile(bytes: Uint8Array<ArrayBuffer>): Promise<object>
 }
