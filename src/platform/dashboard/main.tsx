@@ -1,4 +1,4 @@
-/** Where the page begins. */
+/** The entry point of the dashboard's browser bundle. */
 import { render } from 'preact'
 import { App } from './frame/app.tsx'
 

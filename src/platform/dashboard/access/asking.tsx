@@ -1,4 +1,7 @@
-/** "May ada call billing/refund?", answered with the role that allows it. */
+/**
+ * The permission check on the dashboard's Access page. It answers questions such as "May ada call billing/refund?" and
+ * names the role that allows it.
+ */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { isNitroError, messageOf } from '../../../../base/index.ts'

@@ -1,4 +1,7 @@
-/** Permissions as people read, type and ask about them. */
+/**
+ * Converts permissions between key ranges and the forms that the dashboard shows and accepts, and finds the roles that
+ * allow an operation.
+ */
 import { NitroError, fromLatin1, latin1, prefixEnd } from '../../../../base/index.ts'
 import { isProductKey, programPermissionKey } from '../../../../execution/codec.ts'
 import type { Access, AuthRole, Permission } from '../../../api/index.ts'
@@ -7,12 +10,12 @@ import { wordsOf } from '../data/changes.ts'
 import { keyText, wordOf } from '../data/keys.ts'
 import { rightsOf } from '../session/rights.ts'
 
-/** What a permission is for, in the terms of `nitrostate role grant-permission`. */
+/** The target of a permission, in the terms of `nitrostate role grant-permission`. */
 export interface Scope {
   readonly kind: 'prefix' | 'key' | 'range' | 'from' | 'all' | 'service' | 'program'
   /** As latin1: a key, or the name of a service or program. */
   readonly key: string
-  /** Of a range. */
+  /** The exclusive end, if `kind` is `range`. */
   readonly end?: string | undefined
 }
 
@@ -44,10 +47,10 @@ export function keysOf({ kind, key, end = '' }: Scope): Pick<Permission, 'key' |
 
 const verbs = { read: 'read', write: 'write', readwrite: 'read and write' } satisfies Record<Access, string>
 
-/** `read` and `keys that begin with shop/`. */
+/** Describes a permission in words, such as `read` and `keys that begin with shop/`. */
 export function permissionText(permission: Permission): { readonly verb: string; readonly what: string } {
   const { kind, key, end = '' } = scopeOf(permission)
-  // People know the product's keys without the bytes that they begin with.
+  // Internal keys are shown without their two-byte prefix.
   const isOwn = isProductKey(key) && (kind === 'prefix' || kind === 'key')
   const [name, own] = isOwn ? [keyText(key.slice(2)), 'internal '] : [keyText(key), '']
   const called = ['all services of', 'the service', 'the endpoint'][key.split('/').length - 1]
@@ -68,7 +71,7 @@ export function permissionText(permission: Permission): { readonly verb: string;
 
 const flags = { prefix: '--prefix', from: '--from-key', all: '--prefix', service: '--service', program: '--program' }
 
-/** The command that grants this access, or without one, that revokes the permission. */
+/** Returns the CLI command that grants this access or, without `access`, revokes the permission. */
 export function commandOf(role: string, { kind, key, end }: Scope, access?: Access): readonly string[] | undefined {
   const keys = [kind === 'all' ? '' : key, ...(kind === 'range' ? [end ?? ''] : [])].map(wordOf)
   const flag = kind === 'key' || kind === 'range' ? [] : [flags[kind]]
@@ -82,7 +85,10 @@ export interface Question {
   readonly key: string
 }
 
-/** The call that `SERVICE/ENDPOINT` or `NAMESPACE/SERVICE/ENDPOINT` stands for, and its whole name. Throws `InvalidArgument`. */
+/**
+ * Returns the permission needed to call `SERVICE/ENDPOINT` or `NAMESPACE/SERVICE/ENDPOINT`, and the endpoint's full
+ * name. Throws `InvalidArgument`.
+ */
 export function callOf(typed: string, namespace: string): Question & { readonly name: string } {
   const parts = typed.trim().split('/')
   if (parts.length !== 2 && parts.length !== 3)
@@ -97,7 +103,7 @@ export interface Reason {
   readonly permission: Permission | undefined
 }
 
-/** The roles among a user's that allow it, each with a permission by which it does. */
+/** Returns the roles that allow the operation, each with one permission that covers it. */
 export function reasonsFor(roles: readonly AuthRole[], { wish, key }: Question): readonly Reason[] {
   const allows = (permission: Permission): boolean =>
     rightsOf({ user: 'asked', roles: [], permissions: [permission] }, false).may(wish, fromLatin1(key))

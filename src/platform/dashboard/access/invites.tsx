@@ -1,4 +1,4 @@
-/** Invites: the list, and a new one, whose text is shown once. */
+/** The dashboard's Invites tab: lists, creates and revokes invites. The text of a new invite is shown only once. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { InviteInfo, InviteOptions } from '../../../api/index.ts'

@@ -1,4 +1,4 @@
-/** The page Access. Root sees and changes users, roles and invites; everybody else sees their own roles. */
+/** The dashboard's Access page. Root manages users, roles and invites; other users see their own roles. */
 import type { VNode } from 'preact'
 import { Parts } from '../data/controls.tsx'
 import { Command } from '../parts/action.tsx'

@@ -1,4 +1,4 @@
-/** What a role allows, and the field in which one is named. */
+/** Dashboard components that list a role's permissions, and the input field for a role name. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useId } from 'preact/hooks'
 import type { AuthRole, Permission } from '../../../api/index.ts'
@@ -61,7 +61,7 @@ export interface RoleFieldProps {
   readonly required?: boolean
 }
 
-/** Suggests the roles that there are. */
+/** An input field that suggests existing roles. */
 export function RoleField({ value, onInput, required = false }: RoleFieldProps): VNode {
   const id = useId()
   const [{ value: names = [] }] = useAccess((users) => users.roleList(committed), [])

@@ -1,4 +1,4 @@
-/** Reads users and roles, and again when one of them has changed. */
+/** Loads users and roles for the dashboard's Access page, and reloads them when they change. */
 import { isNitroError } from '../../../../base/index.ts'
 import type { AuthRole } from '../../../api/index.ts'
 import { usePolled } from '../data/fresh.ts'
@@ -8,7 +8,7 @@ import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
 import type { UserReading } from '../session/who.ts'
 
-/** Root asks only for the auth revision for as long as that stays the same. Others may not see it. */
+/** Polls `read`. For root it polls only the auth revision until that changes; other users may not read the revision. */
 export function useAccess<T>(
   read: (users: UserReading) => Promise<T>,
   inputs: readonly unknown[],
@@ -24,7 +24,10 @@ export function useAccess<T>(
   return [{ ...live, value: live.value?.found }, again]
 }
 
-/** The first of the names that contain `typed`, without those that were deleted since they were listed. */
+/**
+ * Reads the first page of the names that contain `typed`. Skips users or roles that were deleted since they were
+ * listed.
+ */
 export async function readSome<T>(
   names: readonly string[],
   typed: string,
@@ -39,7 +42,7 @@ export async function readSome<T>(
   return { rows: rows.flat(), count: wanted.length }
 }
 
-/** A user can have the role root although nobody has added it. */
+/** A user can have the root role even if that role was never created. */
 export function readRole(users: UserReading, name: string): Promise<AuthRole> {
   return name === 'root' ? Promise.resolve({ name, permissions: [] }) : users.roleGet(name, committed)
 }

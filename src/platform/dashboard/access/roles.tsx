@@ -1,4 +1,4 @@
-/** The list of roles, with the chosen one beside it. The query has `role`. */
+/** The dashboard's Roles tab: lists roles and edits the selected one, which the URL parameter `role` names. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1 } from '../../../../base/index.ts'

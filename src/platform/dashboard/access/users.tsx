@@ -1,4 +1,4 @@
-/** The list of users, with the chosen one beside it. The query has `user`. */
+/** The dashboard's Users tab: lists users and edits the selected one, which the URL parameter `user` names. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { NitroError } from '../../../../base/index.ts'
@@ -126,7 +126,7 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
     again()
     onChange()
   }
-  // While permissions are in force, there must be this user with this role.
+  // While authentication is enabled, the user root must exist and have the root role.
   const isNeeded = name === 'root' && self !== ''
   const take = (taken: string): VNode => (
     <Action

@@ -1,4 +1,7 @@
-/** Keys as folders, with the chosen one beside them. The query has `prefix`, `from` where a page begins, and `key`. */
+/**
+ * The dashboard's key browser: shows keys as folders, next to the selected key. The URL parameters are `prefix`, `from`
+ * (the first key of the page) and `key`.
+ */
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { NitroError, fromLatin1 } from '../../../../base/index.ts'
@@ -72,7 +75,7 @@ function Folder({ where }: { readonly where: Where }): VNode {
   )
   const folder = folderOf(prefix)
   const card = useRef<HTMLElement>(null)
-  // The link that led here is gone, and the keyboard would begin at the top of the page again.
+  // After navigation the clicked link no longer exists, so keyboard focus would return to the top of the page.
   const hasMoved = useRef(false)
   useLayoutEffect(() => {
     if (hasMoved.current && document.activeElement === document.body) card.current?.focus()
@@ -162,11 +165,11 @@ function Path({ folder }: { readonly folder: string }): VNode {
   )
 }
 
-/** The rest of the prefix behind its folder. A slash leads into the folder before it. */
+/** Edits the part of the prefix after the current folder. Typing a slash opens the folder just typed. */
 function Beginning({ prefix }: { readonly prefix: string }): VNode {
   const [typed, setTyped] = useState('')
   const latest = useRef(prefix)
-  // What is typed may be ahead of the URL, and half an escape has another form there.
+  // The input may be ahead of the URL, and an incomplete escape sequence is written differently there.
   useLayoutEffect(() => {
     if (prefix !== latest.current || typed === '') setTyped(keyText(prefix.slice(folderOf(prefix).length)))
     latest.current = prefix

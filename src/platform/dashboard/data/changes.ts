@@ -1,4 +1,7 @@
-/** Changes of a key that count only while it is as the user has seen it, and the command lines that do the same. */
+/**
+ * The dashboard's compare-and-swap writes, which succeed only if a key is still at the revision that the user saw, and
+ * the equivalent CLI commands.
+ */
 import { fromLatin1, latin1 } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
 import { del, get, key as keyIs, put } from '../../../store/index.ts'
@@ -12,7 +15,7 @@ export interface Change {
   readonly value: Uint8Array | undefined
 }
 
-/** Resolves with undefined if it was made, or else with the record that is in its way. A key keeps its lease. */
+/** Resolves with undefined on success, or with the current entry on a conflict. The key keeps its lease. */
 export async function commit(store: Store, change: Change): Promise<{ readonly found: Entry | undefined } | undefined> {
   const { base, value } = change
   const key = fromLatin1(change.key)
@@ -25,7 +28,10 @@ export async function commit(store: Store, change: Change): Promise<{ readonly f
   return outcome.succeeded ? undefined : { found: outcome.results[0] }
 }
 
-/** `put` or `del`; `txn` for what can't be an argument. The value `-` would make `put` read its input. */
+/**
+ * Returns a `put` or `del` command, or `txn` if the key or value cannot be an argument. The value `-` would make `put`
+ * read standard input.
+ */
 export function commandFor(change: Change): { readonly command: readonly string[]; readonly input?: string } {
   const { key, base, value } = change
   const flags = ['--if-rev', String(base?.modRevision ?? 0)]
@@ -38,10 +44,10 @@ export function commandFor(change: Change): { readonly command: readonly string[
   return command === undefined ? { command: ['nitrostate', 'txn'], input: transactionOf(change) } : { command }
 }
 
-/** Linux takes no argument beyond 128 KiB. */
+/** Linux limits an argument to 128 KiB. */
 const argumentBytesMax = 100_000
 
-/** What `nitrostate txn` is to read. */
+/** Returns the standard input for `nitrostate txn`. */
 export function transactionOf({ key, base, value }: Change): string {
   const named = member('key', fromLatin1(key))
   const lease = base === undefined || base.lease === 0 ? {} : { lease: base.lease }
@@ -57,7 +63,10 @@ function member(name: string, bytes: Uint8Array): Record<string, string> {
   return text === undefined ? { [`${name}64`]: btoa(latin1(bytes)) } : { [name]: text }
 }
 
-/** A command in which no argument is taken for a flag; undefined if one of them can't be typed. */
+/**
+ * Builds a command in which no argument can be mistaken for a flag. Returns undefined if an argument cannot be passed
+ * on a command line.
+ */
 export function wordsOf(
   command: string,
   args: readonly (string | undefined)[],

@@ -1,4 +1,4 @@
-/** What the pages Data and Access are both made of. */
+/** UI controls that the dashboard's Data and Access pages share: switches, filters, tabs and the detail panel. */
 import type { ComponentChildren, RefObject, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { isProductKey } from '../../../../execution/codec.ts'
@@ -44,7 +44,7 @@ export function Select<T extends string>({ label, options, value, onChoose }: Ch
   )
 }
 
-/** A field above a list. Its label stands in it. */
+/** The filter field above a list. Its label is the placeholder. */
 export function Filter(props: {
   readonly label: string
   readonly value: string
@@ -78,7 +78,7 @@ export function Icon({ of }: { readonly of: keyof typeof drawings }): VNode {
   )
 }
 
-/** Says so if a list was cut. */
+/** Shows a hint if a list was truncated. */
 export function Narrow({ count }: { readonly count: number }): VNode | null {
   return count > rowsAtOnce ? <p class="muted">These are the first {rowsAtOnce}. Type above to find others.</p> : null
 }
@@ -86,7 +86,7 @@ export function Narrow({ count }: { readonly count: number }): VNode | null {
 export interface PartsProps {
   readonly page: Page
   readonly label: string
-  /** By title, which in small letters is the path. The first one has none. */
+  /** Views by tab title. The lowercase title is the URL path; the first tab has an empty path. */
   readonly views: Readonly<Record<string, () => VNode>>
 }
 
@@ -110,7 +110,7 @@ export function Parts({ page, label, views }: PartsProps): VNode {
 }
 
 export interface DetailProps {
-  /** What kind of thing it shows, for screen readers. */
+  /** The kind of item shown, for screen readers. */
   readonly label: string
   readonly title: string
   /** The `href` of the list alone. */
@@ -120,7 +120,10 @@ export interface DetailProps {
   readonly children: ComponentChildren
 }
 
-/** What is chosen in a list: beside it, or on narrow screens in its place. It takes the focus, so nobody has to tab through the list. */
+/**
+ * The panel for the selected item: next to the list, or instead of it on narrow screens. It takes the focus, so that
+ * users need not tab through the list.
+ */
 export function Detail({ label, title, back, heading: given, children }: DetailProps): VNode {
   const own = useRef<HTMLHeadingElement>(null)
   const heading = given ?? own
@@ -140,7 +143,7 @@ export function Detail({ label, title, back, heading: given, children }: DetailP
   )
 }
 
-/** A key or the name of a lock. Those of the product are marked, in place of the bytes that they begin with. */
+/** A key or lock name. Internal keys get a badge instead of their two-byte prefix. */
 export function KeyName({ of, rest = '' }: { readonly of: string; readonly rest?: string }): VNode {
   const isOwn = isProductKey(of)
   return (

@@ -1,4 +1,4 @@
-/** What differs between two texts. */
+/** Computes differences between two texts, for the dashboard's version history and editors. */
 
 export interface DiffLine {
   /** `gap` stands for equal lines that are left out. */
@@ -6,7 +6,7 @@ export interface DiffLine {
   readonly text: string
 }
 
-/** One stretch that, replaced, makes `after` of `before`. */
+/** The single range that must be replaced to turn `before` into `after`. */
 export interface Splice {
   readonly at: number
   readonly removed: number
@@ -22,7 +22,7 @@ export function spliceOf<T>(before: ArrayLike<T>, after: ArrayLike<T>): Splice {
   return { at, removed: before.length - at - rest, added: after.length - at - rest }
 }
 
-/** The same for text, where the two halves of a character stay together. */
+/** Like {@link spliceOf}, but never splits a surrogate pair. */
 export function textSpliceOf(before: string, after: string): Splice {
   const { at, removed, added } = spliceOf(before, after)
   const left = /[\ud800-\udbff]/.test(before[at - 1] ?? '') ? 1 : 0
@@ -32,7 +32,10 @@ export function textSpliceOf(before: string, after: string): Splice {
 
 const marked = (kind: DiffLine['kind'], lines: readonly string[]): DiffLine[] => lines.map((text) => ({ kind, text }))
 
-/** All lines of both. Where more than `pairsMax` pairs would have to be compared, all between the equal ends counts as replaced. */
+/**
+ * Returns a line diff. If it would compare more than `pairsMax` pairs of lines, everything between the common prefix
+ * and suffix is reported as replaced.
+ */
 export function diffLines(before: string, after: string, pairsMax = 1 << 20): readonly DiffLine[] {
   const [old = [], fresh = []] = [before, after].map((text) => (text === '' ? [] : text.split('\n')))
   const { at, removed, added } = spliceOf(old, fresh)
@@ -42,7 +45,7 @@ export function diffLines(before: string, after: string, pairsMax = 1 << 20): re
   return [...marked('same', old.slice(0, at)), ...between, ...marked('same', old.slice(at + removed))]
 }
 
-/** By a longest common subsequence. */
+/** Aligns the lines by a longest common subsequence. */
 function aligned(from: readonly string[], to: readonly string[]): DiffLine[] {
   const width = to.length + 1
   const lengths = new Uint16Array((from.length + 1) * width)

@@ -1,4 +1,4 @@
-/** One document, as everybody changes it. */
+/** The dashboard's live view and editor of one collaborative document. */
 import type { VNode } from 'preact'
 import { useId, useState } from 'preact/hooks'
 import { NitroError } from '../../../../base/index.ts'
@@ -146,7 +146,7 @@ function FieldView({
   )
 }
 
-/** What can be added, each with what it is while it is empty. */
+/** The kinds of fields that users can add, each with its empty value. */
 const beginnings = { text: '', register: null, counter: 0, list: [], addWinsSet: [], enableWinsFlag: false } as const
 
 function AddValue({ opened }: { readonly opened: Opened }): VNode {

@@ -1,4 +1,4 @@
-/** The list of documents, with the chosen one beside it. The query has `key`. */
+/** The dashboard's Documents tab: lists documents and shows the selected one, which the URL parameter `key` names. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { NitroError, fromLatin1, latin1, utf8 } from '../../../../base/index.ts'
@@ -20,7 +20,7 @@ import { allowedSpans, homeOf, keyOf, keyText, readablePrefixes } from './keys.t
 
 export const documentHref = (key?: string): string => hrefOf('data', ['documents'], { key })
 
-/** The first `most` documents that begin with what is typed, of those that the user may read. */
+/** Returns the first `most` documents that have the prefix `typed` and that the user may read. */
 export async function readDocuments(
   session: Session,
   typed: string,

@@ -1,4 +1,7 @@
-/** Edits a key. What somebody else has written meanwhile is shown, and is replaced only when the user says so. */
+/**
+ * The dashboard's editor for a key's value. It shows a concurrent change, and overwrites it only after the user
+ * confirms.
+ */
 import type { VNode } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { emptyBytes } from '../../../../base/index.ts'
@@ -12,9 +15,9 @@ import { bytesIn, draftOf, isJson, noBytes } from './values.ts'
 
 export interface EditorProps {
   readonly name: string
-  /** The key as it is at this moment; undefined while there is none. */
+  /** The current version; undefined if the key does not exist. */
   readonly present: EntryVersion | undefined
-  /** What the editor begins with. */
+  /** The editor's initial value. */
   readonly value: Uint8Array
   readonly onDone: () => void
 }
@@ -31,7 +34,7 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
   useLayoutEffect(focus, [])
   const value = useMemo(() => bytesIn(draft), [draft])
   const line = useMemo(() => value && commandFor({ key: name, base, value }), [value, base])
-  // While it is saved, the change that arrives may be this one.
+  // During a save, an incoming change may be our own.
   const isOvertaken = !isBusy && present?.modRevision !== base?.modRevision
   const save = (event: Event): void => {
     event.preventDefault()

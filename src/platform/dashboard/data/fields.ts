@@ -1,4 +1,4 @@
-/** A document as a list of fields, and how a field is given another value. */
+/** Flattens a collaborative document into fields for the dashboard, and turns edits of a field into CRDT operations. */
 import { NitroError, hex } from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
 import type { DocumentValues } from '../../../api/index.ts'
@@ -8,7 +8,7 @@ import { spliceOf } from './diff.ts'
 export type FieldKind = keyof typeof readers | 'entry' | 'other'
 
 export interface DocField {
-  /** The maps that it is in, from the outside in. */
+  /** The names of the enclosing maps, outermost first. */
   readonly maps: readonly string[]
   readonly name: string
   readonly kind: FieldKind
@@ -64,7 +64,10 @@ export function isEditable({ kind, value }: DocField): boolean {
 export const placesOf = (doc: Places, maps: readonly string[]): Places =>
   maps.reduce<Places>((at, name) => at.map(name), doc)
 
-/** The first `most` fields. A document tells values, not their kinds, so each kind is asked whether it has this value. */
+/**
+ * Returns the first `most` fields. A document exposes values but not their CRDT types, so each type is read until one
+ * yields the value.
+ */
 export function fieldsOf(doc: DocumentValues, most: number): readonly DocField[] {
   const fields: DocField[] = []
   const visit = (maps: readonly string[], values: Value): void => {
@@ -74,7 +77,7 @@ export function fieldsOf(doc: DocumentValues, most: number): readonly DocField[]
       if (fields.length >= most) return
       const shown = valueText(value)
       const kinds = Object.keys(readers) as (keyof typeof readers)[]
-      // A register comes first, because it may hold what an empty value of another kind reads as.
+      // Registers are tried first, because a register may hold the empty value of another type.
       const has = (one: keyof typeof readers): boolean => valueText(readers[one](at, name)) === shown
       const kind = map?.has(name) === true ? 'entry' : has('register') ? 'register' : kinds.find(has)
       if (kind === undefined && isMap(value)) visit([...maps, name], value)
@@ -86,8 +89,8 @@ export function fieldsOf(doc: DocumentValues, most: number): readonly DocField[]
 }
 
 /**
- * Makes the change that leads from `field.value`, as the user saw it, to `value`. What others have added to a counter or set meanwhile
- * stays. Throws `InvalidArgument`, and `Conflict` for a list that has changed meanwhile.
+ * Applies the difference between `field.value`, which the user saw, and `value`. Concurrent additions to a counter or
+ * set are preserved. Throws `InvalidArgument`, and `Conflict` if a list has changed concurrently.
  */
 export function assign(doc: Places, { maps, name, kind, value: before }: DocField, value: Value): void {
   const at = placesOf(doc, maps)

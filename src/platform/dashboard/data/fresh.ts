@@ -1,4 +1,4 @@
-/** Hooks that read again when something has changed. */
+/** Dashboard hooks that reload data when a watch fires, or by polling. */
 import { useRef } from 'preact/hooks'
 import { isNitroError, systemClock } from '../../../../base/index.ts'
 import type { Store } from '../../../api/index.ts'
@@ -9,12 +9,13 @@ import { rangeOf } from './keys.ts'
 import type { Span } from './keys.ts'
 
 const pollMs = 2000
-/** More spans than these are read every {@link pollMs}. */
+/** With more key ranges than this, the hook polls every {@link pollMs} instead of watching. */
 const watchesMax = 16
 
 /**
- * Runs `read`, which shows what it finds and resolves with its revision, and again after each change of `spans`. A watch only says that
- * there is a change, and is closed then. So under a flood of writes the page takes in a few events, and skips to the present.
+ * Runs `read` now and after each change within `spans`. `read` shows its result and resolves with the revision. Each
+ * watch is closed at its first event, so under heavy writes the page receives only a few events and skips to the
+ * current state.
  */
 export function useWatched<T>(
   store: Store,
@@ -52,7 +53,7 @@ async function changed(store: Store, spans: readonly Span[], after: number, sign
   }
 }
 
-/** For what has no watch: reads every two seconds, and at once when the function beside the value is called. */
+/** For data that cannot be watched: reads every two seconds, and immediately when the returned function is called. */
 export function usePolled<T>(
   read: (signal: AbortSignal, last: T | undefined) => Promise<T>,
   inputs: readonly unknown[],

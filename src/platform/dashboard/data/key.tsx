@@ -1,4 +1,4 @@
-/** One key: its value, its versions, and what can be done with it. */
+/** The dashboard's panel for one key: its value, its version history, and the edit and delete actions. */
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { NitroError, emptyBytes, fromLatin1 } from '../../../../base/index.ts'
@@ -46,7 +46,7 @@ export function KeyCard({ name, back }: { readonly name: string; readonly back: 
 interface KeyProps {
   readonly name: string
   readonly history: KeyHistory
-  /** Takes the focus from a control that goes. */
+  /** Moves the focus away from a control that is about to disappear. */
   readonly onDone: () => void
 }
 

@@ -1,13 +1,14 @@
 /**
- * Keys, and which of them a user may see. A key is held as latin1 of its bytes, so that `<` is byte order. People read and type it as
- * text, in which `\xNN` stands for a byte that is no UTF-8 or would not be seen.
+ * Formats and parses keys for the dashboard, and computes the key ranges that a user may access. A key is held as a
+ * latin1 string of its bytes, so that `<` is byte order. Users read and type it as text, in which `\xNN` is a byte that
+ * is invisible or not valid UTF-8.
  */
 import { fromLatin1, latin1, prefixEnd, strictText, utf8 } from '../../../../base/index.ts'
 import { defaultLimits, isProductKey } from '../../../../execution/codec.ts'
 import type { KeyRange } from '../../../api/index.ts'
 import type { Rights } from '../session/rights.ts'
 
-/** Undefined for bytes that are no UTF-8. */
+/** Decodes UTF-8; returns undefined if it is invalid. */
 export function textIn(bytes: Uint8Array): string | undefined {
   try {
     return strictText(bytes)
@@ -19,9 +20,12 @@ export function textIn(bytes: Uint8Array): string | undefined {
 const escaped = (key: string): string =>
   key.replaceAll(/[^]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`)
 
-/** Characters that are not seen or that turn text around, spaces at the ends, and backslashes that would be read as an escape. */
+/**
+ * Invisible and bidirectional control characters, leading and trailing spaces, and backslashes that would be read as an
+ * escape.
+ */
 const unseen = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|^ | $|\\(?=x[\da-f]{2})/giu
-/** What may be one character of UTF-8 beyond ASCII, or else one such byte. */
+/** Matches a possible multi-byte UTF-8 sequence, or else a single non-ASCII byte. */
 const wide = /([\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff])/
 
 export function keyText(key: string): string {
@@ -38,22 +42,22 @@ export function keyOf(typed: string): string {
   )
 }
 
-/** The key as a word of a command line; undefined if no word can hold it. */
+/** Returns the key as a command-line argument, or undefined if it cannot be one. */
 export function wordOf(key: string): string | undefined {
   return key.includes('\0') ? undefined : textIn(fromLatin1(key))
 }
 
-/** Up to and with the last slash. */
+/** Returns the key up to and including its last slash. */
 export function folderOf(key: string): string {
   return key.slice(0, key.lastIndexOf('/') + 1)
 }
 
-/** The first key behind this one. The bounds of ranges can't be longer than keys. */
+/** Returns the next possible key. A range bound cannot be longer than the longest key. */
 export function successor(key: string): string | undefined {
   return key.length < defaultLimits.keyBytes ? `${key}\0` : prefixEnd(key)
 }
 
-/** The keys from `start` to before `end`; without one, all from there on. */
+/** The key range `[start, end)`; unbounded if `end` is undefined. */
 export interface Span {
   readonly start: string
   readonly end: string | undefined
@@ -65,7 +69,7 @@ export function rangeOf({ start, end }: Span): KeyRange {
   return { start: fromLatin1(start), end: end === undefined ? undefined : fromLatin1(end) }
 }
 
-/** What both have: one span, or none. */
+/** Returns the intersection: one span, or none. */
 export function overlap(one: Span, other: Span): Span[] {
   const start = one.start > other.start ? one.start : other.start
   const end = one.end === undefined || (other.end !== undefined && other.end < one.end) ? other.end : one.end
@@ -74,7 +78,7 @@ export function overlap(one: Span, other: Span): Span[] {
 
 type User = Pick<Rights, 'isRoot' | 'permissions'>
 
-/** The keys with a prefix that the user's roles allow, in order and apart from each other. */
+/** Returns the ranges under `prefix` that the user's roles allow, sorted and disjoint. */
 export function allowedSpans({ isRoot, permissions }: User, wish: 'read' | 'write', prefix: string): readonly Span[] {
   const all = spanOf(prefix)
   if (isRoot) return [all]
@@ -95,7 +99,10 @@ export function allowedSpans({ isRoot, permissions }: User, wish: 'read' | 'writ
   return joined
 }
 
-/** For lists that go by prefix alone: this one if the user may read all of it, or else the longer ones that the user may. */
+/**
+ * For APIs that list only by prefix: returns `prefix` if the user may read all of it, or else the longer prefixes that
+ * the user may read.
+ */
 export function readablePrefixes(user: User, prefix: string): readonly string[] {
   const all = spanOf(prefix)
   return allowedSpans(user, 'read', prefix).flatMap(({ start, end }) => {
@@ -104,7 +111,7 @@ export function readablePrefixes(user: User, prefix: string): readonly string[] 
   })
 }
 
-/** The innermost folder that holds all that the user may read. */
+/** Returns the deepest folder that contains every key that the user may read. */
 export function homeOf(user: User): string {
   const spans = allowedSpans(user, 'read', '')
   const end = spans.at(-1)?.end
@@ -114,7 +121,7 @@ export function homeOf(user: User): string {
   return folder
 }
 
-/** Whether the user may put and delete a key on a condition, for which it must be readable, too. */
+/** Whether the user may put and delete the key conditionally, which also requires read access. */
 export function mayChange({ may }: Pick<Rights, 'may'>, key: string): boolean {
   const bytes = fromLatin1(key)
   return (!key.startsWith('\0') || isProductKey(key)) && may('read', bytes) && may('write', bytes)

@@ -1,4 +1,4 @@
-/** Leases, with the keys that end with them. */
+/** The dashboard's Leases tab: lists leases with their attached keys, and revokes them. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { isNitroError, latin1 } from '../../../../base/index.ts'
@@ -16,11 +16,11 @@ import { Filter, Narrow } from './controls.tsx'
 import { usePolled } from './fresh.ts'
 import { keyText } from './keys.ts'
 
-/** The keys of a lease come all or not at all, so they are read only where they are few. */
+/** A lease's keys cannot be paged, so they are read only if there are at most this many. */
 const keysReadMax = 20
 const keysShownMax = 3
 
-/** Nothing if it has ended since it was listed. */
+/** Returns an empty array if the lease has ended since it was listed. */
 async function readLease(leases: ClientLeases, id: number, signal: AbortSignal): Promise<TimeToLive[]> {
   try {
     const lease = await leases.timeToLive(id, { ...committed, signal })
@@ -83,7 +83,7 @@ export function Leases(): VNode {
   )
 }
 
-/** Locks and what else the product keeps on a lease are only counted. */
+/** Locks and other internal keys are counted but not listed. */
 function Keys({ lease: { keys, keyCount } }: { readonly lease: TimeToLive }): VNode {
   const shown = keys
     .filter((key) => key[0] !== 0)

@@ -1,4 +1,7 @@
-/** One page of a folder. What it costs follows from the rows that are shown, not from the keys in the folders below. */
+/**
+ * Reads one page of a folder for the dashboard's key browser. The cost depends on the number of rows shown, not on the
+ * number of keys in subfolders.
+ */
 import { fromLatin1, latin1, prefixEnd, text } from '../../../../base/index.ts'
 import type { Store } from '../../../api/index.ts'
 import { overlap, rangeOf, spanOf, successor } from './keys.ts'
@@ -10,7 +13,7 @@ export interface Row {
   readonly key: string
   /** Keys in a folder; undefined for a key. */
   readonly count?: number
-  /** Of a key's last write. */
+  /** The revision of a key's last write. */
   readonly revision: number
 }
 
@@ -20,7 +23,7 @@ export interface Listing {
   readonly count: number
   /** Where the next page begins; undefined on the last. */
   readonly next: string | undefined
-  /** All changes up to this revision are in it. */
+  /** The listing includes all changes up to this revision. */
   readonly revision: number
 }
 
@@ -35,7 +38,7 @@ export interface Place {
 type Reader = Pick<Store, 'range' | 'get'>
 
 const committed = { consistency: 'committed' } as const
-/** Keys that are asked for behind a large folder, since the next one may be as large. */
+/** How many keys to request after a large folder. Few, because the next folder may be just as large. */
 const probeKeys = 16
 
 export async function readListing(store: Reader, place: Place, signal?: AbortSignal): Promise<Listing> {
@@ -54,7 +57,7 @@ export async function readListing(store: Reader, place: Place, signal?: AbortSig
   return { rows, count: all, next: found[rowsMax]?.key, revision }
 }
 
-/** The rows of the page, and at least one more if there is one. It leaps over each folder that it meets. */
+/** Returns the rows of the page, plus at least one more if there is one. Skips the contents of each subfolder. */
 async function walk(store: Reader, { prefix, spans, from, rowsMax }: Place, signal?: AbortSignal): Promise<Row[]> {
   const rows: Row[] = []
   let start: string | undefined = from
@@ -82,13 +85,13 @@ async function walk(store: Reader, { prefix, spans, from, rowsMax }: Place, sign
 /** The beginning of a value, and its size. */
 export interface Preview {
   readonly revision: number
-  /** Undefined for bytes. */
+  /** Undefined for a binary value. */
   readonly text: string | undefined
   readonly sizeBytes: number
 }
 
 const previewBytes = 160
-/** No further values are asked for once so many bytes were read. */
+/** No more values are requested once this many bytes have been read. */
 const readBytesMax = 1 << 20
 
 /** Previews for the keys among `rows`. Those that are `known` and have not changed are not read again. */
@@ -106,7 +109,7 @@ export async function readPreviews(
     else if (count === undefined) wanted.push(key)
   }
   let readBytes = 0
-  // Nobody knows the sizes beforehand, so the first steps are small.
+  // The sizes are unknown in advance, so the first batches are small.
   for (let atOnce = 2; wanted.length > 0 && readBytes < readBytesMax; atOnce = Math.min(32, atOnce * 4)) {
     const reads = wanted.splice(0, atOnce).map((key) => store.get(fromLatin1(key), { ...committed, signal }))
     for (const entry of await Promise.all(reads)) {

@@ -1,4 +1,7 @@
-/** Locks, elections and all else that is held or waited for. */
+/**
+ * The dashboard's Locks tab: lists locks, elections and other synchronization primitives with their holders and
+ * waiters.
+ */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { fromLatin1, latin1, utf8 } from '../../../../base/index.ts'
@@ -34,14 +37,14 @@ const titles: Readonly<Record<number, string>> = {
   [syncKinds.assign]: 'assignment',
 }
 
-/** As permissions name it, in latin1: `namespace/name`. */
+/** Returns the name that permissions use, in latin1: `namespace/name`. */
 function nameOf({ kind, namespace, name }: SyncListItem): string {
   const { group, item } = kind === syncKinds.assign ? groupOf(name) : { group: name, item: undefined }
   const whole = namespace.length === 0 ? latin1(group) : `${latin1(namespace)}/${latin1(group)}`
   return item === undefined ? whole : `${whole}: ${latin1(utf8(item))}`
 }
 
-/** The lists in which names with this prefix can stand: each of its slashes may end the namespace. */
+/** Returns the list requests that cover this prefix. Any of its slashes may be the end of the namespace. */
 function requestsOf(prefix: string): readonly SyncListRequest[] {
   if (prefix === '') return [{}]
   const ends = [-1, ...[...prefix.matchAll(/(?!^)\//g)].map(({ index }) => index)]

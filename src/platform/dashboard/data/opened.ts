@@ -1,4 +1,4 @@
-/** Keeps a document open for as long as it is shown. */
+/** A dashboard hook that keeps a collaborative document open while it is displayed. */
 import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
 import { pause, useLive } from '../parts/live.ts'
 import type { Live } from '../parts/live.ts'
@@ -13,7 +13,7 @@ export interface Opened {
   readonly doc: LiveDocument
   readonly fields: readonly DocField[]
   readonly isDeleted: boolean
-  /** Why the cluster has refused the last change that it refused. */
+  /** The error with which the cluster last rejected a change. */
   readonly refusal: unknown
   /** Throws what the change throws. */
   readonly change: (run: (doc: DocumentChanges) => void) => void
@@ -35,7 +35,7 @@ export function useDocument(name: string, mayRead: boolean): Live<Opened> {
       let fields: readonly DocField[] = []
       const look = (): Opened => {
         const found = isDeleted ? [] : fieldsOf(doc, rowsAtOnce + 1)
-        // A document leaves empty texts out, but who has just emptied one wants to type on.
+        // A document omits empty texts, but a user who has just emptied one must be able to keep typing.
         const emptied = fields.filter((one) => one.kind === 'text' && !found.some((other) => idOf(other) === idOf(one)))
         fields = [...found, ...emptied].toSorted((a, b) => (idOf(a) < idOf(b) ? -1 : 1)).slice(0, rowsAtOnce + 1)
         return { doc, fields, isDeleted, refusal, change }
@@ -46,7 +46,7 @@ export function useDocument(name: string, mayRead: boolean): Live<Opened> {
         doc.change(run)
         void settled()
       }
-      // Receipts that are waited for are sent one by one, and typing is better gathered.
+      // Polls instead of awaiting receipts: awaited changes are sent one by one, and keystrokes should be batched.
       let isWaiting = false
       const settled = async (): Promise<void> => {
         if (isWaiting) return

@@ -1,4 +1,4 @@
-/** The page Data: keys, documents, locks, leases and watches, as far as the user may see them. */
+/** The dashboard's Data page: keys, documents, locks, leases and watches, limited to those that the user may see. */
 import type { VNode } from 'preact'
 import { PageHead } from '../parts/layout.tsx'
 import { useSession } from '../session/session.ts'

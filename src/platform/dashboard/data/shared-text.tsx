@@ -1,4 +1,7 @@
-/** A text of a document in a text area. Each keystroke is a change of the document, and those of others appear around the caret. */
+/**
+ * Binds a dashboard text area to a text in a collaborative document. Each keystroke changes the document, and remote
+ * edits preserve the caret.
+ */
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
@@ -14,7 +17,7 @@ export interface SharedTextProps {
   readonly change: ((run: (doc: DocumentChanges) => void) => void) | undefined
 }
 
-/** A text area would drop these, and all positions behind them would be wrong. */
+/** A text area would drop carriage returns, which would shift all later positions. */
 const visible = (text: string): string => text.replaceAll('\r', '␍')
 
 export function SharedText({ id, doc, field: { maps, name }, change }: SharedTextProps): VNode {

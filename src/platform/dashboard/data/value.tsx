@@ -1,4 +1,4 @@
-/** Shows a value, the difference of two, and the fields that edit one. */
+/** Dashboard components that display a key's value, show a diff of two values, and edit a value. */
 import type { VNode } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { NitroError, equalBytes, text } from '../../../../base/index.ts'
@@ -15,10 +15,10 @@ import type { Draft } from './values.ts'
 type Form = 'json' | 'text' | 'bytes'
 
 const titles = { json: 'JSON', text: 'Text', bytes: 'Bytes' }
-/** Bytes that are shown at first, and come with each "Show more". */
+/** The number of bytes shown initially. "Show more" multiplies it. */
 const steps = { json: 16_384, text: 16_384, bytes: 1024 }
 
-/** The best one first. */
+/** Returns the formats in which the value can be shown, best first. */
 function formsOf(value: Uint8Array): readonly [Form, ...Form[]] {
   if (formOf(value) === 'bytes') return ['bytes', 'text']
   return isJson(text(value)) ? ['json', 'text', 'bytes'] : ['text', 'bytes']

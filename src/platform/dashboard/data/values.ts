@@ -1,14 +1,17 @@
-/** Values as people read and edit them. Nothing here changes a byte that nobody has touched. */
+/**
+ * Converts values to and from the text, JSON and hex forms that the dashboard shows and edits. Bytes that the user has
+ * not edited are preserved exactly.
+ */
 import { NitroError, fromHex, hex, latin1, utf8 } from '../../../../base/index.ts'
 import { textIn } from './keys.ts'
 
-/** Text is UTF-8 without control characters, but for tabs and the ends of lines. */
+/** A value is text if it is UTF-8 with no control characters other than tabs and line endings. */
 export function formOf(value: Uint8Array): 'text' | 'bytes' {
   const text = textIn(value)
   return text === undefined || /[\0-\x08\x0b\x0c\x0e-\x1f\x7f]/.test(text) ? 'bytes' : 'text'
 }
 
-/** Whether it is an object or a list of JSON. */
+/** Whether the text is a JSON object or array. */
 export function isJson(text: string): boolean {
   try {
     return /^\s*[[{]/.test(text) && JSON.parse(text) !== undefined
@@ -40,7 +43,7 @@ function linesOf(bytes: Uint8Array, width: number, line: (part: Uint8Array, at: 
   return places.map((at) => line(bytes.subarray(at, at + width), at)).join('\n')
 }
 
-/** Lines of place, bytes, and the ASCII among them. */
+/** Returns a hex dump: offset, bytes and ASCII. */
 export function dump(bytes: Uint8Array, width = 8): string {
   return linesOf(bytes, width, (part, at) => {
     const ascii = latin1(part).replaceAll(/[^ -~]/g, '.')
@@ -48,7 +51,7 @@ export function dump(bytes: Uint8Array, width = 8): string {
   })
 }
 
-/** A value while it is edited. Text areas know only `\n`, so `crlf` is text in which that stands for `\r\n`. */
+/** A value being edited. Text areas only support `\n`, so in the form `crlf` each `\n` represents `\r\n`. */
 export interface Draft {
   readonly form: 'text' | 'crlf' | 'hex'
   readonly text: string
@@ -56,7 +59,7 @@ export interface Draft {
 
 export const hexDraft = (value: Uint8Array): Draft => ({ form: 'hex', text: linesOf(value, 16, pairs) })
 
-/** As text if a text area can hold it. */
+/** Uses text if a text area can hold the value without loss, and hex otherwise. */
 export function draftOf(value: Uint8Array): Draft {
   const text = formOf(value) === 'text' ? textIn(value) : undefined
   if (text === undefined) return hexDraft(value)
@@ -64,7 +67,7 @@ export function draftOf(value: Uint8Array): Draft {
   return /\r(?!\n)|(?<!\r)\n/.test(text) ? hexDraft(value) : { form: 'crlf', text: text.replaceAll('\r', '') }
 }
 
-/** Undefined for digits that are no bytes. */
+/** Returns undefined if the draft is invalid hex. */
 export function bytesIn({ form, text }: Draft): Uint8Array | undefined {
   if (form === 'hex') return fromHex(text.replaceAll(/\s/g, ''))
   return utf8(form === 'crlf' ? text.replaceAll('\n', '\r\n') : text)

@@ -1,4 +1,4 @@
-/** The versions of a key, each with what it has changed. */
+/** The dashboard's version history of a key, with a diff for each version. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { emptyBytes, fromLatin1 } from '../../../../base/index.ts'
@@ -19,7 +19,7 @@ export interface VersionsProps {
   readonly onEdit: ((value: Uint8Array) => void) | undefined
 }
 
-/** The list stands still while one of its versions is open, or older ones are looked at. */
+/** The list stops updating while a version is expanded or an older page is shown. */
 export function Versions({ name, newest, onEdit }: VersionsProps): VNode {
   const { store } = useSession().client
   const [held, setHeld] = useState<KeyHistory | undefined>(undefined)

@@ -1,4 +1,4 @@
-/** The watches of all members. Each member knows only its own, so each is asked by itself. */
+/** The dashboard's Watches tab. A member knows only its own watches, so each member is queried separately. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1, messageOf, prefixEnd } from '../../../../base/index.ts'
@@ -36,7 +36,7 @@ async function askAll(client: Client, { signal, show, fail }: Feed<readonly Answ
       links.set(member, own)
       return { member, list: await own.admin.watches({ timeoutMs, signal }) }
     } catch (error) {
-      // The next link has the newest token.
+      // Reconnect next time, with the latest token.
       void links.get(member)?.close()
       links.delete(member)
       return { member, error }

@@ -1,4 +1,4 @@
-/** From the first connection, over the login if one is needed, to the pages. */
+/** The dashboard's root component: connects, shows the login form if needed, and then shows the pages. */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
@@ -43,7 +43,7 @@ export function App(): VNode {
   return <LoginForm hasEnded={state.hasEnded} logIn={async (login) => void run(show, settings, await enter(login))} />
 }
 
-/** Comes in with the login that the browser has kept, if any. */
+/** Connects with the login that the browser has saved, if any. */
 async function start(show: Show): Promise<void> {
   const never = new AbortController().signal
   for (;;) {
@@ -58,7 +58,7 @@ async function start(show: Show): Promise<void> {
         void run(show, settings, await enter(login))
         return
       }
-      // A device needs a majority to log in. Its last token does not.
+      // A device login needs a quorum, but the device's last token works without one.
       const visit = await enter(login, devicePatienceMs).catch((error: unknown) => {
         if (isRefusal(error)) throw error
         login = kept

@@ -1,4 +1,4 @@
-/** What stands before the pages. */
+/** The dashboard's login form, and the frame around the screens that are shown before login. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAttempt } from '../parts/action.tsx'
@@ -25,9 +25,9 @@ const ways = { password: 'Password', device: 'Invite', token: 'Token' } as const
 type Way = keyof typeof ways
 
 export interface LoginFormProps {
-  /** Whether there was a login, which counts no more. */
+  /** Whether an earlier login has expired or been revoked. */
   readonly hasEnded: boolean
-  /** Throws the refusal. */
+  /** Rejects if the login fails. */
   readonly logIn: (login: Login) => Promise<void>
 }
 

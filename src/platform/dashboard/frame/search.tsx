@@ -1,4 +1,4 @@
-/** Finds services, keys, documents and users by name. The key `/` opens it. */
+/** The dashboard's search dialog, which finds services, keys, documents and users by name. The `/` key opens it. */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { latin1, utf8 } from '../../../../base/index.ts'
@@ -24,7 +24,7 @@ interface Found {
 }
 
 const ofEachKind = 6
-/** Of the ranges of keys that a user may read, so many are searched. */
+/** At most this many of the user's readable key ranges are searched. */
 const spansMax = 16
 
 export function Search(): VNode {
@@ -71,7 +71,7 @@ async function ask(session: Session, typed: string, signal: AbortSignal): Promis
   const { users, isRoot } = session
   const [keys, documents, people, roles] = await Promise.all([
     readKeys(session, typed, signal),
-    // A cluster whose members are not all upgraded has no documents, which must not hide the rest.
+    // Documents are unavailable until all members are upgraded. That error must not hide the other results.
     readDocuments(session, typed, ofEachKind, signal).catch(() => []),
     isRoot ? users.userList(committed) : [],
     isRoot ? users.roleList(committed) : [],
@@ -138,7 +138,7 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
         <p class={found.length === 0 ? 'empty' : 'unseen'} role="status">
           {isAsking ? 'Searching…' : found.length === 0 ? 'Nothing is found.' : `${found.length} found`}
         </p>
-        {/* Who dictates can press a single key by accident, so it can be switched off (WCAG 2.2, 2.1.4). */}
+        {/* Speech input can trigger a single-key shortcut by accident, so it is optional (WCAG 2.2, 2.1.4). */}
         <label class="row hint">
           <input
             type="checkbox"

@@ -1,4 +1,4 @@
-/** The bar at the top, and the page that the URL names. */
+/** The dashboard's layout after login: the navigation bar, the context providers and the page that the URL selects. */
 import type { VNode } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { DashboardSettings } from '../../../api/index.ts'
@@ -41,7 +41,7 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   const users = useMemo(() => userReading(client), [client])
   const added = useFollow(client.store, rights.isRoot ? namespacesPrefix : undefined).value
   const [chosen, setChosen] = useState(keptNamespace)
-  // Until the list is there, root stays where it was.
+  // Until the namespaces have loaded, root keeps the namespace that was selected before.
   const namespaces = namespacesFor(rights, settings.namespace, added?.keys() ?? (chosen === undefined ? [] : [chosen]))
   const namespace = namespaces.find((one) => one === chosen) ?? namespaces[0] ?? settings.namespace
   const session = useMemo(
@@ -123,7 +123,7 @@ function Main(): VNode {
   useEffect(() => {
     if (before.current === page) return
     before.current = page
-    // As after loading a page, keys and screen readers go on at its beginning.
+    // As after a page load, keyboard and screen reader navigation start from the top.
     main.current?.focus({ preventScroll: true })
     scrollTo(0, 0)
   }, [page])
@@ -138,7 +138,7 @@ function Main(): VNode {
   )
 }
 
-/** Says on every page when what it shows may be old. */
+/** Warns on every page when the displayed data may be stale. */
 function Outage(): VNode | null {
   const outage = useHealth().problems.find(({ stopsAll }) => stopsAll === true)
   if (outage === undefined) return null

@@ -1,4 +1,6 @@
-/** Asks each member by itself how it is. That needs no majority, and no login. */
+/**
+ * Polls the status of each member directly, for the dashboard's Overview page. This needs neither a quorum nor a login.
+ */
 import { systemClock } from '../../../../base/index.ts'
 import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
@@ -20,7 +22,8 @@ export async function askMembers(client: Client, { signal, show }: Feed<Cluster>
   }
   const statusOf = async ({ name }: MemberInfo): Promise<(readonly [string, NodeStatus])[]> => {
     try {
-      // A link that was lost is made anew, which fails at once where waiting for it would take the whole time.
+      // Replace a lost connection: a new attempt fails at once, whereas waiting for a reconnect would take the whole
+      // timeout.
       if (links.get(name)?.endpoint === '') drop(name)
       const own = links.get(name) ?? (await link({ signal, connectTimeoutMs: timeoutMs }, name))
       links.set(name, own)

@@ -1,4 +1,4 @@
-/** A line over the last minutes, with its values in a table below. */
+/** The dashboard's line chart of the last few minutes, with a table of its values. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { clockText, countText, spanText } from '../parts/words.ts'
@@ -14,7 +14,7 @@ export interface ChartProps {
   readonly unit: string
   /** Oldest first. */
   readonly points: readonly Point[]
-  /** The chart reaches at least this value, so that noise does not look like a mountain. */
+  /** The minimum top of the y-axis, so that noise does not look like a spike. */
   readonly least: number
 }
 

@@ -1,4 +1,7 @@
-/** What is wrong with the cluster. The bounds are those of the alerts in the manual's page on monitoring. */
+/**
+ * Detects cluster problems for the dashboard's Overview page. The thresholds match the alerts on the manual's
+ * monitoring page.
+ */
 import type { NodeStatus } from '../../../api/index.ts'
 import { countText, counted, listed, spanText } from '../parts/words.ts'
 import { greatest, leaderOf, statusesOf } from './facts.ts'
@@ -8,7 +11,7 @@ import type { Finding } from './problem.ts'
 const bounds = {
   behindEntries: 10_000,
   unflushedEntries: 100_000,
-  /** Half of the time after which an election begins by default. */
+  /** Half of the default election timeout. */
   lateMs: 250,
   certificateMs: 86_400_000,
   sessions: 9000,
@@ -47,7 +50,7 @@ const isThere = ({ answers, connected }: Member): boolean => answers || connecte
 const votersOf = ({ members }: Cluster): readonly Member[] => members.filter(({ role }) => role !== 'learner')
 const isBft = ({ members }: Cluster): boolean => members.some(({ said }) => said?.status.evidence !== undefined)
 
-/** How many more voters may go away before writes stop; below 0 they have stopped. */
+/** How many more voters can fail before writes stop. Negative if they have stopped. */
 export function sparesOf(cluster: Cluster): number {
   const voters = votersOf(cluster)
   const borne = Math.floor((voters.length - 1) / (isBft(cluster) ? 3 : 2))
@@ -88,7 +91,7 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
       },
     ]
   }
-  // On a BFT cluster leaders take turns.
+  // A BFT cluster rotates its leader.
   if (isBft(cluster) || cluster.takeovers.length <= bounds.takeovers) return []
   return [
     {
@@ -183,7 +186,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
   return findings
 }
 
-/** What shows only when members are compared, or is the same on all. */
+/** Finds problems that appear only when members are compared, or that affect all members alike. */
 function together(statuses: readonly NodeStatus[]): readonly Finding[] {
   const findings: Finding[] = []
   for (const liar of new Set(statuses.flatMap(({ evidence = [] }) => evidence.map(({ member }) => member)))) {

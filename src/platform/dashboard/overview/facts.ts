@@ -1,8 +1,11 @@
-/** What the page knows of the cluster, and how a round of questions adds to it. Times are milliseconds since 1970. */
+/**
+ * The dashboard's model of the cluster's status, and its update after each polling round. Times are milliseconds since
+ * 1970.
+ */
 import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
 
 export interface Member extends MemberInfo {
-  /** What it said last, and when. */
+  /** The member's last reported status, and when it arrived. */
   readonly said: { readonly status: NodeStatus; readonly at: number } | undefined
   /** Whether it has answered in the last round. */
   readonly answers: boolean
@@ -12,7 +15,10 @@ export interface Sample {
   readonly at: number
   /** Undefined where two rounds can't be compared. */
   readonly writesPerSecond: number | undefined
-  /** The worst tick of any member in the minute before. The last tick alone would miss nearly all that came late. */
+  /**
+   * The highest event loop lag of any member in the preceding minute. Sampling only the last tick would miss nearly all
+   * late ticks.
+   */
   readonly lateMs: number | undefined
 }
 
@@ -23,33 +29,33 @@ export interface Cluster {
   readonly samples: readonly Sample[]
   /** The last member that was seen to lead. */
   readonly leader: string | undefined
-  /** When another one took over, in the last 15 minutes. */
+  /** The times of the leader changes in the last 15 minutes. */
   readonly takeovers: readonly number[]
 }
 
 export interface Round {
   readonly at: number
-  /** Undefined if no member has told it. */
+  /** The member table; undefined if no member returned it. */
   readonly table: readonly MemberInfo[] | undefined
-  /** By the names of those that have answered. */
+  /** The statuses of the members that answered, by name. */
   readonly statuses: ReadonlyMap<string, NodeStatus>
 }
 
 const samplesKept = 60
 const takeoversMs = 15 * 60_000
 
-/** The present statuses. */
+/** Returns the statuses from the last round. */
 export function statusesOf({ members }: Pick<Cluster, 'members'>): readonly NodeStatus[] {
   return members.flatMap(({ said, answers }) => (answers && said !== undefined ? said.status : []))
 }
 
-/** The greatest value that any member tells; undefined if none answers. */
+/** Returns the highest value that any member reports; undefined if none answered. */
 export function greatest(statuses: readonly NodeStatus[], of: (status: NodeStatus) => number): number | undefined {
   return statuses.length === 0 ? undefined : Math.max(...statuses.map(of))
 }
 
 export function clusterAfter(before: Cluster | undefined, { at, table, statuses }: Round): Cluster {
-  // Of an old table the names still count, but not who was connected.
+  // The names in an old member table are still usable, but its connection states are not.
   const infos = table ?? before?.members.map((one) => ({ ...one, connected: false })) ?? []
   const members = infos.map((info): Member => {
     const status = statuses.get(info.name)

@@ -1,4 +1,7 @@
-/** The cluster and its problems, for as long as the dashboard is open: the bar at the top counts them on every page. */
+/**
+ * Tracks the cluster's status and problems while the dashboard is open, so that the navigation bar can show their count
+ * on every page.
+ */
 import { createContext } from 'preact'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useMemo, useRef } from 'preact/hooks'

@@ -1,4 +1,4 @@
-/** The page Overview: what is wrong, the members, and how busy they are. */
+/** The dashboard's Overview page: current problems, the members, and load charts. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { logsKey } from '../../runner/codec.ts'

@@ -1,4 +1,4 @@
-/** A problem is a sentence: what is wrong and since when, what follows from it, and what helps. */
+/** A problem as the dashboard reports it: a summary, its start time, its impact and a remedy. */
 import { clockText, spanText } from '../parts/words.ts'
 
 export interface Finding {
@@ -6,17 +6,19 @@ export interface Finding {
   readonly id: string
   /** `bad`: something does not work, or soon won't. */
   readonly tone: 'bad' | 'warn'
-  /** Without a full stop: `n2 is away`. */
+  /** Has no full stop: `n2 is away`. */
   readonly what: string
-  /** When it happened, if the cluster tells; then `what` is in the past. Milliseconds since 1970. */
+  /**
+   * When it happened, in milliseconds since 1970, if the cluster reports that. The summary is then in the past tense.
+   */
   readonly at?: number | undefined
   readonly follows: string
   readonly helps: string
-  /** The words of a command line that helps, or tells more. */
+  /** A CLI command that fixes the problem or shows details. */
   readonly command?: readonly string[] | undefined
-  /** Nothing can be changed, and what is read may be old. */
+  /** True if writes fail and reads may be stale. */
   readonly stopsAll?: boolean | undefined
-  /** The service that it is about, and the release to which it could go back. */
+  /** The affected service, and the release to which it could roll back. */
   readonly service?: string | undefined
   readonly goodRelease?: number | undefined
 }
@@ -24,11 +26,14 @@ export interface Finding {
 export interface Problem extends Finding {
   /** When the page has first seen it. */
   readonly since: number
-  /** It was there when the page first looked, so it may be older. */
+  /** True if the problem already existed at the first check, so it may be older than `since`. */
   readonly isOlder: boolean
 }
 
-/** Gives findings the time at which they were first seen, and puts the worst first. `before` is undefined at the first look. */
+/**
+ * Adds to each finding the time when it was first seen, and sorts by severity. `before` is undefined at the first
+ * check.
+ */
 export function dated(
   findings: readonly Finding[],
   before: readonly Problem[] | undefined,

@@ -1,4 +1,4 @@
-/** What is wrong with the services of a namespace, and with their hosts. */
+/** Detects problems with a namespace's services and their hosts, for the dashboard's Overview page. */
 import { causeOf } from '../../runner/deploy/index.ts'
 import type { HostState, Instance, ServiceState } from '../../runner/deploy/index.ts'
 import { counted, spanText } from '../parts/words.ts'
@@ -8,20 +8,20 @@ import type { Finding } from './problem.ts'
 
 export interface ServiceFacts {
   readonly services: readonly Service[]
-  /** Undefined for who may not read them. */
+  /** Undefined if the user may not read hosts. */
   readonly hosts: readonly HostState[] | undefined
-  /** The cluster is a restored backup, in which nothing starts. */
+  /** True if the cluster was restored from a backup and therefore starts no services. */
   readonly standsStill: boolean
   readonly now: number
 }
 
-/** For so long an instance that has ended by itself is told of, although it is ready again. */
+/** How long a crash is still reported although the instance is ready again. */
 const recentMs = 60_000
 
 export function serviceProblems({ services, hosts, standsStill, now }: ServiceFacts): readonly Finding[] {
   const wanted = services.filter(({ run }) => run?.wanted?.running === true && run.wanted.instances !== 0)
   const waiting = `${counted(wanted.length, 'service')} should run here.`
-  // One cause is one sentence, however many services it holds up.
+  // A shared cause is reported once, however many services it affects.
   if (standsStill) {
     return [
       {

@@ -1,4 +1,4 @@
-/** What people do, each with the command line that does the same. */
+/** The dashboard's action buttons. Each opens a confirmation dialog that also shows the equivalent CLI command. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Dialog } from './dialog.tsx'
@@ -6,13 +6,13 @@ import { Failure } from './notice.tsx'
 import { commandLine } from './words.ts'
 
 export interface CommandProps {
-  /** They begin with the program, and are quoted here. */
+  /** The program and its arguments, unquoted. */
   readonly words: readonly string[]
-  /** What it reads from standard input. */
+  /** The command's standard input. */
   readonly input?: string | undefined
 }
 
-/** Of a longer line the middle is left out; it is copied whole. */
+/** A longer command is shown without its middle, but copied in full. */
 const shownLengthMax = 1200
 
 /** A command line to copy. */
@@ -40,13 +40,13 @@ export function Command({ words, input }: CommandProps): VNode {
 
 export interface Attempt {
   readonly isBusy: boolean
-  /** What the last attempt has thrown. */
+  /** The error of the last attempt. */
   readonly error: unknown
-  /** Does nothing while an attempt is under way. */
+  /** Does nothing while an attempt is in progress. */
   readonly start: (run: () => Promise<unknown>) => void
 }
 
-/** The state of something that a button starts. */
+/** Tracks an asynchronous operation that a button starts. */
 export function useAttempt(): Attempt {
   const [state, setState] = useState<Omit<Attempt, 'start'>>({ isBusy: false, error: undefined })
   const attempt = async (run: () => Promise<unknown>): Promise<void> => {
@@ -62,17 +62,17 @@ export function useAttempt(): Attempt {
 }
 
 export interface ActionProps {
-  /** Without the right there is no button. */
+  /** Whether the user has permission. If not, no button is rendered. */
   readonly may: boolean
-  /** Of the button. */
+  /** The button's text. */
   readonly label: string
-  /** Of the button that confirms. Default: the label. */
+  /** The text of the confirmation button. Default: `label`. */
   readonly confirm?: string | undefined
-  /** Of the dialog. Default: the label. */
+  /** The dialog's title. Default: `label`. */
   readonly title?: string | undefined
-  /** The equal command line, beginning with `nitrostate`; undefined if there is none. */
+  /** The equivalent CLI command, beginning with `nitrostate`; undefined if there is none. */
   readonly command: readonly string[] | undefined
-  /** What that command reads from standard input. */
+  /** The command's standard input. */
   readonly input?: string | undefined
   /** Called before the dialog opens, to fill its fields. */
   readonly onOpen?: (() => void) | undefined
@@ -81,14 +81,14 @@ export interface ActionProps {
   /** The dialog closes when this resolves, and shows what it throws. */
   readonly run: () => Promise<unknown>
   readonly look?: 'primary' | 'danger' | undefined
-  /** What follows from it, or fields. */
+  /** The dialog's content: a description of the consequences, or input fields. */
   readonly children?: ComponentChildren
 }
 
 /** A button that asks before it acts. */
 export function Action(props: ActionProps): VNode | null {
   const [isOpen, setOpen] = useState(false)
-  // A dialog that has gone with its button must not come back with it.
+  // If the button disappears and later returns, its dialog must not reopen.
   if (isOpen && !props.may) setOpen(false)
   if (!props.may) return null
   const open = (): void => {

@@ -1,4 +1,4 @@
-/** How long ago something was. It keeps counting. */
+/** A dashboard component that shows the time since an event, updated every second. */
 import type { VNode } from 'preact'
 import { useNow } from './live.ts'
 import { clockText, spanText } from './words.ts'

@@ -1,10 +1,13 @@
-/** A modal dialog, open for as long as it is rendered. The browser keeps the focus in it, and gives it back afterwards. */
+/**
+ * The dashboard's modal dialog, which is open while it is rendered. The browser traps the focus in it and restores the
+ * focus afterwards.
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 
 export interface DialogProps {
   readonly title: string
-  /** Called for Escape and for the cross. */
+  /** Called for Escape and for the close button. */
   readonly onClose: () => void
   readonly children: ComponentChildren
 }
@@ -17,7 +20,7 @@ export function Dialog({ title, onClose, children }: DialogProps): VNode {
     dialog?.showModal()
     return () => dialog?.close()
   }, [])
-  // The cross comes last, so that the focus begins at the first field.
+  // The close button comes last, so that the first field gets the focus.
   return (
     <dialog ref={element} aria-labelledby={id} onClose={onClose}>
       <h2 id={id}>{title}</h2>

@@ -1,10 +1,10 @@
-/** Keeps a part that can't be painted from leaving half a page behind. */
+/** The dashboard's error boundary: a component that fails to render shows an error instead of half a page. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useErrorBoundary, useLayoutEffect } from 'preact/hooks'
 import { messageOf } from '../../../../base/index.ts'
 import { Notice } from './notice.tsx'
 
-/** Shows what the children have thrown in their place. They are tried again at another address. */
+/** Shows the error if the children throw. They are rendered again when the URL changes. */
 export function Guard({ children }: { readonly children: ComponentChildren }): VNode {
   const [error, reset] = useErrorBoundary((thrown) => reportError(thrown)) as [unknown, () => void]
   useLayoutEffect(() => {

@@ -1,16 +1,16 @@
-/** What pages are made of: a head, tabs, cards and fields. */
+/** The dashboard's layout components: page heading, tabs, cards and input fields. */
 import { h } from 'preact'
 import type { ComponentChildren, VNode } from 'preact'
 import { useId } from 'preact/hooks'
 
 interface Titled {
   readonly title: ComponentChildren
-  /** Stands at the right of the title. */
+  /** Shown to the right of the title. */
   readonly actions?: ComponentChildren
   readonly children?: ComponentChildren
 }
 
-/** The one `h1` of a page; the children stand beside it. */
+/** The page's only `h1`. The children are shown next to it. */
 export function PageHead({ title, actions, children }: Titled): VNode {
   return (
     <div class="head">
@@ -58,7 +58,7 @@ export interface FieldProps {
   readonly onInput: (value: string) => void
   readonly hint?: ComponentChildren
   readonly type?: 'text' | 'password' | 'search' | undefined
-  /** More than one make a text area. */
+  /** With more than one line, the field is a text area. */
   readonly lines?: number | undefined
   readonly required?: boolean | undefined
   readonly placeholder?: string | undefined

@@ -1,4 +1,4 @@
-/** Hooks for facts that change: each gives the newest value, and paints four times a second at most. */
+/** Dashboard hooks for live data. Each returns the latest value and re-renders at most four times a second. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { systemClock, systemScheduler } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
@@ -6,9 +6,9 @@ import { pause as pauseOn } from '../../../waiting/index.ts'
 import { Painter } from './painter.ts'
 
 export interface Live<T> {
-  /** Undefined until there is one. After an error it is the last one. */
+  /** Undefined until the first value arrives. After an error, the last good value. */
   readonly value: T | undefined
-  /** What the source has thrown since the last value. */
+  /** The error that the source has thrown since its last value, if any. */
   readonly error: unknown
   /** When the value came, in milliseconds since 1970. */
   readonly at: number
@@ -17,15 +17,15 @@ export interface Live<T> {
 export interface Feed<T> {
   /** Aborted when the value is no longer wanted. */
   readonly signal: AbortSignal
-  /** `make` is called when the page is painted, so a source may call this for each of many changes. */
+  /** Publishes a value. `make` runs only at the next render, so a source can afford to call this on every change. */
   readonly show: (make: () => T) => void
-  /** Tells of an error after which the source goes on. */
+  /** Reports an error after which the source continues. */
   readonly fail: (error: unknown) => void
 }
 
 const painter = new Painter(systemScheduler)
 
-/** Runs `source` until the component goes or one of `inputs` changes; then the value is undefined again. */
+/** Runs `source` until the component unmounts or one of `inputs` changes, which resets the value to undefined. */
 export function useLive<T>(source: (feed: Feed<T>) => Promise<void>, inputs: readonly unknown[]): Live<T> {
   const [, setPaints] = useState(0)
   const held = useMemo<{ live: Live<T> }>(() => ({ live: { value: undefined, error: undefined, at: 0 } }), inputs)
@@ -75,8 +75,8 @@ export function usePoll<T>(
 }
 
 /**
- * All entries below a prefix by the rest of their keys, also without a majority. For ranges of a bounded size. With `parts` only those
- * whose rest begins with one of them; an undefined prefix follows none.
+ * Follows all entries under a prefix, keyed by the rest of their keys. Works without a quorum. Use it only for ranges
+ * of bounded size. `parts` limits it to these sub-prefixes. An undefined prefix follows nothing.
  */
 export function useFollow(
   store: Store,
@@ -102,7 +102,7 @@ export function useFollow(
           show(() => new Map(entries))
         }
       }
-      // A watch can end with a login that the client then renews.
+      // A watch can end when the login expires. The client renews the login, so retry.
       const keep = async (part: string): Promise<void> => {
         while (!signal.aborted) {
           await follow(part).catch(fail)

@@ -1,4 +1,7 @@
-/** States and messages. A colour never stands alone: there is always a sign and a word. */
+/**
+ * The dashboard's status badges and message boxes. Colour is never the only cue: there is always an icon or text as
+ * well.
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Live } from './live.ts'
@@ -41,7 +44,7 @@ export function Notice({ tone = 'plain', children }: Toned): VNode {
   )
 }
 
-/** What was thrown, with its code; nothing for undefined. */
+/** Shows an error with its code; nothing for undefined. */
 export function Failure({ error }: { readonly error: unknown }): VNode | null {
   if (error === undefined) return null
   return (
@@ -52,7 +55,9 @@ export function Failure({ error }: { readonly error: unknown }): VNode | null {
   )
 }
 
-/** The error of a live value, and the value as soon as there is one. Beside an error it is old, and grey. */
+/**
+ * Shows a live value once it has loaded, and its error, if any. While there is an error, the stale value is greyed out.
+ */
 export function Loaded<T>(props: {
   readonly live: Live<T>
   readonly children: (value: T) => ComponentChildren

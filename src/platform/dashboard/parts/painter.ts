@@ -1,4 +1,4 @@
-/** However often facts change, the page is painted four times a second at most. */
+/** Throttles the dashboard's rendering to four times a second, however often the data changes. */
 import type { Scheduler } from '../../../../base/index.ts'
 
 export const paintEveryMs = 250
@@ -12,7 +12,7 @@ export class Painter {
     this.scheduler = scheduler
   }
 
-  /** Calls `paint` soon, together with all others that wait, and once however often it was asked for. */
+  /** Schedules `paint` together with the other pending callbacks. Repeated requests for one callback are merged. */
   ask(paint: () => void): void {
     this.due.add(paint)
     if (this.isResting) return

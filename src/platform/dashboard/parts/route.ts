@@ -1,4 +1,4 @@
-/** Where in the dashboard the reader is. It stands in the URL's hash, as `#/services/mailer?tab=log`. */
+/** The dashboard's router. The route is in the URL's hash, as in `#/services/mailer?tab=log`. */
 import { useEffect, useState } from 'preact/hooks'
 
 export const pages = ['overview', 'data', 'services', 'access'] as const
@@ -6,12 +6,12 @@ export type Page = (typeof pages)[number]
 
 export interface Route {
   readonly page: Page
-  /** What follows the page's name. Users' text belongs into the query. */
+  /** The path segments after the page's name. User-supplied text belongs in the query. */
   readonly path: readonly string[]
   readonly query: URLSearchParams
 }
 
-/** The `href` of a place. */
+/** Returns the `href` of a route. */
 export function hrefOf(
   page: Page,
   path: readonly string[] = [],
@@ -37,7 +37,7 @@ function decoded(part: string): string {
   }
 }
 
-/** Goes to an `href`. With `replace` the way back leaves the present place out, as suits what is typed into a filter. */
+/** Navigates to an `href`. `replace` adds no history entry, which suits typing in a filter. */
 export function go(href: string, { replace = false } = {}): void {
   if (replace) location.replace(href)
   else location.assign(href)

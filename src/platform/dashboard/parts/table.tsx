@@ -1,4 +1,4 @@
-/** A table whose rows become cards on narrow screens. */
+/** The dashboard's table component. Its rows become cards on narrow screens. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { countText } from './words.ts'
@@ -6,24 +6,24 @@ import { countText } from './words.ts'
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** Numbers stand at the right. So do actions, whose title only screen readers say. */
+  /** Both kinds are right-aligned. The title of an actions column is only for screen readers. */
   readonly kind?: 'number' | 'actions' | undefined
 }
 
 export interface TableProps<Row> {
-  /** What the table is, for screen readers. */
+  /** The table's name, for screen readers. */
   readonly label: string
   /** The first one names the row. */
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string | number
-  /** Stands in place of a table without rows. */
+  /** Shown instead of the table if there are no rows. */
   readonly empty: ComponentChildren
-  /** Such a row is grey. */
+  /** Whether a row is stale and should be greyed out. */
   readonly isOld?: ((row: Row) => boolean) | undefined
 }
 
-/** So many rows are shown at first, and come with each "Show more". */
+/** The number of rows shown initially, and added by each "Show more". */
 export const rowsAtOnce = 200
 
 export function Table<Row>({ label, columns, rows, keyOf, empty, isOld }: TableProps<Row>): VNode {

@@ -1,4 +1,4 @@
-/** Numbers, times and command lines as people read them. */
+/** Formats numbers, sizes, times and shell commands for the dashboard. */
 
 export function countText(count: number): string {
   return count.toLocaleString('en-US', { maximumFractionDigits: Math.abs(count) < 10 ? 1 : 0 })
@@ -39,7 +39,7 @@ export function clockText(at: number, exact: keyof typeof clocks = 'minutes'): s
   return Math.abs(at) <= dateMsMax ? clocks[exact].format(at) : 'an unknown time'
 }
 
-/** Words as a line for a POSIX shell, in which each stays one word and nothing is expanded. */
+/** Quotes arguments for a POSIX shell, so that none is split or expanded. */
 export function commandLine(words: readonly string[]): string {
   return words.map(shellWord).join(' ')
 }

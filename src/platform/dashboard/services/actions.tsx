@@ -1,4 +1,7 @@
-/** What people do to a service. Each writes what is wanted; the runners do the rest. */
+/**
+ * The dashboard's buttons that start, stop, scale, restart and roll back a service. Each writes the desired state, and
+ * the runners act on it.
+ */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { NitroError, systemClock, systemScheduler } from '../../../../base/index.ts'

@@ -1,4 +1,7 @@
-/** Follows the services of the chosen namespace, and the hosts, as far as the user may read them. */
+/**
+ * Provides the dashboard with live lists of the selected namespace's services and of the hosts, limited to those that
+ * the user may read.
+ */
 import { createContext } from 'preact'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useMemo } from 'preact/hooks'
@@ -19,7 +22,7 @@ import type { Service } from './model.ts'
 export interface Fleet {
   /** Undefined until they are read. */
   readonly services: readonly Service[] | undefined
-  /** Undefined for who may not read them, too. */
+  /** Undefined until loaded, and if the user may not read hosts. */
   readonly hosts: readonly HostState[] | undefined
   /** The id of the cluster in which services may run, if one is written. */
   readonly runsIn: string | undefined
@@ -42,7 +45,10 @@ function useThree(
   return [isSeen, useFollow(client.store, first), useFollow(client.store, second), useFollow(client.store, third)]
 }
 
-/** Who may only call some services may read their part of the registry. */
+/**
+ * Returns the readable sub-prefixes of the registry. A user who may call only some services can read only their
+ * entries.
+ */
 function partsOf({ may, permissions }: Session, prefix: string): readonly string[] {
   if (may('read', { prefix })) return ['']
   const own = permissions.map(({ key }) => text(key)).filter((key) => key.startsWith(prefix) && key.endsWith('/'))

@@ -1,4 +1,7 @@
-/** The form for an endpoint: its fields from the input's schema, the input from what was typed, and the equal `curl` line. */
+/**
+ * The logic of the dashboard's form for calling an endpoint: derives fields from the input schema, builds the input
+ * from the typed values, and produces the equivalent `curl` command.
+ */
 import { NitroError, isNitroError, parseExactJson } from '../../../../base/index.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
 import { fieldsOf, isSwitch, shapeOf } from '../../service/codec.ts'
@@ -6,11 +9,11 @@ import type { EndpointDescription, Field } from '../../service/codec.ts'
 
 export interface FormField extends Field {
   readonly kind: 'text' | 'number' | 'choice' | 'json'
-  /** Of a choice, as JSON. */
+  /** The options of a `choice` field, as JSON. */
   readonly choices: readonly string[]
 }
 
-/** None if the input is no object with known members: then it is typed as JSON. */
+/** Returns no fields unless the input is an object with known properties. The user then types JSON. */
 export function formOf({ input, manyInputs }: EndpointDescription): readonly FormField[] {
   if (manyInputs) return []
   return fieldsOf(shapeOf(input)).map((field) => {
@@ -24,7 +27,9 @@ export function formOf({ input, manyInputs }: EndpointDescription): readonly For
 
 type Members = Record<string, unknown>
 
-/** Empty fields are left out, but for texts that are required. Throws `InvalidArgument`, which names the field. */
+/**
+ * Builds the input. Empty fields are omitted, except required strings. Throws `InvalidArgument`, which names the field.
+ */
 export function inputOf(fields: readonly FormField[], typed: ReadonlyMap<string, string>): unknown {
   // Without a prototype, a name such as __proto__ is a name like any other.
   const empty = (): Members => Object.create(null) as Members
@@ -72,20 +77,25 @@ export function pathOf({ service, endpoint }: Call): string {
 
 export const typeOf = ({ manyInputs }: EndpointDescription): string => `application/json${manyInputs ? 'l' : ''}`
 
-/** Where others call services, for a page at this URL: the gateway's port for calls if they reach it, else the dashboard's. */
+/**
+ * Returns the base URL for calling services: the gateway's service port if it is reachable from this page's host, or
+ * else the dashboard's port.
+ */
 export function callsUrl({ services }: DashboardSettings, page: URL): string {
   const isHere = ['localhost', '127.0.0.1', '[::1]'].includes(page.hostname)
   if (services === undefined || (services.isLoopback && !isHere)) return new URL('call/', page).href
   return `http${services.isEncrypted ? 's' : ''}://${page.hostname}:${services.port}/`
 }
 
-/** The words of the same call. A login stands there as `TOKEN`, so that a line which is passed on gives none away. */
+/**
+ * Returns the equivalent `curl` command. It has the placeholder `TOKEN`, so that sharing it does not leak the login.
+ */
 export function curlOf(call: Call, base: string, home: string, hasLogin: boolean): readonly string[] {
   const headers = [
     `Content-Type: ${typeOf(call.endpoint)}`,
     ...(call.namespace === home ? [] : [`Nitro-Namespace: ${call.namespace}`]),
     ...(hasLogin ? ['Authorization: Bearer TOKEN'] : []),
   ]
-  // Unlike -d, this takes no text for the name of a file.
+  // Unlike -d, --data-raw never treats the body as a file name.
   return ['curl', base + pathOf(call), ...headers.flatMap((one) => ['-H', one]), '--data-raw', call.body]
 }

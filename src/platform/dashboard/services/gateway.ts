@@ -1,4 +1,4 @@
-/** What the page asks its gateway over HTTP, with the user's login. */
+/** Sends the dashboard's HTTP requests to its gateway, with the user's token. */
 import { NitroError } from '../../../../base/index.ts'
 import type { Session } from '../session/session.ts'
 
@@ -19,7 +19,7 @@ export async function ask({ client: { token }, namespace }: Session, path: strin
   }
 }
 
-/** `GET /v1/WHAT` about the chosen namespace. Throws the gateway's refusal, too. */
+/** Requests `GET /v1/WHAT` for the selected namespace. Also throws if the gateway responds with an error. */
 export async function read(
   session: Session,
   what: 'endpoints' | 'logs' | 'stats' | 'traffic',
@@ -33,7 +33,7 @@ export async function read(
   throw new Error(message ?? `the gateway answers ${response.status}`)
 }
 
-/** The text of an answer, as it comes. Leaving the loop ends the request. */
+/** Yields the response text as it arrives. Leaving the loop cancels the request. */
 export async function* textsOf({ body }: Response): AsyncIterable<string> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   if (reader === undefined) return

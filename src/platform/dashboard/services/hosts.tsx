@@ -1,4 +1,4 @@
-/** The machines that run services. */
+/** The dashboard's Hosts tab: lists the machines that run services, and drains or resumes them. */
 import type { VNode } from 'preact'
 import { drainedPrefix } from '../../runner/codec.ts'
 import { drain, resume } from '../../runner/deploy/index.ts'

@@ -1,4 +1,4 @@
-/** All services of the namespace. */
+/** The dashboard's table of the services in the selected namespace. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { Command } from '../parts/action.tsx'

@@ -1,4 +1,4 @@
-/** What the instances of a service write, on all hosts, as it comes. */
+/** The dashboard's Log tab: streams the output of a service's instances from all hosts. */
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DashboardLogLine, DashboardLogs } from '../../../api/index.ts'
@@ -15,7 +15,7 @@ import { commandIn } from './model.ts'
 
 interface Shown {
   readonly lines: readonly (DashboardLogLine & { readonly number: number })[]
-  /** Why, by the hosts whose runners do not answer. */
+  /** The error message for each host whose runner does not respond. */
   readonly silent: ReadonlyMap<string, string>
 }
 
@@ -47,7 +47,7 @@ async function follow(session: Session, name: string, { signal, show }: Feed<Sho
   }
 }
 
-/** Without the colours that are meant for terminals, and not too long. */
+/** Strips terminal colour codes and truncates long lines. */
 function readable(text: string): string {
   const plain = text.replaceAll(/\x1b\[[\d;]*m/g, '')
   return plain.length > charactersKept ? `${plain.slice(0, charactersKept)}…` : plain

@@ -1,4 +1,7 @@
-/** The services of a namespace: those that runners run, and apps that run by themselves. */
+/**
+ * The dashboard's model of a namespace's services. It merges the services that runners manage with the apps that were
+ * started independently.
+ */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
 import { conditionOf, readyOf } from '../../runner/deploy/index.ts'
@@ -10,12 +13,12 @@ export type Registered = ReturnType<typeof decodeEntry>
 
 export interface Service {
   readonly name: string
-  /** Undefined for an app that no runner has started, and for who may not read what runners run. */
+  /** Undefined if no runner manages the app, or if the user may not read the deployment state. */
   readonly run: ServiceState | undefined
   readonly registered: readonly Registered[]
   readonly condition: Condition | 'registered'
   readonly ready: number
-  /** How many instances there should be; undefined if nobody says. */
+  /** The desired number of instances; undefined if there is no deployment state. */
   readonly wanted: number | undefined
 }
 
@@ -60,7 +63,7 @@ export function readyText({ ready, wanted }: Service): string {
   return wanted === undefined ? String(ready) : `${ready} of ${wanted}`
 }
 
-/** The words of a command about services of a namespace. */
+/** Builds a CLI command, with `--namespace` if needed. */
 export function commandIn(namespace: string, ...words: readonly string[]): readonly string[] {
   return ['nitrostate', ...words, ...(namespace === 'default' ? [] : ['--namespace', namespace])]
 }

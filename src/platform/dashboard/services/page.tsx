@@ -1,4 +1,4 @@
-/** The page Services: `#/services`, `#/services?tab=hosts` and `#/services/NAME`. */
+/** The dashboard's Services page: `#/services`, `#/services?tab=hosts` and `#/services/NAME`. */
 import type { VNode } from 'preact'
 import { PageHead, Tabs } from '../parts/layout.tsx'
 import { Failure } from '../parts/notice.tsx'

@@ -1,4 +1,4 @@
-/** The calls that go through this gateway to the services of the chosen namespace, for as long as the dashboard is open. */
+/** Polls the gateway while the dashboard is open, and provides the call rates of the selected namespace's services. */
 import { createContext } from 'preact'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -11,7 +11,7 @@ import { ratesOf } from './traffic.ts'
 import type { Rate, Reading } from './traffic.ts'
 
 export interface Rates {
-  /** Over the last ten seconds. Undefined while the gateway does not tell. */
+  /** Rates over the last ten seconds. Undefined while the gateway does not respond. */
   readonly byService: ReadonlyMap<string, Rate> | undefined
   /** Calls per second of all services together, oldest first. */
   readonly totals: readonly { readonly at: number; readonly value: number | undefined }[]

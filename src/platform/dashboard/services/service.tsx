@@ -1,4 +1,4 @@
-/** One service: its instances, releases, log, and a form to try it. */
+/** The dashboard's page for one service: its instances, releases and log, and a form for calling it. */
 import type { VNode } from 'preact'
 import type { DashboardStats } from '../../../api/index.ts'
 import { logsKey, readRelease, releasesPrefix } from '../../runner/codec.ts'
@@ -64,7 +64,7 @@ function Figures({ service }: { readonly service: Service }): VNode {
   return <span class="muted">{figures.filter(Boolean).join(' · ')}</span>
 }
 
-/** Why it does not run as wanted, with the last lines of its output. */
+/** Shows why the service is not in its desired state, with the last lines of its output. */
 function Trouble({ run: { progress, revision, instances } }: { readonly run: ServiceState }): VNode | null {
   const failure = progress?.revision === revision ? progress.failure : undefined
   const troubled = instances.find(({ lines }) => lines !== undefined && lines.length > 0)

@@ -1,4 +1,4 @@
-/** Calls per second and their 99th percentile, from counts that the gateway keeps since its start. */
+/** Computes call rates and p99 latencies for the dashboard from the gateway's cumulative histograms. */
 import type { DashboardTraffic } from '../../../api/index.ts'
 import { countText } from '../parts/words.ts'
 
@@ -8,17 +8,20 @@ export interface Reading extends DashboardTraffic {
 
 export interface Rate {
   readonly perSecond: number
-  /** 99 % of the calls took at most this long, by the gateway's steps; Infinity beyond the last. Undefined without calls. */
+  /**
+   * The upper bound of the histogram bucket with the 99th percentile; Infinity beyond the last bucket. Undefined
+   * without calls.
+   */
   readonly p99Ms: number | undefined
 }
 
-/** What happened between two readings, by the names of the services that were ever called. */
+/** Returns the rates between two readings, for each service that has ever been called. */
 export function ratesOf(before: Reading, after: Reading): ReadonlyMap<string, Rate> {
   const earlier = new Map(before.services.map(({ name, counts }) => [name, counts]))
   return new Map(
     after.services.map(({ name, counts }) => {
       const grown = counts.map((count, i) => count - (earlier.get(name)?.[i] ?? 0))
-      // Counts that have shrunk are those of a gateway that was started again.
+      // If a count has decreased, the gateway has restarted.
       const made = grown.some((count) => count < 0) ? counts : grown
       const total = made.reduce((sum, count) => sum + count, 0)
       let passed = 0

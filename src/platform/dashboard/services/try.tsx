@@ -1,4 +1,4 @@
-/** Calls an endpoint with what is typed into a form, and shows the answer. */
+/** The dashboard's Try tab: calls an endpoint with the input from a form, and shows the response. */
 import type { VNode } from 'preact'
 import { useId, useState } from 'preact/hooks'
 import { systemClock } from '../../../../base/index.ts'
@@ -13,7 +13,7 @@ import type { Call, FormField } from './form.ts'
 import { ask, read, textsOf } from './gateway.ts'
 import type { Service } from './model.ts'
 
-/** Of an answer, so many characters are read. */
+/** At most this many characters of a response are read. */
 const answerMax = 200_000
 
 export function Try({ service: { name, registered } }: { readonly service: Service }): VNode {
@@ -21,7 +21,7 @@ export function Try({ service: { name, registered } }: { readonly service: Servi
   const { readOnly } = session
   const [chosen, setChosen] = useState('')
   const [known, setKnown] = useState<readonly EndpointDescription[]>()
-  // Other instances may have other endpoints. Until they have told, the form stays as it is.
+  // New instances may have different endpoints. The form stays unchanged until their description has loaded.
   const live = useLive<readonly EndpointDescription[]>(
     async ({ signal, show }) => {
       const answer = registered.length === 0 ? undefined : await read(session, 'endpoints', { name }, signal)
@@ -200,7 +200,7 @@ function Answer({ call }: { readonly call: Call }): VNode {
       }
       show(() => ({ ...head, text: call.endpoint.manyOutputs && response.ok ? text : indented(text), state: 'whole' }))
     },
-    // Never the session: a change of rights must not make the call again.
+    // The session is deliberately not a dependency: a change of permissions must not repeat the call.
     [call],
   )
   const notes = { open: ', more may come', whole: '', cut: ', cut short here' }

@@ -1,6 +1,7 @@
 /**
- * Logins, and what the browser keeps of them. A token is in `sessionStorage`, which belongs to one tab and one port; a password is never
- * kept. An invite counts once, so it makes the browser a device, whose key stays until its user logs out.
+ * Saves and restores the dashboard's login in browser storage. A token is in `sessionStorage`, which is scoped to one
+ * tab and one port. A password is never stored. An invite works only once, so it registers the browser as a device,
+ * whose key is kept until the user logs out.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { ConnectOptions } from '../../../client/web.ts'
@@ -9,7 +10,7 @@ export type Login =
   | { readonly kind: 'none' }
   | { readonly kind: 'password'; readonly user: string; readonly password: string }
   | { readonly kind: 'token'; readonly token: string }
-  /** With `token` it is the device's last login, which counts also without a majority, but is not renewed. */
+  /** `token` is the device's last token. It works without a quorum, but is not renewed. */
   | { readonly kind: 'device'; readonly invite?: string; readonly token?: string | undefined }
 
 const device = 'nitrostate-dashboard'
@@ -27,7 +28,7 @@ export function optionsOf(login: Login): Partial<ConnectOptions> {
   return login.kind === 'device' ? { device, invite: login.invite } : {}
 }
 
-/** Browsers that are told to keep nothing throw at each use of a storage. Then a login lasts until the page is loaded again. */
+/** If storage is disabled, the browser throws on every access. A login then lasts until the page is reloaded. */
 function tried<T>(use: () => T): T | undefined {
   try {
     return use()
@@ -49,7 +50,10 @@ export function keepLogin({ kind }: Login, token: string | undefined): void {
     tried(() => sessionStorage.setItem(kind === 'device' ? names.deviceToken : names.token, token))
 }
 
-/** A device whose token has ended stays known, unless its user leaves. */
+/**
+ * Clears the saved login. If only a device's token has expired, the device's key is kept, unless the user is logging
+ * out.
+ */
 export function forgetLogin(login: Login, isLeaving: boolean): void {
   for (const name of [names.token, names.deviceToken]) tried(() => sessionStorage.removeItem(name))
   if (login.kind !== 'device' || (login.token !== undefined && !isLeaving)) return
@@ -57,7 +61,7 @@ export function forgetLogin(login: Login, isLeaving: boolean): void {
   tried(() => indexedDB.deleteDatabase(`${device}-device`))
 }
 
-/** Calls `left` when another tab has logged the device out. Returns what ends that. */
+/** Calls `left` when another tab logs the device out. Returns a function that unsubscribes. */
 export function onDeviceLeft(left: () => void): () => void {
   const changed = ({ key, newValue }: StorageEvent): void => {
     if (key === names.device && newValue === null) left()
@@ -82,6 +86,6 @@ const refusals: ReadonlySet<unknown> = new Set([
   'InviteInvalid',
 ])
 
-/** Whether only another login helps against an error of this code. */
+/** Whether this error code means that the user must log in again. */
 export const isRefusalCode = (code: unknown): boolean => refusals.has(code)
 export const isRefusal = (error: unknown): boolean => isNitroError(error) && isRefusalCode(error.code)

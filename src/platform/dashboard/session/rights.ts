@@ -1,4 +1,7 @@
-/** What a user may do, worked out as nodes do it. It only decides what the page offers: the nodes check each request. */
+/**
+ * Evaluates a user's permissions in the browser, by the same rules as the nodes. This only decides which controls the
+ * dashboard shows: the nodes check every request.
+ */
 import { latin1, prefixEnd, utf8 } from '../../../../base/index.ts'
 import { accessFrom, isProductKey } from '../../../../execution/codec.ts'
 import type { BytesLike, Permission } from '../../../api/index.ts'
@@ -7,15 +10,15 @@ import type { BytesLike, Permission } from '../../../api/index.ts'
 export type Keys = BytesLike | { readonly prefix: BytesLike }
 
 export interface Who {
-  /** Empty while permissions are not in force. */
+  /** Empty while authentication is disabled. */
   readonly user: string
   readonly roles: readonly string[]
-  /** Of all roles together. */
+  /** The permissions of all the user's roles. */
   readonly permissions: readonly Permission[]
 }
 
 export interface Rights extends Who {
-  /** Whether the user has the role root, or permissions are not in force. */
+  /** True if the user has the root role or authentication is disabled. */
   readonly isRoot: boolean
   /** Whether the user may change members, users and roles: root, unless the dashboard is read-only. */
   readonly mayManage: boolean
@@ -34,7 +37,7 @@ export function rightsOf(who: Who, readOnly: boolean): Rights {
     if (isRoot) return true
     const isOne = typeof keys === 'string' || keys instanceof Uint8Array
     const start = textOf(isOne ? keys : keys.prefix)
-    // All keys of users begin behind those with a zero byte.
+    // User keys sort after the reserved keys, which begin with a zero byte.
     const from = start === '' ? '\x01' : start
     return (isProductKey(start) ? access.product : access)[wish].covers(from, isOne ? `${start}\0` : prefixEnd(start))
   }

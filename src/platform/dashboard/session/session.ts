@@ -1,4 +1,4 @@
-/** What every page is given: the client, who is logged in, and what they may do. */
+/** The context that every dashboard page receives: the client, the logged-in user and their permissions. */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { DashboardSettings } from '../../../api/index.ts'
@@ -6,14 +6,14 @@ import type { Client } from '../../../client/web.ts'
 import type { Rights } from './rights.ts'
 import type { UserReading } from './who.ts'
 
-/** It is another object when the user's rights change; `client` stays the same until the next login. */
+/** Replaced when the user's permissions change. `client` stays the same until the next login. */
 export interface Session extends Rights {
   readonly client: Client
-  /** Users and roles for `committed` reads, which `client.auth` does not make. */
+  /** Reads users and roles with `committed` consistency, which `client.auth` does not support. */
   readonly users: UserReading
   readonly readOnly: boolean
   readonly settings: DashboardSettings
-  /** Counts for services; keys are taken as typed. */
+  /** Applies to services only. Keys are used exactly as typed. */
   readonly namespace: string
 }
 

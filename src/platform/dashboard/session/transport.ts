@@ -1,11 +1,12 @@
 /**
- * Browsers hold new WebSockets back after some have failed: Chromium for up to 5 s, which is longer than a client waits for one.
- * A page that kept dialing while its gateway was away would stay shut out long after. Requests are not held back, so one goes first.
+ * The dashboard's WebSocket transport, which probes the gateway over HTTP before it redials. Browsers delay new
+ * WebSockets after failures: Chromium by up to 5 s, which exceeds the client's dial timeout. A page that kept dialing
+ * during an outage would stay disconnected long afterwards. HTTP requests are not delayed.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Transport } from '../../../../net/index.ts'
 
-/** Dials by `sockets`, but after a failure only once `isThere` says yes. */
+/** Dials with `sockets`. After a failure, it dials only once `isThere` resolves with true. */
 export function askingFirst(sockets: Transport, isThere: (timeoutMs: number) => Promise<boolean>): Transport {
   let hasFailed = false
   return {

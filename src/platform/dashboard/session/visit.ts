@@ -1,4 +1,7 @@
-/** One client, from its login to its end. */
+/**
+ * The lifecycle of the dashboard's client: connects through the gateway, logs in, polls the user's permissions, and
+ * closes when the login ends.
+ */
 import { NitroError, silentLogger, systemScheduler } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
 import { webTransport } from '../../../../net/index.ts'
@@ -14,7 +17,7 @@ import { whoIs } from './who.ts'
 
 const askEveryMs = 2000
 
-/** One for all links, as the browser counts their failures together. */
+/** Shared by all connections, because the browser counts their failures together. */
 const transport = askingFirst(webTransport({ scheduler: systemScheduler }), async (timeoutMs) => {
   const late = new AbortController()
   const timer = systemScheduler.after(timeoutMs, () => late.abort())
@@ -34,14 +37,14 @@ export interface Visit {
   readonly login: Login
   readonly client: Client
   readonly who: Who
-  /** Aborted when the login has ended, or the visit is closed. */
+  /** Aborted when the login becomes invalid or the user logs out. */
   readonly ending: AbortController
 }
 
 /** Throws what `connect` throws, and `UserEmpty` if a login is needed. */
 export async function enter(login: Login, connectTimeoutMs = 40_000): Promise<Visit> {
   const ending = new AbortController()
-  // A client that is refused on a later link only tries again, and tells its logger.
+  // If its login is rejected on a reconnect, the client only logs a warning and retries.
   const warn: Logger['warn'] = (facts) => {
     if (isRefusalCode((facts as { readonly code?: unknown }).code)) ending.abort()
   }
@@ -55,7 +58,7 @@ export async function enter(login: Login, connectTimeoutMs = 40_000): Promise<Vi
   }
 }
 
-/** Tells of each change of the user's rights until the visit ends, and closes its client then. */
+/** Reports each change of the user's permissions until the login ends, and then closes the client. */
 export async function stay({ login, client, who, ending }: Visit, changed: (who: Who) => void): Promise<void> {
   const { signal } = ending
   const leave = onDeviceLeft(() => login.kind === 'device' && ending.abort())
@@ -70,7 +73,7 @@ export async function stay({ login, client, who, ending }: Visit, changed: (who:
       known = JSON.stringify(now)
       if (known !== before) changed(now)
     } catch (error) {
-      // A token that was replaced meanwhile says nothing of the new one.
+      // If the token was renewed during the request, the error concerns only the old token.
       if (isRefusal(error) && (client.token === token || client.token === undefined)) ending.abort(error)
     }
   }
@@ -80,5 +83,5 @@ export async function stay({ login, client, who, ending }: Visit, changed: (who:
   await client.close()
 }
 
-/** The reason with which a user ends a visit. */
+/** The abort reason when the user logs out. */
 export const loggedOut = new NitroError('Closed', 'logged out')

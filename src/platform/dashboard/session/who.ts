@@ -1,11 +1,11 @@
-/** Asks a node who its client is. */
+/** Fetches the name, roles and permissions of the dashboard's current user. */
 import { AssertionError, NitroError, isNitroError } from '../../../../base/index.ts'
 import type { ReadOptions, UserManagement } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import { EngineAuth } from '../../../store/index.ts'
 import type { Who } from './rights.ts'
 
-/** Reads that one member answers by itself, also without a majority. */
+/** Options for reads that a member answers locally, even without a quorum. */
 export const committed = { consistency: 'committed' } as const satisfies ReadOptions
 
 export type UserReading = Pick<UserManagement, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'>
@@ -21,7 +21,7 @@ export function userReading({ engine }: Client): UserReading {
 /** Throws `UserEmpty` if a login is needed, and `InvalidAuthToken` or `UserNotFound` if it has ended. */
 export async function whoIs(client: Client): Promise<Who> {
   const users = userReading(client)
-  // Only root may see the status, so a refusal says that permissions are in force.
+  // Only root may read the status, so `PermissionDenied` means that authentication is enabled.
   const status = await users.status(committed).catch((error: unknown) => {
     if (!isNitroError(error, 'PermissionDenied')) throw error
   })
