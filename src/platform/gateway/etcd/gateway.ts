@@ -1,4 +1,4 @@
-/** The etcd v3 API of one node. Its services use the node's engine, and are reached by gRPC and by JSON. */
+/** Assembles the etcd v3 API of one node. Its services use the node's engine and are served over gRPC and JSON. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Logger } from '../../../../base/index.ts'
@@ -24,11 +24,14 @@ import { watchService } from './services/watch.ts'
 export interface EtcdGatewayOptions extends BackendOptions {
   /** Gets unexpected errors. */
   readonly logger: Logger
-  /** Takes GET requests on HTTP/2 connections, which are no gRPC calls. */
+  /** Handles GET requests on HTTP/2 connections, which are not gRPC calls. */
   readonly http?: RequestHandler
   /** Origins of web pages that may use the JSON form. Default: none. */
   readonly allowOrigins?: ReadonlySet<string>
-  /** Silence in milliseconds after which watchers that asked for progress get a progress mark. Default: ten minutes, as in etcd. */
+  /**
+   * The idle time in milliseconds after which watchers that asked for it get a progress notification. Default: ten
+   * minutes, as in etcd.
+   */
   readonly watchProgressMs?: number
 }
 

@@ -1,4 +1,4 @@
-/** The etcd v3 API over a node. */
+/** The exports of the etcd gateway, which serves the etcd v3 API from a node. */
 export type { EtcdNode, EtcdNodeFor } from './node/backend.ts'
 export { etcdGateway } from './gateway.ts'
 export type { EtcdGateway, EtcdGatewayOptions } from './gateway.ts'

@@ -1,4 +1,7 @@
-/** Calls of apps: finds their endpoints for the door, passes them on, and says why that can't be done. */
+/**
+ * Forwards calls from the HTTP gateway to apps: resolves the endpoint for the listener, forwards the call, and builds
+ * the error if the service is missing or down.
+ */
 import { NitroError, asNitroError, nearestName } from '../../../../base/index.ts'
 import { noHeaders, noService, settle, tokenOf, whenThere, firstWordOf } from '../../service/gateway.ts'
 import type { Arrival, Asker, Finder, Soon, Target } from '../../service/gateway.ts'
@@ -11,7 +14,7 @@ import type { GatewayMetrics } from './metrics.ts'
 import { forwardedFor } from './sites/headers.ts'
 import type { Traffic } from './traffic.ts'
 
-/** For calls whose caller and endpoint name no time. */
+/** The timeout of a call if neither the caller nor the endpoint sets one. */
 const usualMs = 10_000
 
 export interface CallsOptions extends GatewayPorts {
@@ -48,7 +51,10 @@ export class Calls implements Finder {
     })
   }
 
-  /** Names of services and endpoints, and why one is down, are only told to who may call it. */
+  /**
+   * Builds the error for a failed lookup. Service names, endpoint names and the reason for an outage are revealed only
+   * to callers with access to the service.
+   */
   private async whyNot(
     { namespace, service }: Located,
     typed: string,
@@ -72,7 +78,10 @@ export class Calls implements Finder {
     return this.outageBehind(namespace, service.name, asNitroError(error)) ?? asNitroError(error)
   }
 
-  /** The entry of an instance that was killed stays for some seconds, in which its runner knows better. */
+  /**
+   * Returns an outage error if the runners report that the service is down. A killed instance stays in the registry for
+   * a few seconds, but its runner already knows.
+   */
   private outageBehind(namespace: Namespace, name: string, error: NitroError): NitroError | undefined {
     const service = namespace.services.get(name)
     const isUnreached = error.executed === 'no' && (error.code === 'Unavailable' || error.code === 'ServiceNotFound')
@@ -81,7 +90,7 @@ export class Calls implements Finder {
     return isReady ? undefined : outageOf(service, this.options.clock.wallMs())
   }
 
-  /** Passes on a call whose endpoint was found. */
+  /** Forwards a call whose endpoint has been resolved. */
   readonly take = (arrival: Arrival): void => {
     const { namespaces, traffic, callsMax } = this.options
     const fail = (error: unknown): void => arrival.fail(asNitroError(error), noHeaders)

@@ -1,4 +1,4 @@
-/** The gateway's second port, from its start to its end. */
+/** Opens and closes the HTTP gateway's second port, which serves the dashboard. */
 import { isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Encryption, Listener, PageRules } from '../../../../net/index.ts'
 import { wsTransport } from '../../../../net/node.ts'
@@ -19,20 +19,20 @@ import type { Certificate, IfInUse } from './listening.ts'
 import type { GatewayMetrics } from './metrics.ts'
 import type { Traffic } from './traffic.ts'
 
-/** What a gateway is told about its dashboard. */
+/** Configures a gateway's dashboard. */
 export interface DashboardOptions {
   /** `host:port`. */
   readonly listen: string
   /** Default `fail`. With `wait`, the gateway starts without its dashboard. */
   readonly ifInUse?: IfInUse | undefined
-  /** Has the files of the page. */
+  /** The directory with the dashboard's static files. */
   readonly folder: string
   readonly isReadOnly?: boolean | undefined
-  /** That of the identity of the gateway's client: links go to members with it. */
+  /** The TLS settings of the gateway's client identity, used for the proxied connections to members. */
   readonly encryption?: Encryption | undefined
 }
 
-/** What the two ports of a gateway share. */
+/** The state that the gateway's two ports share. */
 export interface Shared extends GatewayPorts {
   readonly names: ReadonlySet<string>
   readonly certificate: (() => Certificate) | undefined
@@ -46,7 +46,7 @@ export interface Shared extends GatewayPorts {
   readonly settings: () => Omit<DashboardSettings, 'readOnly'>
 }
 
-/** Beside the links: for files, calls, and telling a link that it is one too many. */
+/** Connections allowed beyond `linksMax`: for files, for calls, and for sending the error to a link over the limit. */
 const otherConnectionsMax = 1_000
 
 export class DashboardPort {
@@ -64,7 +64,7 @@ export class DashboardPort {
   constructor(options: DashboardOptions, shared: Shared) {
     const { folder, encryption, isReadOnly = false } = options
     const { names, certificate, isBehindProxy, calls, traffic, metrics } = shared
-    // Not the domains of websites: whoever may deploy one chooses its name, and could point it at this port.
+    // Excludes the domains of websites: a user who deploys one chooses its domain, and could point it at this port.
     const hosts = { has: (name: string) => names.has(name) || certificate?.().covers(name) === true }
     const pages: PageRules = {
       allowOrigin: new Set(),
@@ -103,7 +103,7 @@ export class DashboardPort {
     })
   }
 
-  /** Undefined while its port is waited for. */
+  /** Undefined while waiting for the port to become free. */
   get address(): string | undefined {
     return this.listener?.address
   }
@@ -127,7 +127,7 @@ export class DashboardPort {
     const { scheduler, clock, certificate, linksMax, logger } = shared
     const { listen: address } = this.options
     const transport = wsTransport({
-      // `mustBeGuarded` has decided about the address.
+      // `requireSecureAddress` has already checked the address.
       scheduler,
       clock,
       insecure: true,

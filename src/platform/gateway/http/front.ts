@@ -1,4 +1,6 @@
-/** Sends each request of HTTP/1 on its way: to a website, or to the door, which makes a call of it. */
+/**
+ * Routes each HTTP/1 request of the gateway either to a website or to the listener that turns it into a service call.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
@@ -25,14 +27,14 @@ export interface FrontOptions {
   readonly metrics: GatewayMetrics | undefined
 }
 
-/** `prefix` is what the path of a website begins with here; undefined for requests that go to the door. */
+/** `prefix` is the path prefix of a website; undefined for requests that become calls. */
 interface Route {
   readonly service?: KnownService | undefined
   readonly prefix?: string | undefined
 }
 
 const toDoor: Route = {}
-/** As proxies note that the caller has left before the answer. */
+/** The status that proxies conventionally record when the client disconnects before the response. */
 const leftStatus = 499
 
 export class Front {
@@ -64,7 +66,7 @@ export class Front {
     })
   }
 
-  /** Notes a request. The result is to be told whose it is. */
+  /** Starts tracking a request. Call the returned function with the request's service, for the metrics. */
   private begin(request: IncomingMessage, response: ServerResponse): (service: KnownService | undefined) => void {
     const { traffic, metrics, clock } = this.options
     if (metrics === undefined) {
@@ -82,7 +84,7 @@ export class Front {
     }
   }
 
-  /** Whatever is wrong with a request is told by the door, in the form that its caller knows. */
+  /** If routing fails, the request goes to the call listener, which reports the error in the caller's protocol. */
   private routed(request: IncomingMessage, go: (route: Route) => void): void {
     const run = (route: Route): void => {
       if (!request.socket.destroyed) go(route)

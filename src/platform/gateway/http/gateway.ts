@@ -1,4 +1,6 @@
-/** A gateway from its start to its end. */
+/**
+ * Starts and stops the HTTP gateway: validates its options, assembles its parts, opens its ports and drains on close.
+ */
 import { NitroError, readOrigin } from '../../../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
 import type { Listener, PageRules } from '../../../../net/index.ts'
@@ -21,16 +23,18 @@ import { ownPaths } from './own-paths.ts'
 import { Sites } from './sites/sites.ts'
 import { Traffic } from './traffic.ts'
 
-/** Bounds of a gateway. */
+/** Limits and timeouts of a gateway. */
 export interface GatewayLimits {
-  /** Further connections are closed at once. It is also the most calls that are under way. */
+  /** Further connections are closed at once. This also limits the calls in flight. */
   readonly connectionsMax: number
   readonly namespacesMax: number
-  /** Links of the dashboard's pages. */
+  /** The most dashboard connections that are proxied to members. */
   readonly linksMax: number
-  /** How long a caller may take nothing of its answer, and a website may be silent before its answer. */
+  /** How long a caller may go without reading its response, and how long a website may take to begin responding. */
   readonly patienceMs: number
-  /** How long a request waits for a website that is said to be ready but can't be reached, as while its runner restarts. */
+  /**
+   * How long a request waits for a website that is reported ready but unreachable, as during a restart of its runner.
+   */
   readonly reachMs: number
 }
 
@@ -44,28 +48,28 @@ const usualLimits: GatewayLimits = {
 
 const gatewayUser = 'nitro/gateway'
 
-/** The client stays its owner's to close. */
+/** The gateway does not close the client. */
 export interface GatewayOptions extends GatewayPorts {
   /** `host:port`. */
   readonly listen: string
   /** Default `fail`. */
   readonly ifInUse?: IfInUse | undefined
-  /** What `GET /` tells. */
+  /** The version that `GET /` reports. */
   readonly version: string
-  /** That of requests without `Nitro-Namespace`. Default `default`. */
+  /** The namespace of requests without `Nitro-Namespace`. Default `default`. */
   readonly namespace?: string | undefined
-  /** The host whose runner runs on this very machine. Its websites are reached without that runner. */
+  /** The host name of the runner on this machine. The gateway connects to that host's websites directly. */
   readonly host?: string | undefined
   /** Host names by which callers know this gateway, besides `localhost` and those of the certificate. */
   readonly names?: readonly string[] | undefined
   readonly allowOrigin?: readonly string[] | undefined
-  /** Is asked at each new connection. */
+  /** Called for each new connection. */
   readonly certificate?: (() => Certificate) | undefined
-  /** A proxy encrypts, and what it says in `X-Forwarded-*` is believed. */
+  /** True if a proxy terminates TLS. Its `X-Forwarded-*` headers are then trusted. */
   readonly isBehindProxy?: boolean | undefined
-  /** Where `/metrics` is answered. Default: nowhere. */
+  /** The address that serves `/metrics`. Default: none. */
   readonly metricsListen?: string | undefined
-  /** Default: there is none. */
+  /** Default: no dashboard. */
   readonly dashboard?: DashboardOptions | undefined
   readonly limits?: Partial<GatewayLimits> | undefined
   /** Ends the wait for the port. */
@@ -75,9 +79,9 @@ export interface GatewayOptions extends GatewayPorts {
 export interface Gateway {
   readonly address: string
   readonly metricsAddress: string | undefined
-  /** Undefined without a dashboard, and while its port is waited for. */
+  /** Undefined without a dashboard, and while waiting for its port to become free. */
   readonly dashboardAddress: string | undefined
-  /** Gives the port up, lets what is under way go on for at most `graceMs`, and ends it then. */
+  /** Stops listening, waits at most `graceMs` for requests in flight, and then aborts them. */
   close(graceMs: number): Promise<void>
 }
 
@@ -108,7 +112,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   return gateway
 }
 
-/** The dashboard's port is opened first, and must not take that of calls. Throws `InvalidArgument`. */
+/** The dashboard's port is opened first, so it must not take the port for calls. Throws `InvalidArgument`. */
 function apartFrom(listen: string, dashboard: DashboardOptions): DashboardOptions {
   const { host, port } = parseAddress(dashboard.listen)
   if (port === 0 || port !== parseAddress(listen).port) return dashboard
@@ -202,7 +206,7 @@ class RunningGateway implements Gateway {
     const { options, front, door, metrics } = this
     const { scheduler, clock, certificate, metricsListen, listen: address } = options
     const { ifInUse = 'fail', signal = new AbortController().signal } = options
-    // `mustBeGuarded` has decided about the address of calls, and whoever names one for metrics means it.
+    // `requireSecureAddress` has already checked the address for calls. A metrics address is always an explicit choice.
     const common = { scheduler, clock, insecure: true }
     if (metrics !== undefined && metricsListen !== undefined) {
       const transport = wsTransport({ ...common, http: metrics.http, maxConnections: 64 })
@@ -210,7 +214,7 @@ class RunningGateway implements Gateway {
       this.listeners.push(listener)
       this.metricsAddress = listener.address
     }
-    // First, so that people can look at the cluster while the other port is waited for.
+    // Opened first, so that the dashboard works while the gateway waits for its main port.
     if (options.dashboard !== undefined) {
       this.dashboard = new DashboardPort(options.dashboard, this.shared)
       await this.dashboard.open()
@@ -243,7 +247,7 @@ class RunningGateway implements Gateway {
     const drained = this.traffic.drain()
     this.door.drain()
     await atMost(scheduler, graceMs, drained)
-    // The last answers of HTTP/2 and WebSockets leave at the end of their turn.
+    // The last HTTP/2 and WebSocket responses are flushed at the end of the turn.
     await nextTurn(scheduler)
     await Promise.all([...this.listeners.map((one) => one.close()), this.dashboard?.close()])
     this.door.close()

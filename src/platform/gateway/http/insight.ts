@@ -1,4 +1,7 @@
-/** What the gateway itself knows of services, and tells to pages whose user may know of them: their endpoints, and their requests. */
+/**
+ * Serves the dashboard's `/v1/endpoints` and `/v1/traffic`: the endpoints and request counts of the services that the
+ * user may see.
+ */
 import { NitroError, asNitroError, isNitroError } from '../../../../base/index.ts'
 import type { DashboardTraffic } from '../../../api/index.ts'
 import { noService } from '../../service/gateway.ts'

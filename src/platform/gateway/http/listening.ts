@@ -1,13 +1,16 @@
-/** Opens the port of a gateway. */
+/**
+ * Opens a gateway's listening port: checks that the address is safe to expose, sets up TLS, and handles a port that is
+ * in use.
+ */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
 import type { Credentials, Encryption, Listener, ListenerCredentials, Transport } from '../../../../net/index.ts'
 import { pause } from '../../../waiting/index.ts'
 import type { GatewayPorts } from './known/ports.ts'
 
-/** A certificate that browsers know, with its key. */
+/** A certificate that browsers trust, with its private key. */
 export interface Certificate extends Credentials {
-  /** Whether it is for a host name. */
+  /** Whether the certificate is valid for this host name. */
   covers(host: string): boolean
 }
 
@@ -16,7 +19,10 @@ export type IfInUse = 'fail' | 'wait' | 'other'
 
 const againMs = 1_000
 
-/** Throws `InsecureAddress` if others could read what is sent to an address, or could call without being asked who they are. */
+/**
+ * Throws `InsecureAddress` for a non-loopback address unless its traffic is encrypted and the gateway has an identity,
+ * without which callers are not authenticated.
+ */
 export function mustBeGuarded(
   address: string,
   { isEncrypted, hasIdentity }: { readonly isEncrypted: boolean; readonly hasIdentity: boolean },
@@ -30,7 +36,7 @@ export function mustBeGuarded(
   throw new NitroError('InsecureAddress', `will not listen on ${address}: ${why}`, { details: { address } })
 }
 
-/** Shows the certificate that counts at each moment. On loopback plain text is taken, too. */
+/** Returns TLS settings that always present the current certificate. On loopback, plain text is accepted too. */
 export function encryptionOf(address: string, certificate: () => Certificate): Encryption {
   const plain = isLoopback(parseAddress(address).host) ? 'also' : 'never'
   let shown: (ListenerCredentials & { readonly of: Certificate }) | undefined

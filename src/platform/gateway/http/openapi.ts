@@ -1,8 +1,11 @@
-/** Descriptions of services as a document of OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.1). */
+/**
+ * Converts service descriptions into the OpenAPI 3.1 document that the HTTP gateway serves
+ * (https://spec.openapis.org/oas/v3.1.1).
+ */
 import type { Description, EndpointDescription, JsonSchema } from '../../service/gateway.ts'
 
 export interface OpenApiOptions {
-  /** Of the gateway. */
+  /** The gateway's version. */
   readonly version: string
   readonly namespace: string
   /** Whether callers must name the namespace. */
@@ -75,7 +78,7 @@ function contentOf(type: string, name: string): object {
   return { [type]: { schema: { $ref: schemas + name } } }
 }
 
-/** The fields of an input as those of a query. */
+/** Converts the fields of an input to query parameters. */
 function parametersOf({ properties, required }: JsonSchema, name: string): readonly object[] {
   return Object.entries(Object(properties) as Record<string, unknown>).map(([field, schema]) => ({
     name: field,
@@ -86,12 +89,12 @@ function parametersOf({ properties, required }: JsonSchema, name: string): reado
   }))
 }
 
-/** A schema that was a document of its own, as a part of this one. */
+/** Prepares a standalone schema for embedding in the OpenAPI document. */
 function placed({ $schema: _dialect, $id: _id, ...schema }: JsonSchema, name: string): unknown {
   return moved(schema, name)
 }
 
-/** References within a schema begin at its root, which is another one now. */
+/** Rewrites local `$ref`s, which were relative to the schema's own root. */
 function moved(value: unknown, name: string): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map((one) => moved(one, name))

@@ -1,4 +1,6 @@
-/** What the gateway answers itself: its services, their OpenAPI document, and its health. */
+/**
+ * The paths that the HTTP gateway serves itself: the list of services, their OpenAPI document, and the health checks.
+ */
 import { tokenOf } from '../../service/gateway.ts'
 import type { Asker, Description, OwnPath } from '../../service/gateway.ts'
 import { isGranted } from './known/callers.ts'
@@ -7,7 +9,7 @@ import type { Namespaces } from './known/namespaces.ts'
 import type { KnownService } from './known/service.ts'
 import { openApiOf } from './openapi.ts'
 
-/** Questions to the cluster, or to services, that one request has under way. */
+/** The most queries to the cluster or to services that one request has in flight. */
 const atOnce = 16
 
 export interface OwnPathsOptions {
@@ -28,7 +30,7 @@ export function ownPaths({ namespaces, version, isDraining }: OwnPathsOptions): 
     const isNamed = namespace !== namespaces.home
     return [200, openApiOf({ version, namespace: namespace.name, isNamed, descriptions })]
   }
-  // A gateway that has lost its cluster stays ready, since its calls go on.
+  // A gateway that has lost its cluster stays ready, because it can still forward calls.
   const ready: OwnPath = () => {
     const status = isDraining() ? 'draining' : namespaces.home.isKnown ? 'ok' : 'waiting for the cluster'
     return [status === 'ok' ? 200 : 503, { status }]
@@ -41,7 +43,7 @@ export function ownPaths({ namespaces, version, isDraining }: OwnPathsOptions): 
   ])
 }
 
-/** The services that a caller may know of, by their names. */
+/** Returns the services that the caller may see, sorted by name. */
 async function seenBy(
   namespaces: Namespaces,
   asker: Asker,
@@ -75,7 +77,7 @@ export async function callable(
   return { ...description, name, endpoints }
 }
 
-/** Maps a few at a time, and leaves out what becomes undefined. */
+/** Maps with bounded concurrency, and drops undefined results. */
 export async function mapped<T, U>(list: readonly T[], map: (one: T) => Promise<U | undefined>): Promise<U[]> {
   const results: U[] = []
   for (let at = 0; at < list.length; at += atOnce) {

@@ -1,4 +1,7 @@
-/** What is under way: a gateway that drains waits for it, and ends answers that nobody reads. */
+/**
+ * Tracks the HTTP gateway's requests and calls in flight, for graceful shutdown, and closes connections whose callers
+ * have stopped reading.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
@@ -6,27 +9,30 @@ import type { Scheduler, Timer } from '../../../../base/index.ts'
 const sweeps = 4
 
 export class Traffic {
-  /** Calls that are passed on, whichever way they came. */
+  /** The number of forwarded calls in flight, over all protocols. */
   calls = 0
   isDraining = false
   private readonly scheduler: Scheduler
   private readonly patienceMs: number
   private requests = 0
-  /** For each connection, what ends its requests. A map of requests would keep all that it ever had until a full collection. */
+  /**
+   * The completion callbacks of each connection's requests. A map keyed by request would retain all past requests until
+   * a full garbage collection.
+   */
   private readonly connections = new Map<Socket, (() => void)[]>()
-  /** For connections on which bytes wait: how many have left, and in how many sweeps that was so. */
+  /** For connections with unsent bytes: the bytes sent so far, and for how many sweeps that count has not changed. */
   private stalled = new Map<Socket, { readonly sentBytes: number; readonly sweeps: number }>()
   private timer: Timer
   private idle: (() => void) | undefined
 
-  /** `patienceMs`: how long a caller may take nothing of an answer that waits for it. */
+  /** `idleTimeoutMs` is how long a caller may go without reading a pending response. */
   constructor(scheduler: Scheduler, patienceMs: number) {
     this.scheduler = scheduler
     this.patienceMs = patienceMs
     this.timer = scheduler.after(patienceMs / sweeps, this.sweep)
   }
 
-  /** Notes a request until its answer is over, and calls `ended` then. */
+  /** Tracks a request until its response has ended, and then calls `ended`. */
   begin(request: IncomingMessage, response: ServerResponse, ended?: () => void): void {
     const ends = this.connections.get(request.socket) ?? this.add(request.socket)
     const end = (): void => {
@@ -42,7 +48,7 @@ export class Traffic {
     response.on('close', end)
   }
 
-  /** Notes a socket that carries no requests: it is ended when it stalls, and at once when the gateway drains. */
+  /** Tracks a socket that carries no requests. It is closed if it stalls, and as soon as the gateway drains. */
   watch(socket: Socket): void {
     if (this.isDraining) socket.destroy()
     else if (!this.connections.has(socket)) this.add(socket)
@@ -53,7 +59,7 @@ export class Traffic {
     this.connections.set(socket, ends)
     socket.once('close', () => {
       this.connections.delete(socket)
-      // An answer that waits for earlier ones has no socket yet, and hears nothing of it.
+      // A pipelined response that waits for earlier ones has no socket yet, so it gets no `close` event.
       for (const end of [...ends]) end()
     })
     return ends
@@ -68,7 +74,7 @@ export class Traffic {
     this.check()
   }
 
-  /** Ends idle connections. Resolves when nothing is under way. */
+  /** Closes idle connections. Resolves when no request or call is in flight. */
   drain(): Promise<void> {
     this.isDraining = true
     for (const [socket, ends] of this.connections) if (ends.length === 0) socket.end()

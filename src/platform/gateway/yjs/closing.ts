@@ -1,4 +1,4 @@
-/** Closes an editor's WebSocket with the close code and the reason that fit an error. */
+/** Closes a Yjs editor's WebSocket with the close code and reason that match an error. */
 import type { WebSocket } from 'ws'
 import { asNitroError } from '../../../../base/index.ts'
 import type { ErrorCode } from '../../../../base/index.ts'

@@ -1,4 +1,4 @@
-/** The state that all logins, rooms and editors of one gateway share. */
+/** The limits and state that all logins, rooms and editors of a Yjs gateway share. */
 import type { Logger, Scheduler } from '../../../../base/index.ts'
 import type { SharedClient } from '../../../client/shared/shared-client.ts'
 import type { Copy } from './copy.ts'

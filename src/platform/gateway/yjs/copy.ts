@@ -1,4 +1,7 @@
-/** The gateway's one copy of a document. It holds only what is in the log, so anything that is derived from it may be sent to editors. */
+/**
+ * The Yjs gateway's single in-memory copy of a document. It holds only committed updates, so anything derived from it
+ * may be sent to editors.
+ */
 import * as Y from 'yjs'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
@@ -9,7 +12,7 @@ import { folded } from './folding.ts'
 import { docOf, open } from './opening.ts'
 import { checkUpdate } from './updates.ts'
 
-/** A fold is due at a quarter of what the log accepts between two folds. */
+/** A fold (compaction) is due at a quarter of what the log accepts between two folds. */
 const dueUpdates = 1024
 const dueBytes = 32 << 10
 
@@ -40,7 +43,7 @@ export class Copy {
   private createRevision: number
   /** Too large if another gateway has folded the document, because watches don't report folds. */
   private tail: Tail
-  /** The fold that is under way. */
+  /** The fold in progress. */
   private folding: Promise<void> | undefined
 
   constructor(read: StoredUpdates, scheduler: Scheduler, openSeat: () => Promise<OpenPresence>) {

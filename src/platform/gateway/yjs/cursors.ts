@@ -1,6 +1,6 @@
 /**
- * The cursors (awareness states) of a document. Each editor publishes its cursor on a seat of its own in the document's presence. One
- * more seat, the onlooker, publishes nothing and watches the others on behalf of all editors.
+ * Shares the cursors (awareness states) of a Yjs document between editors. Each editor publishes its cursor on its own
+ * seat (presence slot). One more seat, the observer, publishes nothing and watches the others on behalf of all editors.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
@@ -19,7 +19,7 @@ interface EditorSeat {
 }
 
 export class Cursors {
-  /** The cursors that the onlooker sees, by the id of their seat. */
+  /** The cursors that the observer sees, by seat id. */
   private readonly shown = new Map<string, Cursor>()
   /** By editor. An editor gets its seat with its first cursor. */
   private readonly seats = new Map<object, EditorSeat>()

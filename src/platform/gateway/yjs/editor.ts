@@ -1,6 +1,7 @@
 /**
- * The connection of one editor. Its messages are handled in order, and one append is under way at a time. An editor keeps all that it has
- * typed, so an update that can't be written now is dropped, and the editor is asked for it later.
+ * One editor's WebSocket connection to the Yjs gateway. Its messages are handled in order, with at most one append in
+ * flight. An editor keeps all its own edits, so an update that cannot be written now is dropped and requested again
+ * later.
  */
 import type { WebSocket } from 'ws'
 import * as Y from 'yjs'
@@ -32,7 +33,7 @@ export class Editor {
   private isDraining = false
   /** Whether the editor has been asked for what the copy lacks, and has not answered yet. */
   private awaitsAnswer = false
-  /** Whatever an editor sends before its first answer, it has sent before it received any cursor. */
+  /** Messages that precede the editor's first answer were sent before it received any cursor. */
   private hasAnswered = false
   /** After a write was refused, updates are dropped until the next answer. If any was dropped, the next tick asks for that answer. */
   private writes: 'accepted' | 'refused' | 'dropped' = 'accepted'

@@ -1,4 +1,7 @@
-/** Folds (compacts) a base and its updates into a new base, and verifies the result before it may replace them. */
+/**
+ * Folds (compacts) a Yjs document's base and updates into a new base, and verifies the result before it may replace
+ * them.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import * as Y from 'yjs'
 import type { StoredUpdates } from '../../../api/index.ts'

@@ -1,4 +1,7 @@
-/** The listener of the gateway. It accepts WebSockets, and puts each editor into the room of its token and document. */
+/**
+ * The listener of the Yjs gateway. It accepts y-websocket connections and puts each editor into the room for its token
+ * and document.
+ */
 import type { IncomingMessage } from 'node:http'
 import { WebSocketServer } from 'ws'
 import type { WebSocket } from 'ws'

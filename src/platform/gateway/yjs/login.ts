@@ -1,4 +1,7 @@
-/** Logins to the cluster. All editors that present the same token share one, and so do all editors without a token. */
+/**
+ * The Yjs gateway's logins to the cluster. Editors with the same token share one, and so do all editors without a
+ * token.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { SharedLogin } from '../../../client/shared/shared-client.ts'
 import type { GatewayContext } from './context.ts'

@@ -1,4 +1,4 @@
-/** Builds a `Y.Doc` from the base and the updates that the log has. */
+/** Builds a `Y.Doc` from a document's stored base and updates, for the Yjs gateway. */
 import * as Y from 'yjs'
 import { NitroError } from '../../../../base/index.ts'
 import type { StoredUpdate, StoredUpdates } from '../../../api/index.ts'

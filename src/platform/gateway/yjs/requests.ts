@@ -1,4 +1,6 @@
-/** Reads an upgrade request: whether its web page may connect, its token, and the name of its document. */
+/**
+ * Reads the token and document name from an upgrade request to the Yjs gateway, and defines which origins may connect.
+ */
 import type { IncomingMessage } from 'node:http'
 import { NitroError, readOrigin } from '../../../../base/index.ts'
 import type { PageRules } from '../../../../net/index.ts'

@@ -1,5 +1,6 @@
 /**
- * The editors of one document that share a login. A room reads and writes with that login, so the nodes decide what its editors may do.
+ * A room of the Yjs gateway: the editors of one document that share a login. It reads and writes with that login, so
+ * the nodes enforce the editors' permissions.
  */
 import { NitroError, messageOf } from '../../../../base/index.ts'
 import type { StoredUpdates, UpdateLog } from '../../../api/index.ts'

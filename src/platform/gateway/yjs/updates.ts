@@ -1,4 +1,7 @@
-/** Checks of updates. Yjs trusts its input, and an update that throws halfway leaves a `Y.Doc` broken. */
+/**
+ * Validates Yjs updates before the gateway applies them. Yjs trusts its input, and an update that throws halfway leaves
+ * a `Y.Doc` broken.
+ */
 import * as Y from 'yjs'
 import { NitroError } from '../../../../base/index.ts'
 

@@ -1,4 +1,4 @@
-/** The JSON form of the API: `POST /v3/...` with the request as an object. It has the same methods as gRPC. */
+/** Serves the etcd API as JSON: `POST /v3/...` with the request as an object. The methods are the same as in gRPC. */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
 import type { Scheduler } from '../../../../../base/index.ts'
 import type { TextSocketHandler } from '../../../../../net/node.ts'
@@ -20,8 +20,8 @@ export interface JsonGatewayOptions {
 }
 
 /**
- * Finds methods by their paths. Requests from web pages are refused, except from listed ones, so that no page that a user visits can talk
- * to a node.
+ * Routes requests to methods by path. Requests from web pages are refused unless their origin is allowed, so that a
+ * page that a user happens to visit cannot access a node.
  */
 export class JsonGateway {
   private readonly options: JsonGatewayOptions

@@ -1,4 +1,4 @@
-/** Splits a stream of consecutive JSON objects into the text of each object. */
+/** Splits a stream of consecutive JSON objects into the text of each object, for the etcd JSON API. */
 import { ByteWriter } from '../../../../../base/index.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 

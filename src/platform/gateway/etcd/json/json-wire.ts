@@ -1,6 +1,6 @@
 /**
- * JSON calls over HTTP/1. The body is one request object, or a sequence of objects. The answer is one object, or for a stream one
- * line for each object. A WebSocket can take the place of both request and response.
+ * The HTTP/1 transport of the etcd JSON API. The body is one request object or a sequence of them. The response is one
+ * object or, for a stream, one line per object. A WebSocket can replace both request and response.
  */
 import { STATUS_CODES } from 'node:http'
 import type { Scheduler, Timer } from '../../../../../base/index.ts'

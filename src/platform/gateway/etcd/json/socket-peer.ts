@@ -1,6 +1,7 @@
 /**
- * A WebSocket in place of a request and its response, as in etcd's proxy. Each incoming message is an object of the request, and each
- * object of the answer is a message. Node's own `WebSocket` can't set headers, so the token may come as a protocol: `Bearer, TOKEN`.
+ * Adapts a WebSocket to the request and response of an etcd JSON call, as etcd's proxy does. Each message in either
+ * direction is one JSON object. Node's own `WebSocket` cannot set headers, so the token may be sent as the subprotocols
+ * `Bearer, TOKEN`.
  */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { TextSocket } from '../../../../../net/node.ts'
@@ -52,7 +53,7 @@ export class SocketPeer implements JsonSource, JsonSink {
     return this.socket.unsentBytes
   }
 
-  /** Does nothing but note the call, because a WebSocket has no further status after its first one. */
+  /** Only records the call, because a WebSocket has no HTTP status after the handshake. */
   writeHead(): void {
     this.headersSent = true
   }

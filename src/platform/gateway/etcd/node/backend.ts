@@ -1,4 +1,7 @@
-/** The node behind the gateway, and the functions that all services of the gateway need from it. */
+/**
+ * Gives the etcd gateway's services access to the node: authenticates callers, builds response headers, and provides
+ * read barriers.
+ */
 import type { Clock, Crypto, Scheduler } from '../../../../../base/index.ts'
 import {
   decodeHistoryResult,
@@ -44,7 +47,7 @@ export interface EtcdNode {
   as(principal: Principal): EtcdNodeFor
   status(): NodeStatus
   position(): NodePosition
-  /** Does an administrative act, and logs who did what. Default: nobody is told. */
+  /** Runs an administrative operation and logs an act (audit event) for it. Default: no audit log. */
   act?<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T>
 }
 
@@ -88,7 +91,7 @@ export class Backend {
   /** The node itself, only for requests that any caller may make. Throws RpcError while there is no node: then its process is starting. */
   private get owner(): EtcdNode {
     const node = this.source()
-    // At `noLeader`, clients of etcd give their watches up.
+    // Not `noLeader`: that error makes etcd clients abandon their watches.
     if (node === undefined) throw refuse('stopped')
     return node
   }
@@ -111,14 +114,14 @@ export class Backend {
     return owner.auth.keeperOf(token).then((principal) => owner.as(principal))
   }
 
-  /** Throws RpcError, NitroError unless the caller is root, or permissions are not in force. */
+  /** Throws RpcError or NitroError unless the caller is root or authentication is disabled. */
   async requireRoot({ token, peer }: CallContext): Promise<void> {
     const { auth } = this.owner
     const hasToken = token !== undefined && token !== ''
     auth.requireRoot(hasToken ? await auth.principalOf(token) : auth.callerOf(peer))
   }
 
-  /** Does an administrative act for the caller, and has the node tell of it, also if the caller is refused. */
+  /** Runs an administrative operation for the caller and logs an audit event, even if the caller is refused. */
   async act<T>(call: CallContext, act: string, object: string, work: () => Promise<T>): Promise<T> {
     const { owner } = this
     if (owner.act === undefined) return work()

@@ -1,4 +1,4 @@
-/** Ids of leases. They have 64 bits in etcd and 53 bits in the store. */
+/** Validates the lease ids in etcd requests. They have 64 bits in etcd but 53 bits in the store. */
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { refuse } from '../rpc/errors.ts'
 

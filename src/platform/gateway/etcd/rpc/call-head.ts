@@ -1,4 +1,4 @@
-/** Reads the headers of a call, in gRPC and in the JSON form. */
+/** Reads the deadline, token and leader requirement from the headers of an etcd call, in gRPC or JSON. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { HeaderList } from '../../../../../net/http2/index.ts'
 import { RpcError, rpcHeadOf, rpcTimeoutOf } from '../../../../../net/grpc/index.ts'

@@ -1,4 +1,4 @@
-/** A call as the methods of the API see it. It is the same for gRPC and for JSON. */
+/** The interfaces through which the etcd API's handlers see a call. They are the same for gRPC and JSON. */
 
 /** The part that every call has. */
 export interface CallContext {
@@ -10,7 +10,10 @@ export interface CallContext {
   readonly peer: object
   /** Whether the call came in the JSON form, from a client that speaks HTTP/1. */
   readonly isJson: boolean
-  /** Answers a call that expects one message, with encoded bytes; not for the JSON form. Lent bytes may change after `reply` returns. */
+  /**
+   * Answers a unary gRPC call with an already encoded message; not for JSON. With `isLent`, the buffer may be reused
+   * after `reply` returns.
+   */
   reply(message: Uint8Array, isLent: boolean): void
   /** Aborts when the caller is gone or its deadline has passed. */
   readonly signal: AbortSignal
@@ -20,9 +23,9 @@ export interface CallContext {
 export interface StreamCall<Out> extends CallContext {
   /** Sends a message. If the caller does not read its messages, the server stops reading from the caller until it does. */
   send(message: Out): void
-  /** Whether much is unsent. Then {@link drained} tells when to send more. */
+  /** Whether the send buffer is full. If so, wait for {@link drained} before sending more. */
   readonly isFull: boolean
-  /** Calls `run` once, when all messages have been sent or the call is over. */
+  /** Calls `run` once, when all messages have been sent or the call has ended. */
   drained(run: () => void): void
 }
 

@@ -1,4 +1,4 @@
-/** Passes each call to the method that it names, for gRPC and for JSON. */
+/** Dispatches each etcd call, from gRPC or JSON, to the handler of its method. */
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { CallWire } from '../../../../../net/grpc/index.ts'
 import type { CallHead } from './call-head.ts'
@@ -40,7 +40,8 @@ export class Dispatcher {
     try {
       const method = this.methodOf(head.path)
       const isStream = method.handler.kind !== 'unary'
-      // Clients of etcd give a watch up at this refusal, so a stream outlasts an election and the start of a node.
+      // etcd clients abandon a watch on this error, so streams are not refused here. They survive an election or a
+      // node's startup.
       if (head.wantsLeader && !isStream && !this.options.hasLeader()) throw refuse('noLeader')
       const call = new WiredCall(wire, form, method, head, peer, this.options)
       if (head.wantsLeader && isStream) this.leaderWatch.add(call)

@@ -1,5 +1,6 @@
 /**
- * Errors with etcd's codes and texts. Clients of etcd distinguish errors by code and text, so both are part of the interface.
+ * Maps NitroState errors to etcd's status codes and messages. etcd clients distinguish errors by code and text, so both
+ * are part of the interface.
  */
 import { isNitroError, messageOf } from '../../../../../base/index.ts'
 import type { ErrorCode, Logger, NitroError } from '../../../../../base/index.ts'
@@ -8,7 +9,7 @@ import type { RpcCode } from '../../../../../net/grpc/index.ts'
 
 type Row = readonly [code: RpcCode, text: string]
 
-/** Refusals by their name in this code. */
+/** etcd's errors, by our internal names. */
 const refusals = {
   emptyKey: ['invalidArgument', 'etcdserver: key is not provided'],
   keyNotFound: ['invalidArgument', 'etcdserver: key not found'],

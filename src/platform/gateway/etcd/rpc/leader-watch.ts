@@ -1,4 +1,7 @@
-/** Ends streams that require a leader when the node has known none for a while, so that their callers go to another node. */
+/**
+ * Ends etcd streams that require a leader once the node has had none for a while, so that their clients move to another
+ * node.
+ */
 import type { Scheduler, Timer } from '../../../../../base/index.ts'
 import type { RpcError } from '../../../../../net/grpc/index.ts'
 import { refuse } from './errors.ts'
@@ -24,7 +27,7 @@ export class LeaderWatch {
     this.hasLeader = hasLeader
   }
 
-  /** Adds a stream, until the stream is over. */
+  /** Tracks a stream until it ends. */
   add(stream: Endable): void {
     this.streams.add(stream)
     stream.signal.addEventListener('abort', () => this.streams.delete(stream), { once: true })

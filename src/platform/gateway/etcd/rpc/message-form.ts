@@ -1,4 +1,4 @@
-/** The two forms of messages: the binary form of gRPC, and JSON. */
+/** The two encodings of etcd API messages: protobuf for gRPC, and JSON. */
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { rpcErrorOf } from './errors.ts'
 import { fromJsonText, toJson } from '../schema/json.ts'

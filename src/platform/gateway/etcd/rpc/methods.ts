@@ -1,4 +1,4 @@
-/** Methods as data: their paths in gRPC and in JSON, their messages, and the functions that run them. */
+/** Declares etcd API methods as data: their gRPC and JSON paths, their message types and their handlers. */
 import type { CallContext, DuplexCall, StreamCall } from './call.ts'
 import { codecOf } from '../schema/messages.ts'
 import type { MessageCodec } from '../schema/messages.ts'

@@ -1,4 +1,7 @@
-/** One call over gRPC or JSON: its messages, its deadline and its end. */
+/**
+ * The server side of one etcd call over gRPC or JSON: decodes requests, runs the handler, enforces the deadline and
+ * sends the result.
+ */
 import type { Clock, Logger, Scheduler, Timer } from '../../../../../base/index.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { CallWire, WireHandlers } from '../../../../../net/grpc/index.ts'
@@ -37,7 +40,7 @@ export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHan
   /** For a call with a single request: the last request that came. `requests` counts them. */
   private request: unknown
   private requests = 0
-  /** The reason why the call is over; undefined while it is running. */
+  /** Why the call ended; undefined while it is running. */
   private overReason: RpcError | undefined
 
   constructor(

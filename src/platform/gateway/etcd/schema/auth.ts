@@ -1,4 +1,4 @@
-/** Users, roles and permissions. */
+/** The schema of etcd's Auth messages: users, roles and permissions. */
 export const authMessages = {
   Permission: {
     permType: [1, 'PermissionType'],

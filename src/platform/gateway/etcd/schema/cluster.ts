@@ -1,4 +1,4 @@
-/** Members and maintenance. */
+/** The schema of etcd's Cluster and Maintenance messages, and of gRPC's health check. */
 export const clusterMessages = {
   Member: {
     ID: [1, 'uint64'],

@@ -1,4 +1,4 @@
-/** Locks and elections. */
+/** The schema of etcd's Lock and Election messages. */
 export const concurrencyMessages = {
   LockRequest: {
     name: [1, 'bytes'],

@@ -27,7 +27,7 @@ type Enums = typeof enums
 
 export type MessageName = keyof Messages
 
-/** A field: its number, its type, and whether it is one of many or one of several that exclude each other. */
+/** A field's number and type, and whether it is repeated or part of a `oneof`. */
 export type FieldSpec = readonly [id: number, type: string, rule?: 'repeated' | 'oneof']
 
 /** The fields of a message, for code that knows the message's name only at run time. */

@@ -1,5 +1,6 @@
 /**
- * The JSON form of messages: bytes in base64, 64-bit numbers as strings, enumerations by name. Fields with their default are left out.
+ * Converts etcd messages to and from JSON: bytes in base64, 64-bit numbers as strings, enumerations by name. Fields
+ * with their default value are omitted.
  */
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { codecOf } from './messages.ts'

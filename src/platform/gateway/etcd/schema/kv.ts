@@ -1,4 +1,4 @@
-/** Keys and values, transactions, history. */
+/** The schema of etcd's KV messages: reads, writes, transactions and compaction. */
 export const kvMessages = {
   ResponseHeader: {
     cluster_id: [1, 'uint64'],

@@ -1,4 +1,4 @@
-/** Leases. */
+/** The schema of etcd's Lease messages. */
 export const leaseMessages = {
   LeaseGrantRequest: {
     TTL: [1, 'int64'],

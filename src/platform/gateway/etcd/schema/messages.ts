@@ -1,4 +1,4 @@
-/** Codecs of the messages. protobufjs makes them from the tables in `schema`. */
+/** The protobuf codecs of the etcd API's messages. protobufjs generates them from the schema tables. */
 import protobuf from 'protobufjs/light.js'
 import { encodeHeaderAlone, encodeRangeResponse } from './range-encoder.ts'
 import { enumOf, enums, fieldsOf, messages } from './index.ts'

@@ -1,7 +1,8 @@
 /**
- * Encodes the answers of reads. They are by far the longest messages: one answer can hold a whole store. protobufjs makes an object for
- * each number, which keeps a thread busy for seconds at some 100 MB. This code computes the length first, and writes everything once
- * into plain bytes. A `ByteWriter` checks for room at each write, and takes twice as long for 100 records.
+ * A specialized protobuf encoder for etcd's `RangeResponse`, by far the largest message: one response can hold the
+ * whole store. protobufjs allocates an object for each number, which blocks the thread for seconds at some 100 MB.
+ * This encoder computes the length first and then writes everything once into a plain buffer. A `ByteWriter` checks its
+ * capacity on each write, and takes twice as long for 100 records.
  */
 import { RecordCursor } from '../../../../../execution/codec.ts'
 import type { RangePage } from '../../../../../execution/codec.ts'

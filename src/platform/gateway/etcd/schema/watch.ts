@@ -1,4 +1,4 @@
-/** Watches. */
+/** The schema of etcd's Watch messages. */
 export const watchMessages = {
   Event: {
     type: [1, 'EventType'],

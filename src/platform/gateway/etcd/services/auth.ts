@@ -1,4 +1,6 @@
-/** The Auth service. It translates between etcd's messages and the store's own users, roles, permissions and tokens. */
+/**
+ * etcd's Auth service. It translates between etcd's messages and the store's own users, roles, permissions and tokens.
+ */
 import type { Access, Auth, Permission, RequestOptions } from '../../../../api/index.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { addressOf } from '../node/backend.ts'
@@ -50,7 +52,7 @@ class AuthRows {
         ['AuthenticateRequest', 'AuthenticateResponse'],
         ['/v3/auth/authenticate'],
         async ({ name, password }, { signal, peer }) => {
-          // Many callers may log in at once. A caller without a deadline waits for its turn without a limit.
+          // Logins are queued when many arrive at once. A caller without a deadline waits indefinitely.
           const { token } = await backend.auth.authenticate(name, password, { signal, address: addressOf(peer) })
           return { header: backend.header(), token }
         },
@@ -160,7 +162,7 @@ class AuthRows {
   }
 }
 
-/** Whom a change is about: the fields of all requests that hold names. */
+/** Returns the user and role names in a request, for the audit log. */
 function objectOf({ name, user, role }: { name?: string; user?: string; role?: string }): string {
   return [user, name, role].filter((one) => one !== undefined).join(' ')
 }

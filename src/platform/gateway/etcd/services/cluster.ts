@@ -1,4 +1,7 @@
-/** The Cluster service, which manages members. Members have the ids of the log, and the names and addresses of the store. */
+/**
+ * etcd's Cluster service, which lists, adds, updates, promotes and removes members. It reports their consensus ids, and
+ * the names and addresses from the member table.
+ */
 import { isNitroError } from '../../../../../base/index.ts'
 import type { MemberInfo } from '../../../../api/index.ts'
 import type { Backend, EtcdNodeFor } from '../node/backend.ts'
@@ -155,7 +158,7 @@ function memberOf(
   }
 }
 
-/** Members take links as they take callers: encrypted or plain. */
+/** Whether the caller uses TLS. Members accept peer connections in the same way as client connections. */
 function isEncrypted(peer: object): boolean {
   return 'encrypted' in peer
 }

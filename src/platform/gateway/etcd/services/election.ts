@@ -1,4 +1,4 @@
-/** The Election service. It runs etcd's own election recipe on the server. */
+/** etcd's Election service. It runs etcd's election recipe on the server. */
 import { concatBytes, equalBytes, utf8 } from '../../../../../base/index.ts'
 import type { KvEntry, Operation } from '../../../../../execution/codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'

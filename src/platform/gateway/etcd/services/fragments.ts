@@ -1,4 +1,4 @@
-/** Splits responses of a watch, for callers that can't take large messages. */
+/** Splits etcd watch responses into fragments, for clients that cannot receive large messages. */
 import type { Encodable } from '../schema/index.ts'
 
 /** The most bytes of events in one piece. A single event may be larger. */

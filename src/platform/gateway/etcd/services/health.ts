@@ -1,4 +1,7 @@
-/** The health service of gRPC, for load balancers. A node counts as serving while it is ready and knows a leader. */
+/**
+ * The gRPC health service of the etcd gateway, for load balancers. A node is serving while it is ready and knows a
+ * leader.
+ */
 import { pause } from '../../../../waiting/index.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Backend } from '../node/backend.ts'

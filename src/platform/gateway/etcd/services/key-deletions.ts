@@ -1,4 +1,4 @@
-/** Waits for the deletion of one of several keys. */
+/** Waits until one of several keys is deleted. The waiters of etcd's locks and elections use this. */
 import type { Engine, WatchHandle } from '../../../../api/index.ts'
 
 export class KeyDeletions {

@@ -1,6 +1,7 @@
 /**
- * Deletes of any size. The store limits the keys of one delete, because nothing else runs meanwhile; etcd has no such limit. So a larger
- * delete is done in steps. It is the only request that takes more than one revision.
+ * Implements etcd's `DeleteRange` for ranges of any size. The store limits the number of keys per delete, because a
+ * delete blocks all other commands; etcd has no such limit. A larger delete therefore runs in steps. It is the only
+ * request that takes more than one revision.
  */
 import { concatBytes, isNitroError } from '../../../../../base/index.ts'
 import { decodeDeleteResult, encodeDeleteArgs } from '../../../../../execution/codec.ts'

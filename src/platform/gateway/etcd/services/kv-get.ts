@@ -1,4 +1,7 @@
-/** Reads of one key at the current revision. Most reads are of this kind, so they have a short path without a range or request object. */
+/**
+ * The fast path of etcd's `Range` for one key at the current revision, the most common read. It builds no range or
+ * request object.
+ */
 import { RangePage, defaultLimits } from '../../../../../execution/codec.ts'
 import type { Engine, ReadOptions } from '../../../../api/index.ts'
 import type { Decoded } from '../schema/index.ts'

@@ -1,6 +1,7 @@
 /**
- * Reads of any size. The store answers with at most one page, but etcd answers with everything. So this code joins the pages of one
- * revision. If a range is too large for the store to order or filter, this code orders and filters it.
+ * Implements etcd's `Range` for ranges of any size. The store returns one page at a time but etcd returns everything,
+ * so this code joins the pages of one revision. It also sorts and filters ranges that are too large for the store to do
+ * so.
  */
 import { briefCopy, compareBytes, concatBytes, isNitroError } from '../../../../../base/index.ts'
 import { cutReads, RangePage, encodeRangeArgs, withReads } from '../../../../../execution/codec.ts'

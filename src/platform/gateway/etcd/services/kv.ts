@@ -1,4 +1,4 @@
-/** The KV service. */
+/** etcd's KV service: `Range`, `Put`, `DeleteRange`, `Txn` and `Compact`. */
 import { isNitroError } from '../../../../../base/index.ts'
 import {
   decodeCompactResult,

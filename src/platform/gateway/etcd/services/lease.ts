@@ -1,4 +1,4 @@
-/** The Lease service. Times are in seconds in etcd and in milliseconds in the store. */
+/** etcd's Lease service. Times are in seconds in etcd and in milliseconds in the store. */
 import type { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Backend } from '../node/backend.ts'
 import type { CallContext, DuplexCall } from '../rpc/call.ts'
@@ -11,7 +11,7 @@ import type { Decoded, Encodable } from '../schema/index.ts'
 
 /** The longest time to live, in seconds. */
 const ttlMax = 9_000_000_000
-/** How many renewals of one stream may be under way. More of them end the stream. */
+/** The most renewals that one stream may have in flight. Exceeding it ends the stream. */
 const renewalsMax = 10_000
 
 export function leaseService(backend: Backend): readonly Method[] {
@@ -84,7 +84,7 @@ class LeaseService {
         // The header is made before the renewal, so that its revision is never one at which the lease is already revoked.
         const header = this.backend.header()
         const renewed = this.renewals.renew(leases, id, call.timeoutMs)
-        // Prevents an unhandled rejection. The failure is reported when it is this answer's turn.
+        // Prevents an unhandled rejection. The failure is reported after the earlier responses.
         renewed.catch(() => undefined)
         await before
         const ttl = await renewed

@@ -1,4 +1,4 @@
-/** The Lock service. It runs etcd's own lock recipe on the server. */
+/** etcd's Lock service. It runs etcd's lock recipe on the server. */
 import { emptyBytes } from '../../../../../base/index.ts'
 import { decodeDeleteResult, encodeDeleteArgs } from '../../../../../execution/codec.ts'
 import type { Backend } from '../node/backend.ts'

@@ -1,4 +1,4 @@
-/** The Maintenance service, for operators' requests to one node. */
+/** etcd's Maintenance service: the status, hashes and snapshot of one node, alarms, and leadership transfer. */
 import { utf8 } from '../../../../../base/index.ts'
 import type { Sha256 } from '../../../../../base/index.ts'
 import type { KvEntry } from '../../../../../execution/codec.ts'

@@ -1,4 +1,7 @@
-/** Follows an election: gives the current leader, and then each proclamation and each later leader. */
+/**
+ * Implements `Observe` of etcd's Election service: streams the current leader, then each proclamation and each later
+ * leader.
+ */
 import { isNitroError } from '../../../../../base/index.ts'
 import type { DecodedEvent, KvEntry } from '../../../../../execution/codec.ts'
 import type { Engine } from '../../../../api/index.ts'

@@ -1,23 +1,24 @@
 /**
- * Keeps the first answers of a stream in order. Clients of etcd match the answers `created` with their requests by order alone, but
- * watchers open at different speeds: a watcher of past events opens at once, a watcher of new events after a round through the cluster.
- * So the messages of a watcher wait until all watchers that were requested earlier have their first answer.
+ * Keeps the `created` responses of an etcd watch stream in request order. etcd clients match them to requests by order
+ * alone, but watchers open at different speeds: a watcher of past events opens at once, a watcher of new events after a
+ * round trip through the cluster. So a watcher's messages are held until all earlier watchers have their first
+ * response.
  */
 type Tell = () => void
 
-/** A watcher's place in the order. */
+/** Submits a message of one watcher, to be sent when the order allows. */
 export type Opening = (tell: Tell) => void
 
 interface OpeningSlot {
   heard: Tell[]
-  /** Whether this place and all places before it have their first answer. */
+  /** Whether this watcher and all earlier ones have their first response. */
   isOpen: boolean
 }
 
-/** The places of one stream. */
+/** Orders the watchers of one stream. */
 export class Openings {
   private readonly pass: Opening
-  /** The places that are not open, in order. */
+  /** The slots that are not open yet, in request order. */
   private readonly waiting: OpeningSlot[] = []
 
   /** `pass` gets each message when it may be sent. */
@@ -25,7 +26,7 @@ export class Openings {
     this.pass = pass
   }
 
-  /** Adds a place at the end. The first message that is given to the place is the answer to its request. */
+  /** Appends a slot for a new watcher. The first message submitted to it is the response to the create request. */
   next(): Opening {
     const place: OpeningSlot = { heard: [], isOpen: false }
     this.waiting.push(place)

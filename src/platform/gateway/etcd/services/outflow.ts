@@ -1,7 +1,8 @@
 /**
- * Sends the messages of watchers, in order. For a slow caller, messages wait until it has read more. When a turn has taken long, the rest
- * is sent in the next turn: an event that a thousand watchers see is a thousand messages, and the node must also answer others, above all
- * its peers. Waiting messages are not encoded yet, and all watchers of an event share its data.
+ * The send queue of an etcd watch stream. Messages wait while a slow client's buffer is full, and when the time budget
+ * of this event loop turn is spent: an event that a thousand watchers see is a thousand messages, and the node must
+ * stay responsive, above all to its peers. Queued messages are not encoded yet, and all watchers of an event share its
+ * data.
  */
 import type { SharedTurns } from '../../../../../base/index.ts'
 import type { StreamCall } from '../rpc/call.ts'
@@ -17,7 +18,7 @@ export class Outflow {
     this.turns = turns
   }
 
-  /** Calls `tell` after everything that was pushed before it; at once if nothing waits. */
+  /** Calls `send` after all earlier entries; immediately if nothing holds it back. */
   push(tell: () => void): void {
     this.waiting.push(tell)
     if (this.waiting.length === 1) this.flow()

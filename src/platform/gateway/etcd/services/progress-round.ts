@@ -1,6 +1,7 @@
 /**
- * Finds the progress of a whole stream. The answer must hold for every watcher, and clients continue from it when they reconnect. If it
- * were lower than the revision of events already sent, clients would get those events twice. In that case another round follows.
+ * Answers a progress request on an etcd watch stream. The reported revision must hold for every watcher, because
+ * clients resume from it when they reconnect. If it were lower than the revision of events already sent, clients would
+ * get those events twice, so in that case the watchers are asked again.
  */
 import type { Watcher } from './watcher.ts'
 
@@ -40,7 +41,7 @@ export class ProgressRound {
     this.look()
   }
 
-  /** Adds a new watcher to a round under way, because the answer must hold for this watcher, too. */
+  /** Adds a new watcher to a pending round, because the answer must hold for this watcher, too. */
   joined(watcher: Watcher): void {
     if (this.behind === undefined) return
     this.behind.add(watcher)

@@ -18,13 +18,13 @@ import { KeyDeletions } from './key-deletions.ts'
 const sessionTtlMs = 60_000
 const creditBytes = 64 << 10
 
-/** A place in a queue. */
+/** A waiter's key in the queue. */
 export interface QueuedKey {
   readonly key: Uint8Array
   /** The store revision that created the key. */
   readonly revision: number
   readonly lease: number
-  /** The record of a place that existed before; undefined for a new place. */
+  /** The existing record if the lease was already queued; undefined for a new key. */
   readonly known: KvEntry | undefined
 }
 
@@ -43,7 +43,7 @@ export class Queue {
     writableKey(this.prefix)
   }
 
-  /** Takes a new place, or returns the place that the lease already has. Throws RpcError, NitroError. */
+  /** Enqueues a key for the lease, or returns the key that the lease already has. Throws RpcError, NitroError. */
   async enter(lease: number, value: Uint8Array, { timeoutMs }: CallContext): Promise<QueuedKey> {
     const id = lease === 0 ? await this.newLease(timeoutMs) : leaseIdOf(lease)
     const key = concatBytes([this.prefix, utf8(id.toString(16))])
@@ -71,14 +71,14 @@ export class Queue {
   }
 
   /**
-   * Waits until the place is the first in the queue. From then on the owner may rely on it as long as its lease lives. If the caller
-   * gives up, a new place is given up, too. Throws RpcError, also when the place is lost during the wait.
+   * Waits until the key is first in the queue. It then stays first as long as its lease lives. If the caller gives up,
+   * a newly created key is removed. Throws RpcError, also if the key is deleted during the wait.
    */
   async turn(place: QueuedKey, call: CallContext): Promise<void> {
     try {
       for (;;) {
         const before = await this.before(place)
-        // Read after `before`, so that a caller that is first in the queue is sure to have its place still.
+        // Read after `before`, so that a caller that is first in the queue is sure that its own key still exists.
         const still = await this.first({ start: place.key }, {})
         if (still?.createRevision !== place.revision) throw refuse('leaseNotFound')
         if (before === undefined) return
@@ -90,7 +90,7 @@ export class Queue {
     }
   }
 
-  /** The key right before a place, and the revision at which that was read. */
+  /** Returns the preceding key in the queue, and the revision at which it was read. */
   private async before({
     revision,
   }: QueuedKey): Promise<{ readonly key: Uint8Array; readonly at: number } | undefined> {
@@ -130,7 +130,7 @@ export class Queue {
     return records[0]
   }
 
-  /** Gives a place up, if it is still the place that was taken at this revision. */
+  /** Deletes a waiter's key if it is still the one that was created at this revision. */
   async leave(key: Uint8Array, revision: number, timeoutMs?: number): Promise<Answered> {
     return this.txn(
       [createdAt(key, revision)],

@@ -1,7 +1,7 @@
 /**
- * Renewals of leases. Each renewal is an entry in the log, which costs more than all the rest of the call. So a lease that is granted here
- * lives a little longer than its caller is told. If a renewal comes within this reserve after the previous renewal, the lease still has
- * enough time, and the call only checks that the lease exists.
+ * Renews etcd leases, and avoids a log entry for renewals that follow each other closely. A log entry costs more than
+ * the rest of the call, so a lease is granted slightly longer than the client is told. A renewal that arrives within
+ * this reserve after the previous one only checks that the lease still exists and has enough time.
  */
 import { isNitroError } from '../../../../../base/index.ts'
 import { defaultLimits } from '../../../../../execution/codec.ts'

@@ -1,6 +1,6 @@
 /**
- * A snapshot as a stream of bytes. It is a snapshot file of the store, with the length that etcd's clients require: zeros fill it up
- * to a multiple of 512 bytes, and then the SHA-256 of everything before follows.
+ * Implements etcd's `Snapshot` call. It streams a snapshot file of the store in the shape that etcd clients require:
+ * padded with zeros to a multiple of 512 bytes, followed by the SHA-256 of all preceding bytes.
  */
 import type { Backend } from '../node/backend.ts'
 import type { StreamCall } from '../rpc/call.ts'

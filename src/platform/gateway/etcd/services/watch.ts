@@ -1,4 +1,4 @@
-/** The Watch service. One stream can have many watchers. */
+/** etcd's Watch service. One stream can carry many watchers. */
 import { SharedTurns } from '../../../../../base/index.ts'
 import type { Engine } from '../../../../api/index.ts'
 import type { Backend } from '../node/backend.ts'
@@ -14,7 +14,7 @@ import { Watcher, noWatcher, watchRequestOf } from './watcher.ts'
 export type WatchCall = DuplexCall<Decoded<'WatchRequest'>, Encodable<'WatchResponse'>>
 
 export interface WatchOptions {
-  /** Silence in milliseconds after which a watcher that asked for progress gets a progress mark. */
+  /** The idle time in milliseconds after which a watcher that asked for it gets a progress notification. */
   readonly progressMs: number
 }
 

@@ -1,9 +1,10 @@
 /**
- * One watcher of a stream. It first answers `created`, and then sends events. All events of a revision are in one response, unless
- * the caller wants fragments. When the watcher ends by itself, it answers `canceled`.
+ * One watcher on an etcd watch stream. It first responds with `created` and then sends events. All events of a revision
+ * are in one response, unless the client asked for fragments. If the watcher ends by itself, it responds with
+ * `canceled`.
  *
- * The header of a response has the revision up to which the watcher has delivered. This revision never goes back, and a client that
- * continues from the next revision misses nothing.
+ * The header of a response has the revision up to which the watcher has delivered. This revision never decreases, and a
+ * client that resumes from the next revision misses nothing.
  */
 import { compareBytes, isNitroError } from '../../../../../base/index.ts'
 import type { DecodedEvent } from '../../../../../execution/codec.ts'
@@ -36,7 +37,10 @@ export interface WatcherOptions {
   readonly progress: (storeRevision: number) => void
   /** Called when the watcher has ended and the caller was told. */
   readonly over: () => void
-  /** Called when this node can't go on. The whole stream has to end: its client opens it again, but gives a canceled watcher up. */
+  /**
+   * Called when this node cannot continue. The whole stream must end, because a client reopens a stream but abandons a
+   * canceled watcher.
+   */
   readonly unavailable: (error: RpcError) => void
 }
 
@@ -75,7 +79,7 @@ export class Watcher {
   /** Whether progress was requested. */
   private isAsked = false
   private isOver = false
-  /** Whether the first answer is under way. */
+  /** Whether the first response has been queued. */
   private isAnswered = false
   /** Whether the caller has canceled the watcher before it got the first answer. */
   private isCanceled = false

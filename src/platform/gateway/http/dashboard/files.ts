@@ -1,11 +1,14 @@
-/** The files of the page, and the policy under which browsers run it. */
+/** Serves the dashboard's static files, and defines its Content Security Policy and other security headers. */
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 
-/** On every answer of the port. Scripts come from files of the gateway alone, and no text can become markup. */
+/**
+ * Sent with every response of the dashboard's port. Scripts can only come from the gateway's files, and no string can
+ * become markup.
+ */
 export const policy: Readonly<Record<string, string>> = {
   'content-security-policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; " +
@@ -25,7 +28,10 @@ const types: ReadonlyMap<string, string> = new Map([
   ['ico', 'image/x-icon'],
 ])
 
-/** Sends the file of a path, if `folder` itself has one. Nothing is kept in memory; browsers ask each time whether theirs is still good. */
+/**
+ * Sends the requested file if it is directly in `folder`; returns false otherwise. Nothing is cached in memory, and
+ * browsers revalidate on every use.
+ */
 export async function sendFile(
   folder: string,
   path: string,
@@ -37,7 +43,7 @@ export async function sendFile(
   const file = join(folder, name)
   const facts = type === undefined ? undefined : await stat(file).catch(() => undefined)
   if (facts?.isFile() !== true) return false
-  // npm gives the files of all releases one time of modification, but not of installation.
+  // Uses ctime, because npm gives the files of all releases the same mtime.
   const etag = `"${facts.size.toString(36)}-${Math.round(facts.ctimeMs).toString(36)}"`
   const fields = { etag, 'cache-control': 'no-cache' }
   if (request.headers['if-none-match'] === etag) response.writeHead(304, fields).end()

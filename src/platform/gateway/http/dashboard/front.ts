@@ -1,4 +1,4 @@
-/** Sends each request at the dashboard's port on its way: to a file, to a member, to the runners, or to a service. */
+/** Routes each request on the dashboard's port to a static file, a member, the runners or a service. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import { judgePage, linkPath } from '../../../../../net/index.ts'
@@ -12,7 +12,7 @@ import { policy, sendFile } from './files.ts'
 import type { Links } from './links.ts'
 import type { Runners } from './runners.ts'
 
-/** What the gateway itself knows of services, for JSON. Rejects with the refusal. */
+/** Returns a service's endpoints or a namespace's request counts, for a JSON response. Rejects if access is denied. */
 export type Insight = (
   what: 'endpoints' | 'traffic',
   query: URLSearchParams,
@@ -21,15 +21,15 @@ export type Insight = (
 
 export interface DashboardFrontOptions {
   readonly pages: PageRules
-  /** Has the files of the page. */
+  /** The directory with the dashboard's static files. */
   readonly folder: string
   readonly settings: () => DashboardSettings
   readonly links: Links
   readonly insight: Insight
   readonly runners: () => Runners
-  /** Calls apps only. A website here would have the origin of the page, and could read its login. */
+  /** Calls apps only. A website served here would share the dashboard's origin and could read its token. */
   readonly door: Pick<HttpDoor, 'http'>
-  /** Notes a request until its answer is over. */
+  /** Tracks a request until its response has ended. */
   readonly begin: (request: IncomingMessage, response: ServerResponse) => void
 }
 
@@ -51,7 +51,7 @@ export class DashboardFront {
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { door, folder, settings, runners, insight } = this.options
     const { path, query } = pathAndQuery(request.url ?? '/')
-    // A link from elsewhere, as in an alert, may open the page. What it shows, the other page can't see.
+    // A link from another site, as in an alert, may open the dashboard. That site cannot read the content.
     this.mustNotBeForeign(request, path === '/' && isNavigation(request))
     if (takeCallPrefix(request)) return door.http(request, response)
     if (request.method !== 'GET' && request.method !== 'HEAD') {

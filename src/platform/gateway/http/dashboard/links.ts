@@ -1,4 +1,7 @@
-/** Passes the links of pages on to members. The gateway does not look into them: the node decides who the page is, and what it may. */
+/**
+ * Proxies the dashboard's links (client connections over WebSocket) to members. The gateway does not inspect the
+ * traffic: the node authenticates and authorizes the user.
+ */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
@@ -12,29 +15,29 @@ import { Members } from './members.ts'
 import { visitorOf } from './visitor.ts'
 
 export interface LinksOptions extends GatewayPorts {
-  /** That of the gateway's identity. */
+  /** The TLS settings of the gateway's identity. */
   readonly encryption: Encryption | undefined
   readonly linksMax: number
   readonly isReadOnly: boolean
   readonly isBehindProxy: boolean
-  /** Ends a socket that takes nothing for long, and all at the gateway's end. */
+  /** Registers a socket, so that it is closed if it stalls and when the gateway shuts down. */
   readonly watch: (socket: Socket) => void
-  /** Is told `ok`, or the code of an error. */
+  /** Records the outcome in the metrics: `ok` or an error code. */
   readonly counted: (outcome: string) => void
 }
 
-/** Below the two seconds after which a page gives up, so that it hears the reason. */
+/** Shorter than the browser client's timeout of two seconds, so that it receives the reason. */
 const dialMs = 1_500
-/** How long a member may be silent before the next one is tried beside it. */
+/** How long to wait for a member before dialing the next one in parallel. */
 const staggerMs = 250
 const keepAliveMs = 30_000
-/** When all links are taken, one address is sure of this part of them. */
+/** At the limit, an address is still entitled to `linksMax / shares` links. */
 const shares = 10
 
 export class Links {
   private readonly options: LinksOptions
   private readonly members: Members
-  /** The sockets to members with the addresses of their pages, oldest first, and how many more are being opened. */
+  /** The sockets to members, each with its browser's address, oldest first. `opening` counts the pending dials. */
   private readonly open = new Map<Socket, string>()
   private opening = 0
 
@@ -52,7 +55,10 @@ export class Links {
     for (const socket of this.open.keys()) socket.destroy()
   }
 
-  /** Rejects with what is to be answered in HTTP; other refusals are told on the link, where pages can read them. */
+  /**
+   * Rejects with errors that belong in an HTTP response. Other errors are sent over the WebSocket, where the browser
+   * can read them.
+   */
   async take(request: IncomingMessage, page: Socket, head: Buffer): Promise<void> {
     const { scheduler, counted } = this.options
     try {
@@ -93,15 +99,15 @@ export class Links {
       node.destroy()
       throw gone()
     }
-    // The two ends look after each other. This is for the day on which both vanish.
+    // The two ends monitor each other. TCP keep-alive covers the case that both disappear.
     for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
     joinLink(page, node, key, head)
     return undefined
   }
 
   /**
-   * A link needs no login, so one machine could take them all. An address that has more than its share gives its newest link up for one
-   * that has less. Returns whether one has.
+   * A link needs no login, so one machine could take them all. If `from` has less than its share, this closes the
+   * newest link of the address that most exceeds its share. Returns whether it closed one.
    */
   private makeRoomFor(from: string): boolean {
     const share = Math.ceil(this.options.linksMax / shares)
@@ -122,7 +128,7 @@ interface Asked {
   readonly key: string
 }
 
-/** The link of the member that agrees first. Throws why the best one did not. */
+/** Returns the socket of the first member that accepts. If all fail, rejects with the error of the first address. */
 function firstOf(addresses: readonly string[], options: PassOnOptions): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const race = new AbortController()

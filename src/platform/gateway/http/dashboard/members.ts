@@ -1,11 +1,14 @@
-/** Where links may go: the member table, as the gateway's node has it without a majority. While no node answers, the last copy counts. */
+/**
+ * Caches the member table, to choose the members to which the gateway proxies dashboard connections. Reading it needs
+ * no quorum. While no node answers, the last copy is used.
+ */
 import type { MemberInfo } from '../../../../api/index.ts'
 import { atMost } from '../../../../waiting/index.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 
-/** The table is asked for at most so often, whatever pages do. */
+/** The minimum time between two reads of the table. */
 const freshMs = 500
-/** How long a link waits for a newer table. Pages give a link two seconds. */
+/** How long a new connection waits for a refresh. The browser client gives up after two seconds. */
 const patienceMs = 250
 const timeoutMs = 1_000
 
@@ -20,13 +23,17 @@ export class Members {
     void this.refresh()
   }
 
-  /** The address of a member, or without a name those of all, best first. None for no such member; undefined if that is not known. */
+  /**
+   * Returns the named member's address or, without a name, all addresses, best first. Empty if there is no such member;
+   * undefined if the table is unknown.
+   */
   async addressesOf(name: string | undefined): Promise<readonly string[] | undefined> {
     const { client, scheduler } = this.ports
     await atMost(scheduler, this.table === undefined ? timeoutMs : patienceMs, this.refresh())
     const { table } = this
     if (name !== undefined) return table?.filter((one) => one.name === name).map(({ address }) => address)
-    // A gateway without an identity may not read the table while permissions are in force. Its own node is a member, too.
+    // A gateway without an identity may not read the table while authentication is enabled. Fall back to the node that
+    // it is connected to.
     if (table === undefined) return client.endpoint === '' ? undefined : [client.endpoint]
     const rank = ({ leader, connected }: MemberInfo): number => (connected ? 0 : 2) + (leader ? 0 : 1)
     return table.toSorted((one, other) => rank(one) - rank(other)).map(({ address }) => address)

@@ -1,9 +1,9 @@
-/** Calls of a dashboard that is read-only. */
+/** Restricts a read-only dashboard to the service endpoints that are marked with `reads`. */
 import { NitroError } from '../../../../../base/index.ts'
 import { whenThere } from '../../../service/gateway.ts'
 import type { Finder } from '../../../service/gateway.ts'
 
-/** Finds endpoints with `reads` alone. Every call of a door begins with finding its endpoint. */
+/** Rejects endpoints without `reads`. Every call resolves its endpoint first, so none can bypass this. */
 export function readsOnly(targets: Finder): Finder {
   return {
     find: (path, named, asker) =>

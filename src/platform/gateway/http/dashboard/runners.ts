@@ -1,4 +1,7 @@
-/** What pages ask the runners, which no path of a call reaches: the output of a service, and what its instances take. */
+/**
+ * Serves the dashboard's `/v1/logs` and `/v1/stats`: queries the runners for a service's output and resource usage. The
+ * runners are not reachable through ordinary calls.
+ */
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
@@ -17,7 +20,7 @@ import { visitorOf } from './visitor.ts'
 const timeoutMs = 3_000
 const tailUsual = 100
 const tailMax = 1_000
-/** Each holds a list of lines of every runner. */
+/** Limits concurrent queries, because each buffers a batch of lines from every runner. */
 const questionsMax = 64
 const refusals: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty', 'InvalidAuthToken'])
 
@@ -27,18 +30,18 @@ export class Runners {
   private readonly ending: AbortSignal
   private questions = 0
 
-  /** `ending` ends logs that are followed. */
+  /** Aborting `ending` stops all log streams. */
   constructor(ports: GatewayPorts, ending: AbortSignal) {
     this.ports = ports
     this.ending = ending
     this.relays = new Relays(ports)
   }
 
-  /** Rejects with what is to be answered. */
+  /** Rejects with the error to send to the caller. */
   async answer(what: 'logs' | 'stats', request: IncomingMessage, response: ServerResponse): Promise<void> {
     const query = new URLSearchParams(pathAndQuery(request.url ?? '').query)
     const place = { namespace: nameIn(query, 'namespace'), name: nameIn(query, 'name') }
-    // An answer without a body would follow in silence.
+    // A HEAD response has no body, so it would follow the log forever without sending anything.
     if (request.method === 'HEAD') query.delete('follow')
     if (this.questions >= questionsMax) {
       throw new NitroError('Overloaded', `the gateway passes ${questionsMax} questions on to runners already`)
@@ -57,13 +60,19 @@ export class Runners {
     }
   }
 
-  /** As members do for links. Whoever is nobody may read logs only while everybody may do everything. */
+  /**
+   * Refuses remote callers while authentication is disabled, as members do for links. The anonymous user may read logs
+   * only in that state, which is how it is detected.
+   */
   private async mustBeGuarded(place: ServicePlace): Promise<void> {
     if (!(await this.ports.client.auth.allows('', 'read', logsKey(place), { timeoutMs }))) return
     throw new NitroError('PermissionDenied', 'the dashboard serves other machines only while permissions are in force')
   }
 
-  /** A runner that is away refuses nobody. Without this, anybody would hear of it, and could wait for it for ever. */
+  /**
+   * Checks read access here too, because a runner that is down cannot refuse. Otherwise any caller could learn of the
+   * outage and wait for the runner forever.
+   */
   private async mustBeReader(token: string | undefined, place: ServicePlace): Promise<void> {
     const { auth, identity } = this.ports.client
     const stranger = identity === undefined ? '' : 'public'
@@ -71,7 +80,10 @@ export class Runners {
     if (!(await auth.allows(user, 'read', logsKey(place), { timeoutMs }))) throw noReader(user, place)
   }
 
-  /** The runners ask again who may, also while a log is followed. As with every call, that is the login or `public`, never the gateway. */
+  /**
+   * The runners check permissions again, also while streaming. As for every call, they check the caller's token or
+   * `public`, never the gateway's user.
+   */
   private async askerFor(token: string | undefined): Promise<Asker> {
     const { client } = this.ports
     const stranger = client.identity === undefined ? {} : { 'nitrostate-user': 'public' }
@@ -98,7 +110,8 @@ export class Runners {
       if (!send({ lines })) await once(response, 'drain', { signal })
     }
     const silent = (one: Silence): void => void send({ silent: silenceOf(one) })
-    // A service may have written nothing. Proxies end silent answers, and the page wants to know that it is heard.
+    // Heartbeats for a quiet service: proxies close idle responses, and the dashboard needs to know that the stream is
+    // alive.
     const beat = (): void => {
       if (response.writableLength === 0) send({ lines: [] })
       timer = scheduler.after(beatMs, beat)

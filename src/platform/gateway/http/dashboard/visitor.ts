@@ -1,4 +1,4 @@
-/** Where a page is. */
+/** Determines the IP address of a dashboard request, and whether it comes from another machine. */
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { isLoopback } from '../../../../../net/index.ts'
@@ -8,8 +8,8 @@ import { headerOf } from '../../../service/gateway.ts'
 const unknown = '0.0.0.0'
 
 /**
- * A proxy adds the address of its caller last; what stands before that, the caller has written. That the page is on another machine is
- * believed of everybody, since it only takes rights away.
+ * A proxy appends its caller's address to `X-Forwarded-For`; earlier entries are caller-supplied. A claim to be on
+ * another machine is always trusted, because it only reduces access.
  */
 export function visitorOf(request: IncomingMessage, isBehindProxy: boolean): Pick<Passed, 'from' | 'isPublic'> {
   const seen = addressIn(request.socket.remoteAddress ?? '')

@@ -1,6 +1,7 @@
 /**
- * What callers may do in one namespace. Apps ask that themselves; the gateway asks for programs that listen on `PORT`, and before it tells
- * anybody about a service. A caller is its login, or without one the user `public`: never the gateway itself.
+ * Checks the permissions of the HTTP gateway's callers in one namespace. Apps check calls themselves; the gateway
+ * checks on behalf of programs that listen on `PORT`, and before it reveals anything about a service. A caller acts as
+ * its token's user, or as `public` without a token, never as the gateway.
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
 import { createRights, servicePrefix } from '../../../service/gateway.ts'
@@ -11,7 +12,9 @@ const publicUser = 'public'
 const answersMax = 5_000
 
 export class Callers {
-  /** Whom calls without a login are made for. A gateway without an identity is nobody itself, and so are they. */
+  /**
+   * The user for calls without a token. Undefined if the gateway has no identity: such calls are then anonymous too.
+   */
   readonly stranger: string | undefined
   private readonly calling: Rights
   private readonly finding: Rights
@@ -21,22 +24,22 @@ export class Callers {
     const options = { auth: client.auth, clock, logger, namespace, user, answersMax }
     this.stranger = user === undefined ? undefined : publicUser
     this.calling = createRights(options)
-    // Each right to call comes with the right to find the service.
+    // Granting permission to call a service also grants permission to discover it.
     this.finding = createRights({ ...options, keyOf: servicePrefix })
   }
 
-  /** The caller's user, if it may call. Throws, or rejects with, the refusal. */
+  /** Returns the caller's user if it may call the endpoint. Otherwise throws or rejects. */
   admit(token: string | undefined, service: string, endpoint: string): Soon<string | undefined> {
     return this.calling.admit(this.shown(token), service, endpoint)
   }
 
-  /** Rejects with the refusal unless the caller may know of the service. */
+  /** Rejects unless the caller may discover the service. */
   async mustSee(token: string | undefined, service: string): Promise<void> {
     try {
       await this.finding.admit(this.shown(token), service, 'any')
     } catch (error) {
       if (!isRefusal(error)) throw error
-      // It may call the whole service by a permission that was written without the one to find it.
+      // A permission to call the whole service may have been written without the permission to discover it.
       await this.admit(token, service, 'call')
     }
   }
@@ -47,12 +50,14 @@ export class Callers {
   }
 }
 
-/** Whether the caller lacks a right, as against a login that is void or a cluster that is silent. */
+/** Whether the error means a missing permission, as opposed to an invalid token or an unreachable cluster. */
 export function isRefusal(error: unknown): boolean {
   return isNitroError(error, 'PermissionDenied') || isNitroError(error, 'UserEmpty')
 }
 
-/** Whether a question of {@link Callers} is answered with yes. Rejects if it is not answered with no, either. */
+/**
+ * Runs a check of {@link Callers} and returns whether it passed. Rejects for any error other than a missing permission.
+ */
 export async function isGranted(ask: () => unknown): Promise<boolean> {
   try {
     await ask()
@@ -63,7 +68,7 @@ export async function isGranted(ask: () => unknown): Promise<boolean> {
   }
 }
 
-/** Who is refused as `public` is told to log in. Other errors stay as they are. */
+/** Turns a `PermissionDenied` for the user `public` into a request to log in. Returns other errors unchanged. */
 export function withLoginAsked(error: NitroError): NitroError {
   if (error.code !== 'PermissionDenied' || error.details['user'] !== publicUser) return error
   const message = `log in with Authorization: Bearer TOKEN; without that you are the user public, and ${error.message}`

@@ -1,9 +1,12 @@
-/** The endpoints of apps, as their instances tell them. A service is asked at its first call, and again whenever its instances change. */
+/**
+ * The HTTP gateway's cache of endpoint descriptions. It fetches an app's description on the first call, and again after
+ * the app's instances change.
+ */
 import { NitroError } from '../../../../../base/index.ts'
 import { describeEndpoint } from '../../../service/gateway.ts'
 import type { App, Description, EndpointDescription, Soon } from '../../../service/gateway.ts'
 
-/** Calls wait for the answer, and an instance that hangs gives none. */
+/** Calls wait for the description, so a hung instance must not block them for long. */
 const askMs = 3_000
 
 interface Kept {
@@ -12,7 +15,7 @@ interface Kept {
   asking: Promise<Description> | undefined
   /** Counts changes of the instances. */
   changes: number
-  /** The count at which the description was asked for. */
+  /** The value of `changes` when the description was requested. */
   describedAt: number
 }
 
@@ -26,7 +29,7 @@ export class Descriptions {
     this.renewed = renewed
   }
 
-  /** If the service does not answer, what it said before counts. Without that, this rejects with the call's error. */
+  /** If the service does not answer, returns its previous description, or rejects if there is none. */
   of(service: string): Soon<Description> {
     let kept = this.byService.get(service)
     if (kept === undefined) {
@@ -37,7 +40,7 @@ export class Descriptions {
     return (kept.asking ??= this.ask(service, kept))
   }
 
-  /** By canonical names. */
+  /** Looks up a cached endpoint. Both names must be canonical. */
   endpoint(service: string, endpoint: string): EndpointDescription | undefined {
     return this.byService.get(service)?.endpoints.get(endpoint)
   }
@@ -70,7 +73,7 @@ export class Descriptions {
   }
 }
 
-/** The caller's own call has not even been sent. */
+/** Sets `executed: 'no'`, because the caller's own call has not been sent. */
 function notRun(error: unknown): unknown {
   if (!(error instanceof NitroError) || error.executed === 'no') return error
   return new NitroError(error.code, error.message, { executed: 'no', cause: error })

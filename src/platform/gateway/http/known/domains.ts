@@ -1,11 +1,11 @@
-/** Which website has which host name. */
+/** Maps domain names to the websites that the HTTP gateway serves under them. */
 import { isIP } from 'node:net'
 import type { KnownService } from './service.ts'
 
 export class Domains {
   /** Names of the gateway itself, which no service can take. */
   private readonly own: ReadonlySet<string>
-  /** All who want a name, the oldest first. */
+  /** The services that claim each domain, oldest first. */
   private readonly claims = new Map<string, readonly KnownService[]>()
 
   constructor(own: ReadonlySet<string>) {
@@ -16,7 +16,9 @@ export class Domains {
     return this.claims.size === 0
   }
 
-  /** The service at a host name in small letters. Of several the oldest has it, so a new one takes nothing away. */
+  /**
+   * Returns the service for a lowercase host name. The oldest claim wins, so a new service cannot take over a domain.
+   */
   at(host: string): KnownService | undefined {
     return this.claims.get(host)?.[0]
   }

@@ -1,9 +1,12 @@
-/** Gives an app the instances that the gateway knows anyway, so that a first call needs no answer of the cluster. */
+/**
+ * Service discovery from the HTTP gateway's own cache of instances, so that even a first call needs no request to the
+ * cluster.
+ */
 import type { Discovery, Following, Instance } from '../../../service/gateway.ts'
 
 export interface Listed {
   readonly instances: readonly Instance[]
-  /** Above 0, calls wait a moment for new instances when those of a fresh list can't be reached. */
+  /** If above 0, a call briefly waits for new instances when those of a fresh list are unreachable. */
   readonly revision: number
 }
 
@@ -15,7 +18,7 @@ export class Listing implements Discovery {
     this.listOf = listOf
   }
 
-  /** The list of this service is another one. */
+  /** Notifies the subscribers that the service's instances have changed. */
   changed(service: string): void {
     for (const tell of this.followers.get(service) ?? []) tell()
   }
@@ -23,7 +26,7 @@ export class Listing implements Discovery {
   open(): ReturnType<Discovery['open']> {
     return {
       follow: (service, changed) => this.follow(service, changed),
-      // The app would name them in its errors, to whoever calls.
+      // Empty, because the app would list the services in error messages to any caller.
       services: () => Promise.resolve([]),
       close: () => Promise.resolve(),
     }

@@ -1,4 +1,7 @@
-/** A copy of the keys below a prefix. It is read from whichever node answers, so it needs no majority, and stays when none does. */
+/**
+ * The HTTP gateway's in-memory mirror of the keys under a prefix. It reads from any node, so it needs no quorum, and it
+ * keeps its contents when no node answers.
+ */
 import { messageOf } from '../../../../../base/index.ts'
 import type { Entry, FollowItem } from '../../../../api/index.ts'
 import { Pauses } from '../../../service/gateway.ts'
@@ -6,9 +9,9 @@ import type { GatewayPorts } from './ports.ts'
 
 export interface MirrorOptions<T> {
   readonly prefix: string
-  /** What is kept of an entry whose key is PREFIX NAME, or PREFIX NAME `/` REST. If it throws, the entry is left out. */
+  /** Decodes an entry whose key is PREFIX NAME or PREFIX NAME `/` REST. If it throws, the entry is skipped. */
   readonly read: (entry: Entry, name: string, rest: string) => T
-  /** Is called for each name below which something has changed. */
+  /** Called for each NAME whose entries have changed. */
   readonly changed: (name: string) => void
   readonly signal: AbortSignal
 }
@@ -27,7 +30,7 @@ export class Mirror<T> {
     this.first = new Promise((resolve) => void this.follow(ports, resolve))
   }
 
-  /** By the rest of their keys. */
+  /** Returns the entries of a NAME, keyed by REST. */
   of(name: string): ReadonlyMap<string, T> {
     return this.byName.get(name) ?? nothing
   }
@@ -78,7 +81,7 @@ export class Mirror<T> {
     try {
       if (entry !== undefined) group.set(rest, this.options.read(entry, name, rest))
     } catch {
-      // Whoever may deploy can write anything here.
+      // Skip malformed values: any user who may deploy can write to these keys.
     }
     if (group.size === 0) this.byName.delete(name)
     else this.byName.set(name, group)

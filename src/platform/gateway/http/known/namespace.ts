@@ -1,4 +1,7 @@
-/** One namespace as the gateway knows it: all its services, from four ranges of keys that are followed whole. */
+/**
+ * The HTTP gateway's view of the services in one namespace. It is derived from four mirrored key ranges: desired
+ * states, releases, instance reports and the registry.
+ */
 import { NitroError } from '../../../../../base/index.ts'
 import {
   readRelease,
@@ -29,13 +32,16 @@ import type { GatewayPorts } from './ports.ts'
 import type { Pulse } from './pulse.ts'
 import type { KnownService, Reported } from './service.ts'
 
-/** By then the planner has started an instance elsewhere, if its runner has not come back. */
+/**
+ * How long an instance remains a fallback after its report has expired. By then the planner has started a replacement,
+ * unless the runner has returned.
+ */
 export const lapsedMs = 30_000
 
 const unread = (): never => {
   throw new NitroError('InvalidArgument', 'the gateway reads no messages')
 }
-/** Apps have all other codecs by themselves. */
+/** All other codecs are built into apps. */
 const protobuf: readonly Codec[] = forwardedCodecs
   .filter(({ name }) => name === 'protobuf')
   .map((types) => ({ ...types, encode: unread, decode: unread }))
@@ -62,7 +68,7 @@ export class Namespace {
   private readonly reports: Mirror<Reported>
   private readonly registry: Mirror<Instance>
   private readonly listing: Listing
-  /** Both are made when they are needed, and dropped at each change. */
+  /** Both are built lazily and discarded on each change. */
   private byPlain: Map<string, KnownService> | undefined
   private found: Targets | undefined
 
@@ -116,7 +122,7 @@ export class Namespace {
     )
   }
 
-  /** The service that somebody means: case, dashes and underscores do not count. */
+  /** Finds a service by name, ignoring case, dashes and underscores. */
   named(typed: string): KnownService | undefined {
     const exact = this.services.get(typed)
     if (exact !== undefined) return exact
@@ -132,7 +138,7 @@ export class Namespace {
     ))
   }
 
-  /** Drops the instances that were kept while the registry could not be believed. */
+  /** Drops the instances that were retained while the registry was unreliable. */
   calmed(): void {
     for (const name of [...this.services.keys()]) if (this.registry.of(name).size === 0) this.relist(name)
   }
@@ -170,9 +176,10 @@ export class Namespace {
     )
     const nowMs = this.ports.clock.monotonicMs()
     const lapsed = [...(before?.lapsed ?? []), ...(before?.listening ?? []).map((report) => ({ report, atMs: nowMs }))]
-      // An instance that ends in order says so first.
+      // An instance that stops gracefully reports that first, so it never counts as lapsed.
       .filter(({ report, atMs }) => nowMs - atMs < lapsedMs && !byKey.has(`${report.instance}/${report.host}`))
-    // While one kind replaces another, and after that has failed, what runs counts.
+    // During a release that changes the kind, and after such a release has failed, the running instances decide the
+    // kind.
     const isApp = instances.length > 0 && (wantedKind !== 'port' || listening.length === 0)
     const kind = isApp ? 'app' : listening.length > 0 ? 'port' : wantedKind
     return { namespace: this.name, name, kind, wanted, reports, instances, listening, lapsed }

@@ -1,6 +1,7 @@
 /**
- * The namespaces that a gateway follows: its own and those that were added from the start, so that their services can be called when the
- * cluster fails. Others, of apps that no runner has started, follow from their first call, if they have a service.
+ * The set of namespaces that the HTTP gateway mirrors. Its own and all registered namespaces are mirrored from the
+ * start, so that their services stay callable if the cluster fails. A namespace with only independently started apps is
+ * mirrored from its first call, if it has a service.
  */
 import { NitroError } from '../../../../../base/index.ts'
 import { defaultNamespace, namespacesPrefix, ownNamespace, runsInKey } from '../../../runner/codec.ts'
@@ -17,14 +18,17 @@ import type { KnownService } from './service.ts'
 
 /** How long a request waits for the first answer of the cluster about its namespace. */
 const firstMs = 5_000
-/** How long a request for a service that seems to be missing waits for news, and how long none does after that was in vain. */
+/**
+ * How long a request for an apparently missing service waits for the mirrors to catch up, and how long requests skip
+ * that wait after it has failed.
+ */
 const newsMs = 300
 const silentMs = 3_000
-/** News of this age are not asked for again, so wrong paths can't keep the cluster busy. */
+/** The minimum time between two catch-up reads, so that requests for wrong paths cannot overload the cluster. */
 const freshMs = 5
 
 export interface NamespacesOptions {
-  /** That of requests which name none. */
+  /** The namespace of requests that name none. */
   readonly home: string
   readonly namespacesMax: number
   /** Host names of the gateway itself. */
@@ -73,7 +77,10 @@ export class Namespaces {
     return whenThere(namespace, (one) => (one.isKnown ? one : this.untilKnown(one)))
   }
 
-  /** Finds a service by its name as it was typed. Whoever has just started one does not have to wait until a watch has told of it. */
+  /**
+   * Finds a service by its name as typed. If it seems missing or down, catches up with the cluster first, so that a
+   * service that has just started is found.
+   */
   locate(typedNamespace: string | undefined, typed: string): Soon<Located> {
     return whenThere(this.of(typedNamespace), (namespace) => {
       const look = (): Located => ({ namespace, service: namespace.named(typed) })
@@ -86,7 +93,7 @@ export class Namespaces {
     const name = namespaceName(typed, 'Nitro-Namespace')
     const known = this.followed.get(name) ?? this.probes.get(name)
     if (known !== undefined) return known
-    // The endpoints of runners are not for the web.
+    // The runners' endpoints must not be exposed to the web.
     if (name === ownNamespace) throw noNamespace(name)
     if (this.probes.size >= this.namespacesMax) throw new NitroError('Overloaded', 'too many namespaces are asked for')
     const probe = this.probe(name).finally(() => this.probes.delete(name))
@@ -110,7 +117,7 @@ export class Namespaces {
     throw new NitroError('LimitExceeded', `a gateway serves at most ${this.namespacesMax} namespaces`)
   }
 
-  /** Undefined if there is no room. */
+  /** Returns undefined if the limit on namespaces is reached. */
   private add(name: string): Namespace | undefined {
     const known = this.followed.get(name)
     if (known !== undefined || this.stop.signal.aborted) return known
@@ -140,7 +147,10 @@ export class Namespaces {
     throw silent(namespace.name)
   }
 
-  /** The answer to a read through the leader comes behind the events of all that was written before it. */
+  /**
+   * Brings the mirrors up to date: the response to a linearizable read arrives after the watch events of all earlier
+   * writes.
+   */
   private catchUp(): Soon<void> {
     const { client, clock, scheduler } = this.ports
     if (clock.monotonicMs() < this.noNewsUntilMs) return undefined

@@ -1,4 +1,4 @@
-/** What all parts of a gateway stand on. */
+/** The dependencies that all parts of the HTTP gateway share: a cluster client, time, randomness and logging. */
 import type { Clock, Logger, Random, Scheduler } from '../../../../../base/index.ts'
 import type { Client } from '../../../../client/index.ts'
 

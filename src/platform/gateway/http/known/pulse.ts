@@ -1,21 +1,22 @@
 /**
- * Whether the registry can be believed. Apps give their leases up while the cluster has no majority. When that comes back, an app that is
- * slow to reach it again loses its entries, although it runs.
+ * Probes the cluster's quorum, to decide whether the HTTP gateway can trust the service registry. Apps give up their
+ * leases while there is no quorum. When it returns, an app that is slow to reconnect loses its registry entries
+ * although it is still running.
  */
 import { runsInKey } from '../../../runner/codec.ts'
 import { atMost, pause } from '../../../../waiting/index.ts'
 import type { GatewayPorts } from './ports.ts'
 
-/** Well below the ten seconds that an entry lasts. */
+/** Well below the ten-second TTL of a registry entry. */
 const beatMs = 2_000
-/** Apps try at least every five seconds to get back. */
+/** Apps try to reconnect at least every five seconds. */
 const recoveryMs = 10_000
 
 export class Pulse {
-  /** From when the cluster is silent until its apps have had time to come back. */
+  /** True from a failed probe until apps have had time to register again. */
   isShaken = false
 
-  /** `calmed` is called when `isShaken` has become false. */
+  /** `recovered` is called when `isRegistryUnreliable` becomes false. */
   constructor(ports: GatewayPorts, signal: AbortSignal, calmed: () => void) {
     void this.feel(ports, signal, calmed)
   }

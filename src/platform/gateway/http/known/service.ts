@@ -1,4 +1,4 @@
-/** What the gateway knows of one service, and why it can't be called. */
+/** The HTTP gateway's record of one service, and the error that explains why a service is down. */
 import { NitroError } from '../../../../../base/index.ts'
 import type { End, InstancePlace, Release, Report, Wanted } from '../../../runner/codec.ts'
 import type { Instance } from '../../../service/gateway.ts'
@@ -6,23 +6,26 @@ import type { Instance } from '../../../service/gateway.ts'
 /** A report without its lines of output, which callers never get. */
 export type Reported = Omit<Report, 'lines'> & InstancePlace
 
-/** It is replaced when anything of it changes. */
+/** Immutable: any change replaces the whole record. */
 export interface KnownService {
   readonly namespace: string
   readonly name: string
   readonly kind: Release['kind']
-  /** Undefined for an app that no runner has started. `revision` is that at which it was first written. */
+  /** The desired state, with its key's create revision. Undefined for an app that no runner manages. */
   readonly wanted: (Wanted & { readonly revision: number }) | undefined
   readonly reports: readonly Reported[]
   /** Entries of the registry. */
   readonly instances: readonly Instance[]
   /** Instances that are ready and listen on `PORT`. */
   readonly listening: readonly Reported[]
-  /** Such instances whose reports have gone with their runner's lease, with the monotonic time of that. They may well run. */
+  /**
+   * Listening instances whose reports expired with their runner's lease, and the monotonic time of that. They may still
+   * be running.
+   */
   readonly lapsed: readonly { readonly report: Reported; readonly atMs: number }[]
 }
 
-/** Whether the cluster knows of somebody who takes requests. */
+/** Whether the service has an instance that accepts requests. */
 export function isServed(service: KnownService | undefined): boolean {
   return service !== undefined && (service.kind === 'port' ? service.listening : service.instances).length > 0
 }
@@ -39,7 +42,7 @@ export function outageOf({ name, kind, wanted, reports }: KnownService, wallMs: 
   return new NitroError('Unavailable', `${name} is down, ${why}`, { executed: 'no', details: { service: name, ready } })
 }
 
-/** What tells most comes first. */
+/** The most informative state comes first. */
 const states: readonly Report['state'][] = [
   'ready',
   'crashing',

@@ -1,29 +1,34 @@
-/** Headers on their way to a website and back (RFC 9110, section 7.6). Lists are as Node's `rawHeaders`: name, value, name, value. */
+/**
+ * Filters and adds headers when the HTTP gateway proxies to a website and back (RFC 9110, section 7.6). Lists are like
+ * Node's `rawHeaders`: name, value, name, value.
+ */
 import type { IncomingMessage } from 'node:http'
 import { headerOf, isEncrypted, remoteOf } from '../../../service/gateway.ts'
 
-/** Those of one connection. */
+/** Headers that apply to a single connection. */
 const hopByHop: ReadonlySet<string> = new Set(
   'connection keep-alive proxy-connection proxy-authenticate proxy-authorization te trailer transfer-encoding upgrade http2-settings'.split(
     ' ',
   ),
 )
-/** What the gateway says itself. Some servers read `_` as `-`, so that is no way around. */
+/** Headers that the gateway handles or sets itself. Some servers treat `_` as `-`, so both spellings are removed. */
 const ownPattern = /^(?:host|content-length|expect|nitrostate[-_]user|x[-_]forwarded[-_](?:for|host|proto|prefix))$/
-/** What else programs believe of their proxy. */
+/** Other headers that programs trust their proxy to set. */
 const proxyPattern = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/
 const withoutBody: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS', 'DELETE', 'TRACE'])
 
 export interface Forwarding {
-  /** What was taken off the path. */
+  /** The prefix that was stripped from the path. */
   readonly prefix: string
-  /** The user of the login that has let the caller in; then the website does not get that login. */
+  /** The user whose token granted access. If set, the token is not forwarded to the website. */
   readonly user: string | undefined
   readonly isBehindProxy: boolean
   readonly isUpgrade: boolean
 }
 
-/** The value of `X-Forwarded-For`. What the caller says counts only if it is a proxy. `remote` is `host:port`. */
+/**
+ * Returns the value of `X-Forwarded-For`. The incoming header is trusted only behind a proxy. `remote` is `host:port`.
+ */
 export function forwardedFor(remote: string, said: string | undefined, isBehindProxy: boolean): string {
   const bare = remote.startsWith('[') ? remote.slice(1, remote.indexOf(']')) : remote.slice(0, remote.lastIndexOf(':'))
   return isBehindProxy && said !== undefined ? `${said}, ${bare}` : bare
@@ -55,14 +60,17 @@ export function requestHeaders(
   return list
 }
 
-/** Where the body ends is said anew, whatever `Connection` names: a body without that would be read as the next request. */
+/**
+ * Sets the framing headers explicitly, even if `Connection` lists them: a body without framing would be parsed as the
+ * next request.
+ */
 function framing({ headers, method }: IncomingMessage): readonly string[] {
   const { 'transfer-encoding': encoding, 'content-length': length } = headers
   if (encoding !== undefined) return ['Transfer-Encoding', encoding]
   return length === undefined && withoutBody.has(method) ? [] : ['Content-Length', length ?? '0']
 }
 
-/** The headers of a message that go on. `isLeftOut` gets names in small letters. */
+/** Returns the headers to forward. `isLeftOut` receives lowercase names. */
 export function endToEnd({ rawHeaders, headers }: IncomingMessage, isLeftOut?: (name: string) => boolean): string[] {
   const named = headers.connection?.toLowerCase().split(/\s*,\s*/)
   const list: string[] = []

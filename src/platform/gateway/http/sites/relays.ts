@@ -1,4 +1,7 @@
-/** Connections to programs on other hosts, through their runners. The protocol is in `src/platform/runner/state/relaying.ts`. */
+/**
+ * Tunnels the HTTP gateway's connections to programs on other hosts through their runners. The protocol is in
+ * `src/platform/runner/state/relaying.ts`.
+ */
 import { Duplex, PassThrough } from 'node:stream'
 import { NitroError } from '../../../../../base/index.ts'
 import {
@@ -85,7 +88,7 @@ export class Relays {
 }
 
 function tunnel(inputs: PassThrough, answers: AsyncIterator<Uint8Array>): Duplex {
-  // The inputs are ended when the call is over, and its answers say how.
+  // `inputs` is destroyed when the call ends. `answers` reports the reason.
   inputs.on('error', () => undefined)
   const duplex: Duplex = new Duplex({
     read: () => {

@@ -1,4 +1,7 @@
-/** Sends a request to one instance of a website, and its answer back. Bodies are streamed both ways, and nobody holds them. */
+/**
+ * Proxies one HTTP request or WebSocket to one instance of a website. Bodies are streamed in both directions and never
+ * buffered whole.
+ */
 import { request as httpRequest } from 'node:http'
 import type { Agent, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -7,11 +10,12 @@ import { endToEnd, hasBody } from './headers.ts'
 import type { Visit } from './visit.ts'
 
 /**
- * - `over`: the answer has begun, or the caller has left.
- * - `unsent`: the program has got nothing.
- * - `broken`: it may have got the request, and gave no answer.
- * - `garbled`: its answer is no HTTP, or has too long a head.
- * - `late`: it gave none in time; `stalled`: the caller's body did not go on.
+ * - `over`: the response has begun, or the caller has disconnected.
+ * - `unsent`: the program received nothing.
+ * - `broken`: the program may have received the request, but did not respond.
+ * - `garbled`: the response is not valid HTTP, or its headers are too large.
+ * - `late`: the program did not respond in time.
+ * - `stalled`: the caller stopped sending its body.
  */
 export type Outcome = 'over' | 'unsent' | 'broken' | 'garbled' | 'late' | 'stalled'
 
@@ -20,12 +24,12 @@ export interface Sending {
   readonly path: string
   readonly headers: readonly string[]
   readonly scheduler: Scheduler
-  /** How long nothing may happen before the answer. */
+  /** The idle timeout until the response begins. */
   readonly patienceMs: number
   readonly isDraining: () => boolean
 }
 
-/** Callers that vanish without a word would keep their WebSockets for ever. */
+/** The TCP keep-alive delay. Without it, the WebSocket of a caller that disappears would stay open forever. */
 const probeMs = 60_000
 
 export function send(
@@ -81,7 +85,7 @@ export function send(
   })
 }
 
-/** False for an answer that HTTP does not allow. */
+/** Streams the response to the caller. Returns false if it is not valid HTTP. */
 function passBack({ response }: Visit, answer: IncomingMessage, isLast: boolean): boolean {
   const { statusCode = 0 } = answer
   if (statusCode < 200) return false
@@ -91,7 +95,7 @@ function passBack({ response }: Visit, answer: IncomingMessage, isLast: boolean)
     return false
   }
   if (answer.headers['content-length'] === undefined) response.flushHeaders()
-  // The caller must not take a part for the whole.
+  // The caller must not mistake a truncated response for a complete one.
   answer.on('error', () => response.destroy())
   answer.pipe(response)
   return true

@@ -1,4 +1,7 @@
-/** Websites, which are services that listen on `PORT`: who may visit one, and which instance gets a request. */
+/**
+ * The HTTP gateway's reverse proxy for websites (services that listen on `PORT`): checks access, balances requests over
+ * the instances, and retries.
+ */
 import { setMaxListeners } from 'node:events'
 import { maxHeaderSize } from 'node:http'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
@@ -22,12 +25,15 @@ import type { Visit } from './visit.ts'
 import { Way } from './way.ts'
 import type { WayOptions } from './way.ts'
 
-/** The endpoint that the right to visit a website is named by. */
+/** The endpoint name under which permission to visit a website is granted. */
 const siteEndpoint = 'call'
-/** An instance that could not be reached is tried again after the first time if there is no other, and else after the second. */
+/** An unreachable instance is retried after `roundMs` if there is no other instance, and otherwise after `outMs`. */
 const roundMs = 100
 const outMs = 5_000
-/** These change nothing (RFC 9110, section 9.2.1), so they may be sent a second time. A third could kill a third instance. */
+/**
+ * Safe methods (RFC 9110, section 9.2.1) are retried once. Only once, because the request itself may be what crashes
+ * the instances.
+ */
 const safeMethods: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 export interface SitesOptions extends GatewayPorts {
@@ -42,7 +48,7 @@ export interface SitesOptions extends GatewayPorts {
 export class Sites {
   private readonly options: SitesOptions
   private readonly wayOptions: WayOptions
-  /** An instance that starts anew has another report, and so another way. Idle connections of the old one end by themselves. */
+  /** A restarted instance has a new report, and therefore a new upstream. The old one's idle connections time out. */
   private readonly ways = new WeakMap<Reported, Way>()
   private readonly stop = new AbortController()
   private turn = 0
@@ -53,7 +59,7 @@ export class Sites {
     setMaxListeners(0, this.stop.signal)
   }
 
-  /** Answers a visit. Never throws. */
+  /** Handles a request. Never throws. */
   take(visit: Visit, service: KnownService): void {
     visit.request.on('error', () => undefined)
     visit.response.on('error', () => undefined)
@@ -68,7 +74,7 @@ export class Sites {
     const user = await admitted(namespace, service.name, visit)
     const { path, query } = pathAndQuery(request.url ?? '/')
     const search = request.url?.includes('?') === true ? `?${query}` : ''
-    // A page that is shown at `/site` would take its relative links for other services.
+    // Add the trailing slash: at `/site`, a page's relative links would resolve to other services.
     if (path === prefix && isNavigation(request)) {
       response.writeHead(307, { location: `${path}/${search}` }).end()
       return
@@ -87,7 +93,7 @@ export class Sites {
   private async pass(namespace: Namespace, first: KnownService, sending: Sending): Promise<void> {
     const { clock, scheduler, reachMs } = this.options
     const { request } = sending.visit
-    /** The instance that has got the request and gone away. */
+    /** The instance that received the request and then disconnected. */
     let broken: Way | undefined
     let untilMs: number | undefined
     while (!request.socket.destroyed) {
@@ -132,7 +138,7 @@ export class Sites {
     })
   }
 
-  /** The one with the fewest requests, and of those each in turn. */
+  /** Picks the instance with the fewest requests in flight; round-robin among equals. */
   private choose(from: readonly Way[]): Way | undefined {
     let best: Way | undefined
     this.turn = (this.turn + 1) % 2 ** 30
@@ -156,7 +162,10 @@ function mustNotBeForeign(pages: PageRules, visit: Visit): void {
   throw new NitroError('PermissionDenied', verdict.message)
 }
 
-/** The user of the caller's login. Undefined for a website that everybody may visit, since it may have logins of its own. */
+/**
+ * Checks access and returns the caller's user. Returns undefined for a public website, which may use `Authorization`
+ * for its own logins.
+ */
 async function admitted({ callers }: Namespace, name: string, { request }: Visit): Promise<string | undefined> {
   if (await isGranted(() => callers.admit(undefined, name, siteEndpoint))) return undefined
   return callers.admit(tokenOf(request.headers.authorization), name, siteEndpoint)

@@ -1,4 +1,7 @@
-/** One request for a website. */
+/**
+ * The type of a request that the HTTP gateway proxies to a website, and functions that answer raw HTTP requests with
+ * errors.
+ */
 import { ServerResponse } from 'node:http'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
@@ -8,13 +11,13 @@ import { Http1Exchange, defaultLimits, sendError } from '../../../service/gatewa
 export interface Visit {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** The beginning of the path that names the website; empty if the host name does. */
+  /** The path prefix that selected the website; empty if the host name did. */
   readonly prefix: string
-  /** For an upgrade: what came behind its head. */
+  /** For an upgrade request, the bytes that were received after its headers. */
   readonly head: Buffer | undefined
 }
 
-/** Answers with an error, in the form that the errors of calls have. */
+/** Responds with an error in the same format as for service calls. */
 export function refuse({ request, response }: Pick<Visit, 'request' | 'response'>, error: NitroError): void {
   if (response.headersSent) {
     response.destroy()
@@ -24,13 +27,16 @@ export function refuse({ request, response }: Pick<Visit, 'request' | 'response'
   sendError(exchange, { 'x-content-type-options': 'nosniff' }, error)
 }
 
-/** Whether a browser opens the page itself, as for a link. */
+/** Whether the request is a top-level browser navigation, such as following a link. */
 export function isNavigation(request: IncomingMessage): boolean {
   const { 'sec-fetch-mode': mode, 'sec-fetch-dest': destination = 'document' } = request.headers
   return request.method === 'GET' && mode === 'navigate' && destination === 'document'
 }
 
-/** An answer on a connection that Node's server has given away, and which ends with it. */
+/**
+ * Creates a response on a socket that Node's server has handed over for an upgrade. The socket closes after the
+ * response.
+ */
 export function responseOn(request: IncomingMessage, socket: Socket): ServerResponse {
   const response = new ServerResponse(request)
   response.shouldKeepAlive = false

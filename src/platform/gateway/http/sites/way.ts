@@ -1,4 +1,7 @@
-/** The connections to one instance of a website: made directly on the gateway's own host, else through the instance's runner. */
+/**
+ * The HTTP gateway's connection pool for one instance of a website. It connects directly on the gateway's own host, and
+ * otherwise through the instance's runner.
+ */
 import { Agent } from 'node:http'
 import type { ClientRequest, ClientRequestArgs } from 'node:http'
 import { connect } from 'node:net'
@@ -12,19 +15,22 @@ import type { Reported } from '../known/service.ts'
 import type { Relays } from './relays.ts'
 
 const connectMs = 3_000
-/** Shorter than programs keep idle connections, so that none ends one while a request is on its way. */
+/**
+ * Shorter than the usual keep-alive timeouts of servers, so that a server does not close a connection just as a request
+ * is sent.
+ */
 const idleMs = 1_000
-/** A runner that stops gives the connections through it a second, so none takes a request after half of that. */
+/** A stopping runner gives relayed connections one second to finish, so they are reused for only half of that. */
 const relayedMs = 500
 
 export interface WayOptions extends GatewayPorts {
   readonly relays: Relays
-  /** The host that the gateway runs on, if it was told. */
+  /** The host that the gateway runs on, if configured. */
   readonly host: string | undefined
 }
 
 export class Way extends Agent {
-  /** Requests that were given to this instance and have no answer yet. */
+  /** The number of requests that are waiting for this instance's response. */
   underWay = 0
   /** When the last attempt to connect failed; undefined if it did not. */
   private failedMs: number | undefined
@@ -40,7 +46,10 @@ export class Way extends Agent {
     this.report = report
   }
 
-  /** After a failure one request at a time tries again, `pauseMs` later, so that many which wait cost no more than one. */
+  /**
+   * After a failure, only one request at a time may retry, after `pauseMs`, so that many waiting requests cost no more
+   * than one.
+   */
   mayBeTried(pauseMs: number): boolean {
     const { failedMs } = this
     return failedMs === undefined || (this.connecting === 0 && this.ports.clock.monotonicMs() - failedMs >= pauseMs)
@@ -89,7 +98,7 @@ export class Way extends Agent {
       try {
         return await this.directly()
       } catch {
-        // The runner knows where the program listens now, even while it can't tell the cluster.
+        // Fall back to the runner, which knows the program's current port even while it cannot report to the cluster.
       }
     }
     const socket = await ports.relays.connect(report, connectMs)
