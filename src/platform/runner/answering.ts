@@ -1,4 +1,7 @@
-/** The endpoints `logs` and `stats` of the app `nitro/runner`. Both tell of a service only to those who may read its {@link logsKey}. */
+/**
+ * The runner's `logs` and `stats` endpoints, in the app `nitro/runner`. Both require read permission on the service's
+ * {@link logsKey}.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { Auth } from '../../api/index.ts'
 import { many, type } from '../service/index.ts'
@@ -11,12 +14,12 @@ import { logsKey } from './state/keys.ts'
 import type { ServicePlace } from './state/model.ts'
 import type { SystemMachine } from './system/machine.ts'
 
-/** Each holds a file and a block of every instance. */
+/** Limits concurrent log readers, because each holds an open file and a buffer for every instance. */
 const readersMax = 32
-/** How long a reader may go on without the cluster being asked again. */
+/** How long a log stream may continue before its permission is checked again. */
 const allowedMs = 5_000
 
-/** Only a call that is known to have many answers may last as long as its caller wants. */
+/** `logs` must be declared as streaming, because only streaming calls may last indefinitely. */
 export const askedEndpoints: {
   readonly logs: { readonly output: Many<Schema<readonly LogLine[]>> }
   readonly stats: object

@@ -1,4 +1,7 @@
-/** Asks all runners about a service: what its instances take, and what they have written. */
+/**
+ * The client of the runners' `logs` and `stats` endpoints: queries all runners for a service's output or resource
+ * usage, and merges the results.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { Store } from '../../api/index.ts'
@@ -15,9 +18,9 @@ export interface Asker {
   /** An app of the namespace `nitro`. */
   readonly app: Pick<App, 'call' | 'callMany'>
   readonly store: Pick<Store, 'range'>
-  /** For each runner: for its stats, and for each list of the lines that it has. */
+  /** The timeout per runner: for its stats, and for each batch of existing log lines. */
   readonly timeoutMs: number
-  /** Such as a login. */
+  /** Extra call headers, such as `authorization`. */
   readonly headers?: CallOptions['headers']
 }
 
@@ -29,10 +32,10 @@ export interface Silence {
   readonly error: unknown
 }
 
-/** Between two looks for runners that are new, or back. */
+/** The interval between checks for runners that are new or have returned. */
 const againMs = 1_000
 
-/** The addresses of runners by their hosts. That of a runner which has died is there until its lease ends. */
+/** Runner addresses by host name. A dead runner's address remains until its lease expires. */
 type Addresses = Map<string, string>
 
 async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSignal): Promise<void> {
@@ -44,7 +47,10 @@ async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSi
   }
 }
 
-/** By the registry, which says whose certificate to expect there. A runner that was refused its name has an entry too, but no host. */
+/**
+ * Selects a host's runner from the registry, which names the certificate to expect. A runner that was refused its host
+ * name also has a registry entry, but no host key.
+ */
 function to(host: string, addresses: Addresses, { headers }: Asker): CallOptions {
   return { headers, where: ({ address }) => address === addresses.get(host) }
 }
@@ -80,15 +86,16 @@ export interface LogsAsker extends Asker {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly scheduler: Scheduler
   readonly signal: AbortSignal
-  /** The next lines come when it has resolved. */
+  /** Receives a batch of lines. The next batch is delivered after it resolves. */
   readonly take: (lines: readonly OfHost<LogLine>[]) => Promise<void>
-  /** Is told once each time that a runner stops answering. */
+  /** Called once each time that a runner stops answering. */
   readonly silent: (silence: Silence) => void
 }
 
 /**
- * Gives `take` the lines that are there, merged by time, and with `follow` those that come, until the signal aborts. A runner that was away
- * is asked for what was missed. Resolves with the number of runners that were asked. Throws if the asker may not read.
+ * Passes the existing lines to `take`, merged by time. With `follow`, continues with new lines until the signal aborts,
+ * and fetches the missed lines when a runner returns. Resolves with the number of runners queried. Throws if the caller
+ * may not read the logs.
  */
 export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise<number> {
   const stop = new AbortController()
@@ -110,7 +117,7 @@ export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise
     if (question.follow) first.forEach(follow)
     while (question.follow && !signal.aborted) {
       await pause(asker.scheduler, againMs, signal)
-      // Runners go on while the cluster is away, and so does their reader.
+      // Runners keep working while the cluster is unavailable, so keep reading from them.
       await readAddresses(asker, addresses, signal).catch(() => undefined)
       added().forEach(follow)
     }
@@ -126,7 +133,7 @@ async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<v
   for (;;) {
     heads = heads.filter(({ lines }) => lines.length > 0)
     if (heads.length === 0) return
-    // No runner has a line yet to come that is older than the last which it has given.
+    // Each runner sends its lines in time order, so no later batch can contain a line older than `safeAt`.
     const safeAt = Math.min(...heads.map(({ lines }) => lines.at(-1)?.at ?? 0))
     await take(
       heads.flatMap(({ lines }) => lines.filter(({ at }) => at <= safeAt)).sort((one, other) => one.at - other.at),
@@ -140,20 +147,23 @@ async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<v
   }
 }
 
-/** The lines of one runner, over as many calls as it takes. */
+/** The log stream of one runner, resumed with a new call after each failure. */
 class Feed {
   private readonly host: string
   private readonly options: CallOptions
   private readonly asker: LogsAsker
   private readonly beganAt: number
-  /** What the next call asks. */
+  /** The query for the next call. */
   private question: LogsQuestion
   private call: { readonly answers: AsyncIterator<readonly LogLine[]>; readonly stop: AbortController } | undefined
-  /** For each instance, how many lines of the time `question.since` were given, and how many of those this call has yet to repeat. */
+  /**
+   * Per instance: how many lines with the timestamp `question.since` were delivered, and how many of them the current
+   * call has yet to repeat.
+   */
   private given = new Map<number, number>()
   private repeated = new Map<number, number>()
   private hasLines = false
-  /** Whether this call has given all lines that were there when it began, and whether any call has. */
+  /** Whether the current call has delivered all lines that existed when it began, and whether any call has. */
   private isCaughtUp = false
   private wasCaughtUp = false
   private isSilent = false
@@ -175,7 +185,7 @@ class Feed {
     }
   }
 
-  /** None when the runner has given all that was there, or does not answer. */
+  /** Returns the next batch; empty at the end of the existing lines, or if the runner does not answer. */
   async next(): Promise<readonly OfHost<LogLine>[]> {
     const { host, asker } = this
     try {
@@ -221,7 +231,10 @@ class Feed {
     return left === 0
   }
 
-  /** `tail` may have left out lines of the last line's time, which a later call must not bring. */
+  /**
+   * Moves past the last line's timestamp. `tail` may have omitted lines with that timestamp, and a later call must not
+   * deliver them.
+   */
   private caughtUp(): void {
     const { since = 0 } = this.question
     if (!this.wasCaughtUp) this.goOnAt(this.hasLines ? since + 1 : Math.max(since, Math.floor(this.beganAt)))

@@ -1,4 +1,7 @@
-/** The keys and values of services that are run, for all who read or write them. Nothing here needs Node. */
+/**
+ * Exports the keys, types and codecs of the deployment state, for all code that reads or writes it. Nothing here needs
+ * Node.
+ */
 export * from './state/asking.ts'
 export * from './state/keys.ts'
 export type * from './state/model.ts'

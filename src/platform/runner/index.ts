@@ -1,4 +1,7 @@
-/** Keeps services running: who plans, who starts them, and how code gets to a host. */
+/**
+ * The exports of the runner, which keeps services running: the planner, the host supervisor and the preparation of
+ * code.
+ */
 export * from './codec.ts'
 export type { Preparation, Prepared, Preparer } from './host/preparing.ts'
 export { startHost } from './host/host.ts'

@@ -1,4 +1,7 @@
-/** The runner of one machine: its host, its part in planning, and the app `nitro/runner`. */
+/**
+ * Starts and stops the runner of one machine: the host supervisor, the campaign to be planner, and the app
+ * `nitro/runner`.
+ */
 import { join } from 'node:path'
 import { silentLogger, silentMetrics, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Logger, Metrics } from '../../../base/index.ts'
@@ -18,42 +21,45 @@ import { ownNamespace } from './state/keys.ts'
 import type { SystemMachine } from './system/machine.ts'
 
 export interface RunnerOptions {
-  /** It stays its owner's to close, after the runner. */
+  /** The caller must close it, after the runner. */
   readonly client: Client
-  /** Likewise. */
+  /** The caller must close it, after the runner. */
   readonly machine: SystemMachine
   /** Where services reach the cluster. */
   readonly endpoints: readonly string[]
-  /** Of the host. */
+  /** The host's name. */
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
-  /** What services may take together. Default: the memory of the machine. */
+  /** The memory available to all services together. Default: the machine's memory. */
   readonly memoryMb?: number | undefined
   /** `host:port`; the port 0 is a free one. Apps listen on the same host. */
   readonly listen: string
-  /** The host by which others reach those, if it is another. */
+  /** The host under which other machines reach the runner and its apps, if it differs from `listen`. */
   readonly advertise?: string | undefined
   readonly logger?: Logger | undefined
   readonly metrics?: Metrics | undefined
-  /** Gives up the start. */
+  /** Aborts the start. */
   readonly signal?: AbortSignal | undefined
 }
 
 export interface Runner {
-  /** Where others reach its app. */
+  /** The advertised address of the runner's app. */
   readonly address: string
-  /** Services go on, unless `endsServices` is set. */
+  /** Services keep running unless `endsServices` is set. */
   close(options?: { readonly endsServices?: boolean | undefined }): Promise<void>
 }
 
-/** Calls under way are readers of logs and relayed requests, and the next runner waits for the directory. */
+/**
+ * Short, because the calls in flight are only log streams and relayed requests, and the next runner is waiting for the
+ * directory.
+ */
 const drainMs = 1_000
 /** Each connection that is relayed is a call. */
 const callsMax = 10_000
 
 /**
- * Resolves when the host is known to the cluster. Throws `DuplicateName` if another runner has its name, `AddressInUse`, `InsecureAddress`,
- * `PermissionDenied`, or `signal.reason`.
+ * Resolves when the host has registered. Throws `DuplicateName` if another runner has its name, `AddressInUse`,
+ * `InsecureAddress`, `PermissionDenied`, or `signal.reason`.
  */
 export async function startRunner(options: RunnerOptions): Promise<Runner> {
   const { client, machine, endpoints, name, labels, signal, logger = silentLogger, metrics = silentMetrics } = options
@@ -90,13 +96,13 @@ export async function startRunner(options: RunnerOptions): Promise<Runner> {
   }
 }
 
-/** As it stands before a colon. */
+/** Formats a host as in `host:port`, with brackets for IPv6. */
 const withoutPort = (host: string): string => formatAddress(host, 0).slice(0, -':0'.length)
 
-/** The host comes later than the app, since its key says where that listens. */
+/** The host starts after the app, because the host's key contains the app's address. */
 function appOf(options: RunnerOptions, advertise: string, host: () => RunningHost | undefined): App {
   const { client, machine, name, listen, logger = silentLogger, metrics } = options
-  // Variables of apps in the runner's environment are not meant for it.
+  // App settings in the runner's environment must not apply to the runner's own app.
   const alone = { environment: {}, logger, readFile: () => Promise.resolve(undefined), onEnd: () => () => undefined }
   const { logs, stats } = answersOf({
     auth: client.auth,

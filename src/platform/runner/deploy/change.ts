@@ -1,4 +1,7 @@
-/** What people ask for, and what a service is afterwards. Whatever they do not mention stays as it was. */
+/**
+ * Validates a user's change to a deployed service, and computes the resulting release and desired state. Settings that
+ * the change omits keep their values.
+ */
 import { NitroError, isServiceName } from '../../../../base/index.ts'
 import { ownNamespace } from '../state/keys.ts'
 import type { Release, ServicePlace, Source, Wanted } from '../state/model.ts'
@@ -11,26 +14,26 @@ export interface Change {
   /** Replaces all labels. */
   readonly on?: Wanted['on'] | undefined
   readonly memoryMb?: number | undefined
-  /** Empty for none. */
+  /** An empty string removes the domain. */
   readonly domain?: string | undefined
-  /** A kept release to go back to. Other changes of the release build on that one. */
+  /** A retained release to roll back to. Any other changes to the release are applied on top of it. */
   readonly to?: number | undefined
-  /** Makes a new release although nothing differs, so that all instances are replaced. */
+  /** Creates a new release even if nothing differs, so that all instances are replaced. */
   readonly restart?: boolean | undefined
   readonly source?: Source | undefined
   readonly kind?: Release['kind'] | undefined
-  /** Empty for what the code itself says. */
+  /** An empty array restores the default command of the code. */
   readonly command?: readonly string[] | undefined
-  /** Is added to the variables; null removes one. */
+  /** Merged into the environment variables; null removes one. */
   readonly env?: Readonly<Record<string, string | null>> | undefined
-  /** Empty for none. */
+  /** An empty string removes the health path. */
   readonly health?: string | undefined
 }
 
-/** A release, without who made it and when. */
+/** A release without its author and time. */
 export type Recipe = Omit<Release, 'by' | 'at'>
 
-/** Names of roles of a namespace, and of what its topics count as. */
+/** Reserved: the names of a namespace's roles, and the service name under which its topics are registered. */
 const takenNames = ['service', 'developer', 'topics']
 const domain = /^(?=.{1,253}$)[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/
 /** The runner sets these. */

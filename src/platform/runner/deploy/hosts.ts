@@ -1,4 +1,7 @@
-/** The machines that run services. */
+/**
+ * Operator actions on the hosts that run services: list, drain and resume them, and resume services in a restored
+ * backup.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
 import {
@@ -20,7 +23,7 @@ import { until } from './waiting.ts'
 
 export interface HostState {
   readonly name: string
-  /** Undefined while its runner is away. */
+  /** Undefined while the host has no live runner. */
   readonly host: Host | undefined
   readonly isDrained: boolean
   readonly placed: readonly InstancePlace[]
@@ -33,7 +36,7 @@ export async function readHosts({ client: { store } }: DeployPorts): Promise<rea
   return hostsIn({ hosts, drained, placements })
 }
 
-/** The hosts that these entries tell of. Each map is as {@link below} gives it. */
+/** Builds the host list from entries, in the form that {@link readPrefix} returns. */
 export function hostsIn({
   hosts,
   drained,
@@ -57,14 +60,20 @@ async function hostNamed(ports: DeployPorts, name: string): Promise<HostState> {
   throw new NitroError('NotFound', `there is no host ${name}; ${known}`)
 }
 
-/** The host is to run nothing until it is resumed. Gives what it ran. Throws `NotFound`. */
+/**
+ * Marks the host as drained, so that it runs nothing until it is resumed. Returns the instances that were placed on it.
+ * Throws `NotFound`.
+ */
 export async function drain(ports: DeployPorts, name: string): Promise<readonly InstancePlace[]> {
   const { placed } = await hostNamed(ports, name)
   await ports.client.store.put(drainedPrefix + name, '')
   return placed
 }
 
-/** Resolves when a drained host has no placements, and what it ran has ended. Throws `Conflict` if it is resumed first, and `NoRoom`. */
+/**
+ * Resolves when a drained host has no placements and its instances have stopped. Throws `Conflict` if it is resumed
+ * first, and `NoRoom`.
+ */
 export async function emptied(ports: DeployPorts, name: string, ran: readonly InstancePlace[]): Promise<void> {
   const { store } = ports.client
   const namespaces = [...new Set(ran.map(({ namespace }) => namespace))]
@@ -87,7 +96,10 @@ export async function emptied(ports: DeployPorts, name: string, ran: readonly In
   )
 }
 
-/** Waits until the services of these instances are placed again, or have failed. Gives a sentence for each that lacks instances. */
+/**
+ * Waits until the services of these instances are placed again or have failed. Returns a message for each service that
+ * lacks instances.
+ */
 export function withoutRoom(ports: DeployPorts, ran: readonly InstancePlace[]): Promise<readonly string[]> {
   const services = new Map(ran.map((place) => [`${place.namespace}/${place.name}`, place]))
   const namespaces = [...new Set(ran.map(({ namespace }) => namespace))]
@@ -117,13 +129,13 @@ export async function resume(ports: DeployPorts, name: string): Promise<void> {
   await ports.client.store.delete(drainedPrefix + name)
 }
 
-/** Whether this is a restored backup, which starts nothing. */
+/** Whether services are paused because the cluster was restored from a backup. */
 export async function standsStill({ client: { admin, store } }: DeployPorts): Promise<boolean> {
   const [{ clusterId }, runsIn] = await Promise.all([admin.status(), store.get(runsInKey)])
   return !mayRunIn(clusterId, runsIn?.text())
 }
 
-/** Lets services run in a restored backup. False if they did already. */
+/** Resumes services in a restored backup. Returns false if they were not paused. */
 export async function endStandstill(ports: DeployPorts): Promise<boolean> {
   const { admin, store } = ports.client
   if (!(await standsStill(ports))) return false

@@ -1,4 +1,7 @@
-/** What people do to services, as reads and writes of keys. Nothing here needs Node. */
+/**
+ * The deployment operations of the CLI and the dashboard, implemented as reads and writes of keys. Nothing here needs
+ * Node.
+ */
 export { checkPlace } from './change.ts'
 export type { Change } from './change.ts'
 export { drain, emptied, endStandstill, hostsIn, readHosts, resume, standsStill, withoutRoom } from './hosts.ts'

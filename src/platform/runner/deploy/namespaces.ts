@@ -1,4 +1,4 @@
-/** Namespaces, and the role of those who deploy in one. */
+/** Adds, lists and removes namespaces for services, together with each namespace's developer role. */
 import { NitroError, isNitroError, isServiceName, prefixEnd } from '../../../../base/index.ts'
 import type { Access, PermissionInput } from '../../../api/index.ts'
 import { del, keys } from '../../../store/index.ts'
@@ -10,8 +10,9 @@ import { dropUnnamed } from './upload.ts'
 export const developerRole = (namespace: string): string => `${namespace}/developer`
 
 /**
- * Whoever deploys can run any code as a service of the namespace, so the role has what those have, too. Progress and reports stay the
- * runners' to write, and of the runners only logs and figures may be asked: their relay leads to all namespaces.
+ * A developer can run any code as a service of the namespace, so the role includes the permissions of its services.
+ * Only runners may write progress and reports. Of the runners' endpoints, the role allows only `logs` and `stats`,
+ * because `relay` reaches all namespaces.
  */
 function developerPermissions(namespace: string): readonly PermissionInput[] {
   const all =
@@ -38,7 +39,7 @@ function check(namespace: string): void {
   throw new NitroError('InvalidArgument', `the namespace "${namespace}" ${why}`)
 }
 
-/** Makes a namespace and its role, or what is missing of them. Needs root. */
+/** Creates a namespace and its developer role. Idempotent. Requires root. */
 export async function addNamespace({ client: { auth, store } }: DeployPorts, namespace: string): Promise<void> {
   check(namespace)
   const role = developerRole(namespace)
@@ -54,7 +55,10 @@ export async function readNamespaces({ client }: DeployPorts): Promise<readonly 
   return [...new Set([at.defaultNamespace, ...(await below(client.store, at.namespacesPrefix)).keys()])]
 }
 
-/** Removes a namespace without services, and its role. What its services have stored stays. Throws `NotFound`, `InvalidArgument`. */
+/**
+ * Removes a namespace that has no services, and its role. Data that its services stored is kept. Throws `NotFound`,
+ * `InvalidArgument`.
+ */
 export async function removeNamespace({ client: { auth, store } }: DeployPorts, namespace: string): Promise<void> {
   check(namespace)
   if (namespace === at.defaultNamespace)

@@ -1,4 +1,4 @@
-/** What deploying needs of the world. */
+/** The dependencies of deployment operations: a cluster client, time and cancellation. */
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { Admin, OpenSession, Store, UserManagement } from '../../../api/index.ts'
 
@@ -11,11 +11,11 @@ export interface DeployPorts {
   }
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Ends uploading and waiting, with its reason. What was written stays. */
+  /** Aborts uploads and waits with the signal's reason. Completed writes are not undone. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** An upload holds its claim by a session. */
+/** An upload also needs a session, whose lease holds its claim. */
 export interface UploadPorts extends DeployPorts {
   readonly client: DeployPorts['client'] & { readonly session: OpenSession }
 }

@@ -1,4 +1,7 @@
-/** What the keys say of the services of a namespace. Values that can't be read count as missing: whoever deploys can write anything. */
+/**
+ * Reads the deployment state of services: desired state, progress, instance reports and releases. Malformed values are
+ * treated as missing, because any user who may deploy can write arbitrary bytes.
+ */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Entry, ReadOptions, Store } from '../../../api/index.ts'
 import {
@@ -15,12 +18,12 @@ import { readProgress, readRelease, readReport, readWanted } from '../state/valu
 
 export type Instance = InstancePlace & Report
 
-/** A service, as far as its keys tell. */
+/** The deployment state of one service. */
 export interface ServiceState extends ServicePlace {
   readonly wanted: Wanted | undefined
-  /** At which what is wanted was written; 0 if nothing is. */
+  /** The revision at which the desired state was written; 0 if there is none. */
   readonly revision: number
-  /** May still answer an earlier revision. */
+  /** May still refer to an earlier revision of the desired state. */
   readonly progress: Progress | undefined
   /** In the order of their numbers. */
   readonly instances: readonly Instance[]
@@ -44,7 +47,7 @@ export async function below(store: Store, prefix: string, options?: ReadOptions)
 }
 
 export async function readService(store: Store, service: ServicePlace, options?: ReadOptions): Promise<ServiceState> {
-  // In this order, the reports are no older than what the progress says of them.
+  // Read the progress first, so that the reports are at least as recent as it is.
   const progress = await store.get(progressKey(service), options)
   const [wanted, reports] = await Promise.all([
     store.get(wantedKey(service), options),
@@ -68,7 +71,7 @@ export async function readServices(
   return servicesIn(namespace, { wanted, progress, reports })
 }
 
-/** The services that the entries of a namespace tell of. Each map is as {@link below} gives it. */
+/** Builds the service states of a namespace from entries, in the form that {@link readPrefix} returns. */
 export function servicesIn(
   namespace: string,
   { wanted, progress, reports }: Readonly<Record<'wanted' | 'progress' | 'reports', ReadonlyMap<string, Entry>>>,
@@ -85,7 +88,7 @@ function stateOf(
   instances: readonly Instance[],
 ): ServiceState {
   const progress = valueOf(readProgress, progressEntry)
-  // Otherwise it is of a removed service of the same name.
+  // Older progress belongs to a removed service of the same name.
   const isOwn = wanted !== undefined && (progress?.revision ?? 0) >= wanted.createRevision
   return {
     namespace,

@@ -1,4 +1,7 @@
-/** Changes what is wanted. Each change is one transaction, which holds only if nobody was quicker. */
+/**
+ * Creates, updates and removes deployed services by writing their desired state and releases. Each change is one
+ * compare-and-swap transaction, retried on conflict.
+ */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Condition, Op, Store } from '../../../api/index.ts'
 import { del, key, put } from '../../../store/index.ts'
@@ -22,18 +25,18 @@ import { dropUnnamed, upload } from './upload.ts'
 import type { Packed, UploadOptions } from './upload.ts'
 
 export interface DeployOptions extends UploadOptions {
-  /** Who does it, as releases show it. */
+  /** The author to record in the release. */
   readonly by: string
-  /** The folder that the source of the change names. */
+  /** The archive to upload, if the change's source is a folder. */
   readonly packed?: Packed | undefined
 }
 
-/** What was written. */
+/** The result of a committed change. */
 export interface Deployed extends ServicePlace {
   readonly revision: number
   readonly wanted: Wanted
   readonly isNewRelease: boolean
-  /** The other releases of which instances were there. */
+  /** The other releases that had instances at the time. */
   readonly earlier: readonly number[]
 }
 
@@ -46,8 +49,8 @@ interface Draft {
 const attemptsMax = 20
 
 /**
- * Makes a service, if the change has a source, or changes one. It does not wait for anything to run. Throws `InvalidArgument`, `NotFound`,
- * `LimitExceeded`, `Conflict`, `Overloaded`, and what the store throws.
+ * Creates a service, which requires a source, or changes one. Does not wait for instances to start. Throws
+ * `InvalidArgument`, `NotFound`, `LimitExceeded`, `Conflict`, `Overloaded`, and the store's errors.
  */
 export function deploy(
   ports: UploadPorts,
@@ -59,7 +62,10 @@ export function deploy(
   return amend(ports, service, change, by, packed && (() => upload(ports, service.namespace, packed, options)))
 }
 
-/** As {@link deploy}, which alone gives `uploaded`: so web pages, which upload nothing, have no code for that. */
+/**
+ * Like {@link deploy}, but with the upload as a callback, so that the dashboard, which uploads nothing, does not bundle
+ * that code.
+ */
 export async function amend(
   ports: DeployPorts,
   service: ServicePlace,
@@ -69,7 +75,7 @@ export async function amend(
 ): Promise<Deployed> {
   const { client, signal } = ports
   checkPlace(service)
-  // Mistakes are told before the upload.
+  // Validate before uploading.
   let draft = await drafted(ports, service, change, by)
   const claim = await uploaded?.()
   try {
@@ -100,7 +106,7 @@ async function drafted(
 ): Promise<Draft> {
   const { store } = client
   const { namespace, name } = service
-  // First, so that whatever is read afterwards is no older than the revision in the condition.
+  // Read first, so that the later reads are no older than the revision in the condition.
   const state = await readService(store, service)
   const [releases, removed, inNamespace] = await Promise.all([
     readReleases(store, service),
@@ -137,13 +143,16 @@ async function drafted(
   }
 }
 
-/** The same code once more is a new release if it has failed: the cause may have been elsewhere, such as a registry that was away. */
+/**
+ * Whether the change needs a new release. Redeploying the same code after a failure does, because the cause may have
+ * been external, such as a package registry outage.
+ */
 function isReplaced(before: Recipe, after: Recipe, change: Change, { progress }: ServiceState): boolean {
   const hasFailed = progress?.failure !== undefined && progress.failure.code !== 'NoRoom'
   return change.restart === true || !isSameRecipe(before, after) || (change.source !== undefined && hasFailed)
 }
 
-/** Such a release stays beyond the last five: an instance that ends must be able to start again. */
+/** A release in use is retained even beyond the last five, so that its instances can be restarted. */
 function isInUse({ wanted, progress, instances }: ServiceState, release: number): boolean {
   return [wanted?.release, progress?.good, ...instances.map((one) => one.release)].includes(release)
 }
@@ -157,7 +166,10 @@ async function namespaceHolds(store: Store, namespace: string): Promise<readonly
   )
 }
 
-/** Of the namespace alone, since others may not be read; the planner holds the bound of all instances together. */
+/**
+ * Checks limits and domain conflicts within the namespace, because the user may not read others. The planner enforces
+ * the cluster-wide instance limit.
+ */
 async function checkRoom(
   store: Store,
   { namespace, name, wanted: before }: ServiceState,
@@ -179,7 +191,10 @@ async function checkRoom(
     throw new NitroError('InvalidArgument', `the service ${holder} has the domain ${wanted.domain}`)
 }
 
-/** Deletes what is wanted, the releases and their sources. It does not wait for the instances to end. Throws `NotFound`, `Conflict`. */
+/**
+ * Deletes the desired state, the releases and their sources. Does not wait for the instances to stop. Throws
+ * `NotFound`, `Conflict`.
+ */
 export async function remove({ client: { store }, signal }: DeployPorts, service: ServicePlace): Promise<void> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const wanted = await store.get(wantedKey(service), { signal })
@@ -196,7 +211,10 @@ export async function remove({ client: { store }, signal }: DeployPorts, service
   throw new NitroError('Conflict', `others change ${service.name} all the time`)
 }
 
-/** The change is made, so a cluster that goes away just now is no reason to say otherwise. The next change tidies again. */
+/**
+ * Deletes unused sources. Transient errors are ignored: the change has already committed, and the next one cleans up
+ * again.
+ */
 async function tidy(store: Store, namespace: string): Promise<void> {
   try {
     await dropUnnamed(store, namespace)

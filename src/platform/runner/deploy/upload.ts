@@ -1,9 +1,10 @@
 /**
- * Packed folders in the cluster: how they get there without troubling the leader, and how they go when no release names them.
+ * Uploads source archives into the cluster at a pace that does not overload the leader, and deletes archives that no
+ * release references.
  *
- * An upload first writes a claim on a lease, and the release is written only while that claim is there. A source is deleted only if it has
- * no claim and no release was written since all were read. So a release never names a source that is gone, and what an upload has left that
- * broke off is deleted by the next one.
+ * An upload first writes a claim key on a lease, and the release is written only if that claim still exists. A source
+ * is deleted only if it has no claim and no release has been written since the releases were read. So a release never
+ * references a deleted source, and the remains of an interrupted upload are deleted by the next one.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Condition, Store } from '../../../api/index.ts'
@@ -23,15 +24,15 @@ export interface Packed {
 
 export interface UploadOptions {
   readonly pieceBytes?: number | undefined
-  /** Is told how many bytes are there. */
+  /** Reports the number of bytes uploaded so far. */
   readonly sent?: ((bytes: number) => void) | undefined
 }
 
-/** Keeps a source that no release names yet. */
+/** Protects a source from deletion until a release references it. */
 export interface Claim {
-  /** For the transaction that writes the release. */
+  /** The condition for the transaction that writes the release. */
   readonly holds: Condition
-  /** Throws `LeaseLost` if it holds no longer. */
+  /** Throws `LeaseLost` if the claim has expired. */
   check(): Promise<void>
   close(): Promise<void>
 }
@@ -39,7 +40,7 @@ export interface Claim {
 const pacing = { pieceBytes: 64 << 10, lateMsMax: 50, askEveryMs: 100, patienceMs: 60_000 } as const
 const claimTtlMs = 60_000
 
-/** Writes the pieces that are missing, one at a time. Throws `Overloaded` if the leader is late for a minute. */
+/** Writes the missing pieces, one at a time. Throws `Overloaded` if the leader's event loop lags for a minute. */
 export async function upload(
   ports: UploadPorts,
   namespace: string,
@@ -73,7 +74,10 @@ export async function upload(
   }
 }
 
-/** Clients move to the leader, so the node that answers is the leader, unless something stands between them. */
+/**
+ * Waits until the connected node's event loop lag is low. Clients move to the leader, so that node is the leader unless
+ * a proxy is in between.
+ */
 async function leaderOnTime({ client, clock, scheduler, signal }: DeployPorts): Promise<void> {
   const endMs = clock.monotonicMs() + pacing.patienceMs
   for (;;) {
@@ -87,7 +91,7 @@ async function leaderOnTime({ client, clock, scheduler, signal }: DeployPorts): 
   }
 }
 
-/** The pieces of a source in order, one in memory at a time. Whoever reads them compares the hash. */
+/** Yields the pieces of a source in order, with one in memory at a time. The caller must verify the hash. */
 export async function* piecesOf(
   store: Store,
   namespace: string,
@@ -101,7 +105,10 @@ export async function* piecesOf(
   }
 }
 
-/** Deletes the sources of a namespace that no release names and nobody uploads. What others get in the way of is left for the next time. */
+/**
+ * Deletes the sources of a namespace that no release references and no upload claims. After a conflict, a source is
+ * left for the next call.
+ */
 export async function dropUnnamed(store: Store, namespace: string): Promise<void> {
   const releases = { prefix: allReleasesPrefix(namespace) }
   const { revision } = await store.range({ ...releases, countOnly: true })

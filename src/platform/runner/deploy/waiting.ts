@@ -1,4 +1,4 @@
-/** Waits until what was written has come about, or has failed. */
+/** Waits until the deployment or removal of a service has completed or failed. */
 import { NitroError } from '../../../../base/index.ts'
 import type { WatchOptions } from '../../../api/index.ts'
 import { hostsPrefix, progressKey, reportsPrefix, wantedKey } from '../state/keys.ts'
@@ -8,7 +8,10 @@ import { readService } from './reading.ts'
 import type { ServiceState } from './reading.ts'
 import type { Deployed } from './releases.ts'
 
-/** Looks at once and after each change of the keys, until there is an answer. Changes that come during a look get one more. */
+/**
+ * Calls `check` now and after each change of the keys, until it returns a value. Changes during a call cause one more
+ * call.
+ */
 export async function until<T>(
   { client, signal }: DeployPorts,
   keys: readonly WatchOptions[],
@@ -42,8 +45,9 @@ export async function until<T>(
 }
 
 /**
- * Resolves when the service is as it is wanted; `seen` is told each state on the way. Throws `BuildFailed`, `ReleaseFailed` and `NoRoom`,
- * the last also while no runner is there, and `Conflict` if somebody else changes the service first.
+ * Resolves when the service has reached its desired state. `seen` receives each intermediate state. Throws
+ * `BuildFailed`, `ReleaseFailed`, `NoRoom` (also if there is no runner), and `Conflict` if another user changes the
+ * service first.
  */
 export function settled(
   ports: DeployPorts,

@@ -1,8 +1,8 @@
-/** The words in which the command line and the dashboard tell of services. */
+/** Summarizes a service's status, source and exit cause for display in the CLI and the dashboard. */
 import type { End, Source } from '../state/model.ts'
 import type { ServiceState } from './reading.ts'
 
-/** `waiting`: no runner has taken up the last change. */
+/** `waiting` means that the planner has not processed the last change yet. */
 export type Condition =
   | 'waiting'
   | 'failed'

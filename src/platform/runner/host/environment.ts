@@ -1,4 +1,7 @@
-/** The variables of a service. It gets few of the runner's, which may hold what is meant for the runner alone. */
+/**
+ * Builds the environment of a service's process. It inherits only a few of the runner's variables, because the others
+ * may be private to the runner.
+ */
 import type { InstancePlace, Placed, Release } from '../state/model.ts'
 
 /** The variable by which the processes of an instance are found. */
@@ -6,10 +9,10 @@ export const tagVariable = 'NITROSTATE_APP_INSTANCE'
 
 const inherited =
   /^(?:PATH|HOME|USER|LOGNAME|TMPDIR|TZ|LANG|LANGUAGE|LC_[A-Z]+|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR))$/
-/** The rest is for buffers, code and stacks. */
+/** The share of the memory limit for V8's heap. The rest is for buffers, code and stacks. */
 const heapShare = 0.75
 
-/** The hosts, without ports, on which apps listen, and by which others reach them. */
+/** The host, without a port, on which apps listen, and the one that they advertise. */
 export interface AppHosts {
   readonly listen: string
   readonly advertise: string
@@ -50,7 +53,7 @@ export function environmentOf({
   Object.assign(variables, prepared, { [tagVariable]: tag })
   if (kind === 'port') variables['PORT'] = String(port)
   if (memoryMb > 0) {
-    // Of two values the later one counts, so a release can name its own.
+    // The last occurrence of the flag wins, so a release can override it.
     const heap = `--max-old-space-size=${Math.ceil(memoryMb * heapShare)}`
     variables['NODE_OPTIONS'] = `${heap} ${variables['NODE_OPTIONS'] ?? ''}`.trimEnd()
   }

@@ -1,16 +1,19 @@
-/** Following keys through all failures. */
+/** Follows a key range for the runner, and retries after every failure. */
 import { isNitroError, messageOf } from '../../../../base/index.ts'
 import type { KeyRange } from '../../../api/index.ts'
 import { pause } from '../../../waiting/index.ts'
 import type { HostPorts } from './ports.ts'
 
-/** Between two attempts to reach the cluster. */
+/** The delay between attempts to reach the cluster. */
 export const retryMs = 500
 
 /** Values by their keys; undefined for a key that was deleted. */
 export type Changes = readonly (readonly [key: string, value: Uint8Array | undefined])[]
 
-/** Gives `take` the keys of a range and their changes, until the signal aborts or the client is closed. `isAll`: there are no others. */
+/**
+ * Passes the keys of a range and their changes to `take`, until the signal aborts or the client is closed. `isAll`
+ * marks a complete snapshot.
+ */
 export async function followKeys(
   { client, scheduler, logger }: Pick<HostPorts, 'client' | 'scheduler' | 'logger'>,
   range: KeyRange,

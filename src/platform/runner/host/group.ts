@@ -1,14 +1,15 @@
 /**
- * The process group of one start of an instance: whether it runs, and how it is ended.
+ * Tracks, signals and kills the process group of a running service instance.
  *
- * A pid alone names no process, because the system gives it out again. So a group gets a signal only while its leader has the pid, start
- * time and boot id of the record, or has just been seen to end. What else is left of it is found by its tag.
+ * The operating system reuses pids, so a pid alone does not identify a process. A group is signalled only while its
+ * leader has the recorded pid, start time and boot id, or has just been seen to exit. Remaining processes are found by
+ * the tag in their environment.
  */
 import type { End } from '../state/model.ts'
 import { tagOf } from './environment.ts'
 import type { HostPorts, InstanceRecord, Mark, Processes, Started } from './ports.ts'
 
-/** Whether the process of this mark runs. */
+/** Whether exactly this process is still running. */
 export function lives(processes: Pick<Processes, 'markOf'>, mark: Mark): boolean {
   const now = processes.markOf(mark.pid)
   return now !== undefined && now.start === mark.start && now.boot === mark.boot
@@ -23,7 +24,7 @@ export class Group {
   private readonly tag: string
   private known: End | undefined
 
-  /** Without `ended` the group is adopted: only a parent learns how a process ends. */
+  /** Without `ended`, the group is adopted: only a parent process can learn the exit status. */
   constructor(ports: HostPorts, record: InstanceRecord, ended?: Started['ended'], onEnd?: () => void) {
     this.ports = ports
     this.mark = record.mark
@@ -37,7 +38,7 @@ export class Group {
     })
   }
 
-  /** How the leader ended; undefined while it runs. */
+  /** The leader's exit status; undefined while it runs. */
   end(): End | undefined {
     const { machine, clock } = this.ports
     if (this.isAdopted && this.known === undefined && !lives(machine.processes, this.mark)) {
@@ -46,7 +47,7 @@ export class Group {
     return this.known
   }
 
-  /** Whether the leader has ended, and all that it has started. */
+  /** Whether the leader and all its descendants have exited. */
   isGone(): boolean {
     return this.end() !== undefined && this.left().length === 0
   }
@@ -56,7 +57,7 @@ export class Group {
     if (lives(processes, this.mark)) processes.askToEnd(this.pid, this.isUnderLock)
   }
 
-  /** Kills the leader and all that it has started, also what has left the group. */
+  /** Kills the leader and all its descendants, including those that have left the group. */
   kill(): void {
     const { processes } = this.ports.machine
     if (processes.markOf(this.pid) === undefined || lives(processes, this.mark)) processes.killGroup(this.pid)
@@ -68,7 +69,7 @@ export class Group {
   }
 }
 
-/** An end in words. */
+/** Describes an exit status for the log. */
 export function endText({ code, signal }: End): string {
   if (signal !== null) return `was ended by ${signal}`
   return code === null ? 'has ended; how is not known, since it was adopted' : `has ended with exit code ${code}`

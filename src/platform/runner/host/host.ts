@@ -1,8 +1,9 @@
 /**
- * One host: it runs what is placed on it, and nothing else.
+ * The runner's supervisor for one host: it starts the instances that the planner has placed here, and stops all others.
  *
- * Services outlive their runner. The next one adopts the processes of the records, and kills all others that carry the id of its
- * directory: those were started in the instant before a crash, or are what a dead service has left.
+ * Services outlive their runner. The next runner adopts the processes that have a record on disk, and kills all others
+ * that are tagged with its directory's id. Such strays were started just before a crash of the runner, or were left
+ * behind by a dead service.
  */
 import { isNitroError, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
@@ -20,30 +21,32 @@ import { Presence } from './presence.ts'
 import { Registry } from './registry.ts'
 import { followKeys, retryMs } from './follow-keys.ts'
 
-/** Between two looks at the memory of services, and between two searches for strays. */
+/** The intervals between memory checks, and between searches for stray processes. */
 const weighMs = 2_000
 const sweepMs = 60_000
-/** Somebody waits for the end of a development cluster. */
+/**
+ * Short timeouts for services that stop with their runner, because a user is waiting for a development cluster to exit.
+ */
 const withRunner: Ending = { noticeMs: 0, graceMs: 3_000 }
 
 export interface HostOptions extends HostPorts {
   readonly name: string
-  /** What the host's key says. */
+  /** The value of the host's key. */
   readonly host: Host
   readonly apps: AppHosts
 }
 
 export interface RunningHost {
-  /** Resolves when the host is known to the cluster. Rejects with `DuplicateName`, or with the cluster's refusal. */
+  /** Resolves when the host has registered. Rejects with `DuplicateName` or the cluster's error. */
   readonly entered: Promise<void>
   /** The last reports of the instances of a service. */
   reports(service: ServicePlace): readonly { readonly instance: number; readonly report: Report }[]
   stats(service: ServicePlace): readonly InstanceStats[]
-  /** Services go on, unless `endsServices` is set. */
+  /** Services keep running unless `endsServices` is set. */
   close(options?: { readonly endsServices?: boolean | undefined }): Promise<void>
 }
 
-/** Adopts what runs, and follows the cluster until it is closed. */
+/** Adopts the running processes, and then follows the host's placements until it is closed. */
 export function startHost(options: HostOptions): RunningHost {
   return new OneHost(options)
 }
@@ -57,10 +60,10 @@ class OneHost implements RunningHost {
   /** By the keys of their placements. */
   private readonly instances = new Map<string, Instance>()
   private readonly lives = new Set<Promise<void>>()
-  /** For each instance, the time of the placement whose release it is known to run. */
+  /** For each instance, the timestamp of the placement against which its release was last checked. */
   private readonly checkedAt = new WeakMap<Instance, number>()
   private readonly stop = new AbortController()
-  /** Whether this runner has the host's name; undefined until that is known. */
+  /** Whether this runner owns the host name; undefined until that is known. */
   private isNamed: boolean | undefined
   private isTidy = false
   private isTidying = false
@@ -89,7 +92,7 @@ class OneHost implements RunningHost {
       freePort: () => machine.probes.freePort(new Set([...this.instances.values()].map(({ port }) => port))),
       report: (place, report) => this.report(place, report),
     }
-    // The directory may have been that of a host of another name.
+    // The directory may have been used under another host name before.
     for (const record of machine.records.all()) {
       const place = { ...record.place, host: name }
       this.add(place, record.placed, { ...record, place })
@@ -119,7 +122,10 @@ class OneHost implements RunningHost {
     this.lives.add(life)
   }
 
-  /** Ends what is not placed here, and begins what is. An instance that ends is followed by the next of its number when it is gone. */
+  /**
+   * Stops instances that are not placed here and starts those that are. A replacement with the same number starts only
+   * after the old instance is gone.
+   */
   private settle(): void {
     this.count()
     if (this.stop.signal.aborted || this.isNamed === undefined || this.placements.all === undefined) return
@@ -134,7 +140,10 @@ class OneHost implements RunningHost {
     for (const instance of this.instances.values()) if (instance.group === undefined) instance.wake()
   }
 
-  /** A service that was removed and run again while this host did not look has other code under the same number. */
+  /**
+   * Stops the instance if its release has changed. A service that was removed and redeployed while this host was not
+   * watching can have different code under the same release number.
+   */
   private async checkRelease(instance: Instance, at: number): Promise<void> {
     const { signal } = this.stop
     this.checkedAt.set(instance, at)
@@ -151,7 +160,10 @@ class OneHost implements RunningHost {
     if (!instance.isEnding && !signal.aborted && this.checkedAt.get(instance) === at) instance.standFor(at)
   }
 
-  /** Gives back the disk of releases that no instance has. Meanwhile nothing is prepared that it does not know of. */
+  /**
+   * Deletes the files of unused releases. No instance starts meanwhile, so that the list of used releases stays
+   * complete.
+   */
   private async tidy(): Promise<void> {
     const { preparer, logger } = this.ports
     if (this.isTidy || this.isTidying) return

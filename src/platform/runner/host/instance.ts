@@ -1,11 +1,11 @@
 /**
- * The life of one instance on its host, from its placement until its last process is gone.
+ * Supervises one instance of a service on its host: installs, starts, restarts and stops it, and reports these states.
  *
  *     installing ─→ (waiting) ─→ starting ─→ ready ─→ ending
  *       ↕   ↑                       │          │
  *   unbuilt └────── crashing ←──────┴──────────┘
  *
- * It has one process group at most: the next one starts when nothing of the last is left.
+ * An instance has at most one process group: the next starts only after every process of the previous one has exited.
  */
 import { hex, isNitroError, messageOf } from '../../../../base/index.ts'
 import { Bell, pause } from '../../../waiting/index.ts'
@@ -21,34 +21,37 @@ import type { Registry } from './registry.ts'
 
 const pauseMsMin = 500
 const pauseMsMax = 60_000
-/** After a life of this length the pauses begin anew. */
+/** A process that has run this long resets the restart backoff. */
 const goodMs = 60_000
-/** Between two looks at a process that starts or ends, and at one that is adopted or waits for its lock. */
+/**
+ * The polling intervals for a process that is starting or stopping, and for one that is adopted or waiting for its
+ * lock.
+ */
 const lookMs = 100
 const rareLookMs = 500
-/** A start that takes longer has its last lines reported. */
+/** If a start takes longer than this, the report includes the last log lines. */
 const slowMs = 30_000
 const startIdBytes = 6
 
-/** How a process is ended. */
+/** The timeouts for stopping a process. */
 export interface Ending {
-  /** From the report to SIGTERM, in which gateways stop sending requests to a port. */
+  /** The delay from the `ending` report to SIGTERM, which lets gateways stop sending requests to the port. */
   readonly noticeMs: number
   /** From SIGTERM to SIGKILL. */
   readonly graceMs: number
 }
 
-/** Longer than the 10 s for which an app lets its calls end. */
+/** The grace period exceeds the 10 s for which an app drains its calls. */
 export const inOrder: Ending = { noticeMs: 1_000, graceMs: 15_000 }
-/** What has outgrown its memory may grow on. */
+/** Short, because a process that has exceeded its memory limit may keep growing. */
 const outgrown: Ending = { noticeMs: 0, graceMs: 2_000 }
 
-/** What an instance has from its host. */
+/** The dependencies that the host provides to an instance. */
 export interface Surroundings {
   readonly ports: HostPorts
   readonly registry: Registry
   readonly apps: AppHosts
-  /** Whether processes may be started. An instance that waits for that is told by `wake`. */
+  /** Whether processes may be started. The host calls `wake` on waiting instances when this may have changed. */
   mayStart(): boolean
   freePort(): Promise<number>
   report(place: InstancePlace, report: Report | undefined): void
@@ -59,13 +62,16 @@ export class Instance {
   readonly placed: Placed
   /** Undefined until it was read. */
   release: Release | undefined
-  /** The last one, if there was one. */
+  /** The latest report, if any. */
   report: Report | undefined
-  /** While there is a process. */
+  /** Undefined while there is no process. */
   group: Group | undefined
   /** The value of `PORT`, from the moment it is chosen; 0 for none. */
   port = 0
-  /** From before a process is prepared until it is gone, so that it is never taken for a stray. */
+  /**
+   * Identifies the current start. It is set from before the build until the process is gone, so that neither is
+   * mistaken for a stray.
+   */
   startId: string | undefined
   private readonly around: Surroundings
   private readonly log: InstanceLog
@@ -78,7 +84,7 @@ export class Instance {
   private isOutgrown = false
   private restarts: number
   private last: End | undefined
-  /** Of the last failure; they are reported until a process is ready. */
+  /** The log lines of the last failure. They are reported until a process is ready. */
   private lines: readonly string[] | undefined
   private pauseMs = pauseMsMin
 
@@ -114,14 +120,14 @@ export class Instance {
     return this.ending !== undefined
   }
 
-  /** Ends the process, and with it `run`. A later call can make that quicker. */
+  /** Stops the process, after which `run` resolves. A later call can shorten the timeouts. */
   end(ending: Ending): void {
     if (this.ending === undefined || ending.graceMs < this.ending.graceMs) this.ending = ending
     this.stop.abort()
     this.bell.ring()
   }
 
-  /** Ends `run`, and leaves the process to the next runner. */
+  /** Makes `run` resolve, and leaves the process running for the next runner to adopt. */
   leave(): void {
     this.isLeft = true
     this.stop.abort()
@@ -132,13 +138,13 @@ export class Instance {
     this.bell.ring()
   }
 
-  /** It runs the code of a later placement, too, so its reports answer that one. */
+  /** Makes the reports refer to a later placement that has the same code. */
   standFor(placedAt: number): void {
     this.placedAt = placedAt
     if (this.report !== undefined) this.tell(this.report.state, this.report.address)
   }
 
-  /** Restarts a process that takes more than it may. */
+  /** Restarts a process that has exceeded its memory limit. */
   outgrew(memoryMb: number): void {
     if (this.isOutgrown || this.isEnding) return
     this.isOutgrown = true
@@ -193,7 +199,7 @@ export class Instance {
     }
   }
 
-  /** Undefined after a failure and its pause. */
+  /** Fetches and builds the release. After a failure, waits for the backoff and returns undefined. */
   private async prepare(startId: string): Promise<readonly [Release, Prepared] | undefined> {
     const { ports } = this.around
     const { place, placed } = this
@@ -210,7 +216,7 @@ export class Instance {
       for (const line of messageOf(error).split('\n')) this.log.say(line)
       if (!isNitroError(error, 'BuildFailed')) await this.failed(this.last === undefined ? 'installing' : 'crashing')
       else {
-        // A registry that was away may be back.
+        // Keep retrying slowly: the cause may be a temporary outage of the package registry.
         this.pauseMs = pauseMsMax
         await this.failed('unbuilt')
       }
@@ -226,7 +232,7 @@ export class Instance {
     await pause(this.around.ports.scheduler, pauseMs, this.stop.signal)
   }
 
-  /** Stays with a process until nothing of it is left, or the runner leaves. */
+  /** Supervises a process until its whole group has exited or the runner stops. */
   private async attend(group: Group, record: InstanceRecord): Promise<void> {
     const { clock, metrics } = this.around.ports
     const sinceMs = clock.monotonicMs()
@@ -284,7 +290,7 @@ export class Instance {
     }
   }
 
-  /** Ends the group in order if its leader still runs, and leaves nothing of it. */
+  /** Stops the group gracefully if its leader still runs, and then kills any remaining processes. */
   private async finish(group: Group, address: string): Promise<void> {
     const { clock } = this.around.ports
     const how = (): Ending => (this.isOutgrown ? outgrown : (this.ending ?? inOrder))
@@ -314,7 +320,10 @@ export class Instance {
     this.keep(() => this.around.ports.machine.records.write(record))
   }
 
-  /** A full disk stops no service. A process without a record is not adopted, but ended and started again. */
+  /**
+   * Only logs errors, because a full disk must not stop a service. The next runner restarts a process that has no
+   * record instead of adopting it.
+   */
   private keep(change: () => void): void {
     try {
       change()

@@ -1,4 +1,4 @@
-/** From a placement to a process. */
+/** Reads the release of a placed service instance and launches its process. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import { releaseKey } from '../state/keys.ts'
 import type { InstancePlace, Placed, Release, ServicePlace } from '../state/model.ts'
@@ -8,12 +8,14 @@ import type { AppHosts } from './environment.ts'
 import type { HostPorts, Started } from './ports.ts'
 import type { Prepared } from './preparing.ts'
 
-/** The lock of a single service. Its name lies among the keys that the services of the namespace may write. */
+/**
+ * The name of a single (singleton) service's lock. It is within the key range that the namespace's services may write.
+ */
 export function singleLock({ namespace, name }: ServicePlace): string {
   return `${namespace}/single/${name}`
 }
 
-/** Throws `BuildFailed` if the release is not there or can't be read, and what a read throws. */
+/** Throws `BuildFailed` if the release is missing or malformed, and the store's errors. */
 export async function fetchRelease(
   { client }: HostPorts,
   service: ServicePlace,

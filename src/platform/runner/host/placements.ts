@@ -1,4 +1,6 @@
-/** What the cluster says that a host is to run. */
+/**
+ * Follows the instances that the planner has assigned to this host, and whether the cluster allows services to start.
+ */
 import { messageOf, text } from '../../../../base/index.ts'
 import { mayRunIn, placedAt, placedPrefix, runsInKey } from '../state/keys.ts'
 import type { InstancePlace, Placed } from '../state/model.ts'
@@ -6,7 +8,10 @@ import { readPlaced } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
 import { followKeys } from './follow-keys.ts'
 
-/** Names become paths and parts of variables, and whoever may deploy can write any. */
+/**
+ * Names must be validated, because they become file paths and environment values, and any user who may deploy can write
+ * them.
+ */
 export const isName = (name: string): boolean => /^[a-z][a-z\d-]{0,62}$/.test(name)
 
 /** The range of one key. */
@@ -21,7 +26,7 @@ export interface Placement {
 }
 
 export class Placements {
-  /** By their keys. Undefined until the cluster has answered: nothing is started or ended on a guess. */
+  /** The placements by key. Undefined until the cluster has answered; until then, nothing is started or stopped. */
   all: ReadonlyMap<string, Placement> | undefined
   /** False in a restored backup, and until that is known. */
   mayStart = false

@@ -1,13 +1,16 @@
-/** What a host needs of its machine: processes, records, ports and logs. The simulator has a machine of its own. */
+/**
+ * The interfaces through which the runner uses its machine: processes, instance records, TCP ports and logs. The
+ * simulator has its own implementation.
+ */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import type { End, InstancePlace, Placed, Release } from '../state/model.ts'
 import type { Preparer } from './preparing.ts'
 
-/** Tells a process from all others that have had its pid, or will. */
+/** Identifies a process even if its pid is reused. */
 export interface Mark {
   readonly pid: number
-  /** When it started, in whatever way the system says it. */
+  /** The start time, in the operating system's own format. */
   readonly start: string
   readonly boot: string
 }
@@ -16,9 +19,11 @@ export interface Start {
   readonly place: InstancePlace
   readonly command: readonly string[]
   readonly directory: string
-  /** All of it. */
+  /** The complete environment; nothing else is inherited. */
   readonly environment: Readonly<Record<string, string>>
-  /** The command runs only while this lock is held, by a process that waits for it. That process leads the group. */
+  /**
+   * If set, a wrapper process leads the group, waits for this lock, and runs the command only while it holds the lock.
+   */
   readonly lock: string | undefined
 }
 
@@ -39,24 +44,24 @@ export interface Usage {
   readonly cpuMs: number
 }
 
-/** A group has the pid of its leader. Signals to what is gone do nothing. */
+/** A group is identified by its leader's pid. Signals to processes that have exited are ignored. */
 export interface Processes {
   /** Starts the leader of a new group, which outlives the runner. Rejects if the command can't be run. */
   start(start: Start): Promise<Started>
-  /** Of the process that has this pid at this moment; undefined if none runs. */
+  /** Identifies the process that currently has this pid; undefined if there is none. */
   markOf(pid: number): Mark | undefined
   tagged(): readonly Tagged[]
   /** Whether a leader that waits for a lock has started its command. */
   holdsLock(group: number): boolean
-  /** SIGTERM for a group. A lock is kept until its command has ended. */
+  /** Sends SIGTERM to a group. A lock is held until its command has exited. */
   askToEnd(group: number, isUnderLock: boolean): void
   killGroup(group: number): void
   kill(pid: number): void
-  /** What each of these groups takes, without the processes that hold locks. */
+  /** Returns the resource usage of each group, excluding lock wrappers. */
   usage(groups: readonly { readonly group: number; readonly isUnderLock: boolean }[]): ReadonlyMap<number, Usage>
 }
 
-/** All that the next runner needs to adopt a process, or to start it again while the cluster is away. */
+/** Everything that the next runner needs to adopt a process, or to restart it while the cluster is unavailable. */
 export interface InstanceRecord {
   readonly place: InstancePlace
   readonly placed: Placed
@@ -72,41 +77,44 @@ export interface InstanceRecord {
   readonly last?: End | undefined
 }
 
-/** Records outlive the runner. A write is whole or did not happen. */
+/** Stores instance records across restarts of the runner. Writes are atomic. */
 export interface Records {
   all(): readonly InstanceRecord[]
   write(record: InstanceRecord): void
   remove(place: InstancePlace): void
 }
 
-/** The loopback ports of the machine. */
+/** Finds and probes the machine's loopback ports. */
 export interface Probes {
   /** A port that nobody listens on, and that is none of `taken`. */
   freePort(taken: ReadonlySet<number>): Promise<number>
-  /** The address at which the port accepts, and `health`, if it is given, answers 2xx; undefined if there is none. */
+  /**
+   * Returns the address at which the port accepts connections and `health`, if given, responds with 2xx; undefined if
+   * there is none.
+   */
   answering(port: number, health: string | undefined): Promise<string | undefined>
 }
 
 /** The log of one instance, into which the output of its processes is copied while it is open. Nothing here throws. */
 export interface InstanceLog {
-  /** Adds a line of the runner, after all that processes have written so far. */
+  /** Appends a message from the runner, after the output that processes have written so far. */
   say(line: string): void
-  /** Is called when a process has ended: what it left of a line is a line. */
+  /** Called when a process has exited, to terminate an incomplete last line. */
   flush(): void
-  /** Is called before each try to build and start. */
+  /** Called before each attempt to build and start. */
   begin(): void
-  /** The newest lines of this try, oldest first. */
+  /** Returns the last lines of this attempt, oldest first. */
   lastLines(): readonly string[]
-  /** `isForGood`: no process writes any more. */
+  /** `isForGood` means that no process will write to the log again. */
   close(isForGood: boolean): void
 }
 
 export interface Machine {
-  /** Names the runner's directory on this machine; letters and digits. Two runners that live never have the same. */
+  /** An alphanumeric id of the runner's directory on this machine. It is unique among live runners. */
   readonly id: string
-  /** The id that the directory had at the start before, which may have been before a reboot. */
+  /** The directory's id at the runner's previous start, which may have been before a reboot. */
   readonly formerId?: string | undefined
-  /** The runner's own. Services get a few variables of it. */
+  /** The runner's own environment. Services inherit a few of its variables. */
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly processes: Processes
   readonly records: Records

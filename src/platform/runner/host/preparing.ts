@@ -1,4 +1,6 @@
-/** What an instance needs before its process can start. */
+/**
+ * The interface through which the runner prepares a release for starting: its code, packages, command and environment.
+ */
 import type { InstancePlace, Release } from '../state/model.ts'
 
 export interface Preparation {
@@ -8,24 +10,24 @@ export interface Preparation {
   readonly signal: AbortSignal
   /** Variables for npm and its scripts, by which the next runner finds them if this one is killed. */
   readonly marks?: Readonly<Record<string, string>> | undefined
-  /** Gets the output of installing, for the instance's log. */
+  /** Receives the installation's output, for the instance's log. */
   readonly say: (line: string) => void
 }
 
 export interface Prepared {
-  /** Where the code lies, with its packages. */
+  /** The directory with the code and its packages. */
   readonly directory: string
   readonly command: readonly string[]
-  /** The release's variables with secrets filled in, and those that tell an app its name, cluster and identity. */
+  /** The release's variables with settings resolved, plus the variables for the app's name, cluster and identity. */
   readonly environment: Readonly<Record<string, string>>
 }
 
 export interface Preparer {
   /**
-   * Is called before each start; what is there already is not fetched or installed again. Throws `BuildFailed` if the release can't be
-   * built. After other errors it is worth another try.
+   * Called before each start. Cached code and packages are reused. Throws `BuildFailed` if the release cannot be built;
+   * other errors are transient.
    */
   prepare(preparation: Preparation): Promise<Prepared>
-  /** Gives back the disk of all releases but those of these instances. */
+  /** Deletes the files of all releases that these instances do not use. */
   keepOnly(used: readonly Pick<Preparation, 'place' | 'number'>[]): Promise<void>
 }

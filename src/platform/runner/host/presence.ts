@@ -1,8 +1,9 @@
 /**
- * What the cluster knows of a host: its key and its reports. They live on one lease, and are written anew when that was lost.
+ * Registers the runner's host in the cluster and publishes its instance reports. All these keys are on one lease, and
+ * are rewritten if the lease is lost.
  *
- * A lease is not revoked when a runner stops. The keys stay for its time to live, in which the next runner of the directory moves them to
- * its own lease, so nobody sees a host go that is only restarted.
+ * A stopping runner does not revoke the lease. The keys remain for its TTL, during which the next runner in the same
+ * directory moves them to its own lease. So a restart does not make the host disappear.
  */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Session } from '../../../api/index.ts'
@@ -14,9 +15,9 @@ import { bytesOf, readHost } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
 import { retryMs } from './follow-keys.ts'
 
-/** A host is lost this long after its last sign. */
+/** The TTL of the host's lease. */
 export const hostTtlMs = 15_000
-/** A name that another runner has had for this long is not that of a dead one. */
+/** If another runner holds the host name for this long, that runner is alive. */
 const nameWaitMs = 2 * hostTtlMs
 const writesAtOnceMax = 64
 /** How long the last writes may take. */
@@ -25,7 +26,7 @@ const leaveMs = 2_000
 export interface PresenceOptions {
   readonly name: string
   readonly host: Host
-  /** Is told whether this runner has the name, or another one has. */
+  /** Reports whether this runner or another one owns the host name. */
   readonly named: (isOurs: boolean) => void
 }
 
@@ -33,7 +34,7 @@ export class Presence {
   private readonly ports: HostPorts
   private readonly options: PresenceOptions
   private readonly reports = new Map<string, Report>()
-  /** Keys whose value in the cluster may be another than that in `reports`. */
+  /** Keys whose value in the cluster may differ from the one in `reports`. */
   private readonly unwritten = new Set<string>()
   private readonly stop = new AbortController()
   private readonly bell: Bell
@@ -58,7 +59,10 @@ export class Presence {
     this.bell.ring()
   }
 
-  /** Keeps the keys until `close`. Rejects if the name can't be had at first: `DuplicateName`, or the cluster's refusal. */
+  /**
+   * Maintains the keys until `close`. Rejects if the first registration fails: with `DuplicateName` or the cluster's
+   * error.
+   */
   async keep(): Promise<void> {
     const { signal } = this.stop
     while (!signal.aborted) {
@@ -109,7 +113,7 @@ export class Presence {
     }
   }
 
-  /** Takes the host's name, on a new lease. */
+  /** Claims the host name on a new lease. */
   private async enter(): Promise<void> {
     const { client, machine } = this.ports
     const { signal } = this.stop
@@ -117,7 +121,7 @@ export class Presence {
     const key = hostsPrefix + name
     this.session = undefined
     const found = await client.store.get(key, { signal })
-    // What can't be read is no runner's.
+    // A malformed value does not belong to any runner.
     const holder = valueOf(readHost, found)
     if (holder !== undefined && !this.isOurs(holder)) throw await this.refusal(holder)
     const session = await client.session({ ttl: hostTtlMs })
@@ -149,7 +153,7 @@ export class Presence {
     const { clock, logger } = this.ports
     const { name, named } = this.options
     if (this.takenSinceMs === undefined && !this.hasEntered && (await this.isRestored())) {
-      // Its lease ends by itself. If it does not, the runner is alive, and `keep` gives up.
+      // That runner's lease will expire. If it does not, the runner is alive and `run` gives up.
       this.isOut = true
       logger.info({ name }, 'the backup has a runner of this name; waiting until its lease has ended')
     }
@@ -166,7 +170,7 @@ export class Presence {
     return !mayRunIn(clusterId, runsIn?.text())
   }
 
-  /** Is called when the host's key has changed: somebody may have deleted it, or taken it over. */
+  /** Called when the host's key has changed, because it may have been deleted or taken over. */
   doubt(): void {
     this.isInDoubt = true
     this.bell.ring()
@@ -189,7 +193,7 @@ export class Presence {
     await session?.close({ timeoutMs: leaveMs }).catch(() => undefined)
   }
 
-  /** `isForGood` takes the keys away at once. Otherwise they go some time after the client was closed. */
+  /** With `isForGood`, deletes the keys at once. Otherwise they expire after the client is closed. */
   async close(isForGood: boolean): Promise<void> {
     this.stop.abort()
     this.bell.ring()

@@ -1,4 +1,7 @@
-/** When a process is ready: an app has registered, a port accepts or its health path answers 2xx, a worker has lived for 3 s. */
+/**
+ * The runner's readiness checks. An app is ready when it has registered; a `port` service when its port accepts
+ * connections or its health path responds with 2xx; a worker when it has run for 3 s.
+ */
 import { lives } from './group.ts'
 import type { Group } from './group.ts'
 import type { HostPorts, InstanceRecord } from './ports.ts'
@@ -6,7 +9,7 @@ import type { Registry } from './registry.ts'
 
 const workerMs = 3_000
 
-/** `address` is that of {@link Report}. */
+/** `address` has the same meaning as in {@link Report}. */
 export type Stand = { readonly state: 'waiting' | 'starting' } | { readonly state: 'ready'; readonly address: string }
 
 export class Readiness {
@@ -42,11 +45,11 @@ export class Readiness {
     const { release, port } = this.record
     if (release.kind === 'port') return this.ports.machine.probes.answering(port, release.health)
     if (release.kind === 'app') return this.registered
-    // A runner that stood still comes here before it is told of the end.
+    // Check the process itself: a runner that was suspended gets here before it receives the exit event.
     return livedMs >= workerMs && lives(this.ports.machine.processes, this.record.mark) ? '' : undefined
   }
 
-  /** For the log of a start that takes long. */
+  /** Explains what a slow start is still waiting for, for the instance's log. */
   awaited(): string {
     const { release, port } = this.record
     const otherwise = 'a program that nobody calls needs --kind worker'

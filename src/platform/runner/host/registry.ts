@@ -1,4 +1,7 @@
-/** Finds the entries of starting apps. The id of an entry begins with the name of the start, which the app has from its environment. */
+/**
+ * Watches the service registry so that the runner learns when a starting app has registered. An entry's id begins with
+ * the start id, which the app reads from its environment.
+ */
 import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import type { HostPorts } from './ports.ts'
 import { followKeys } from './follow-keys.ts'
@@ -6,7 +9,7 @@ import { followKeys } from './follow-keys.ts'
 type Found = (address: string) => void
 
 interface Followed {
-  /** By the names of starts. */
+  /** The callbacks by start id. */
   readonly awaited: Map<string, Found>
   readonly stop: AbortController
 }
@@ -20,12 +23,12 @@ export class Registry {
     this.ports = ports
   }
 
-  /** Calls `found` when an entry of this start is there. Returns a function that stops looking. */
+  /** Calls `found` when an entry with this start id exists. Returns a function that stops waiting. */
   look(namespace: string, startId: string, isAdopted: boolean, found: Found): () => void {
     const before = this.namespaces.get(namespace)
     const awaited = before?.awaited ?? new Map<string, Found>()
     awaited.set(startId, found)
-    // The entry of an adopted app may have gone by already.
+    // An adopted app may have registered before this call, so read the whole range again.
     if (before === undefined || isAdopted) {
       before?.stop.abort()
       this.follow(namespace, awaited)

@@ -1,19 +1,22 @@
-/** Keeps a {@link Picture} up to date: follows the product's own keys, and three ranges of each namespace. */
+/**
+ * Runs the watches that keep the planner's {@link ClusterView} up to date: one for the `nitro` namespace, and three for
+ * each other namespace (desired states, progress and reports).
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
 import { ownNamespace, progressPrefix, reportsPrefix, wantedPrefix } from '../state/keys.ts'
 import type { Picture } from './picture.ts'
 
-/** One range, so that hosts, placements and namespaces are always of the same revision. */
+/** A single range, so that hosts, placements and namespaces are always at the same revision. */
 export const ownPrefix = `\0n${ownNamespace}/`
 
 interface Followed {
   readonly stop: AbortController
   readonly keys: Set<string>
-  /** The revision up to which the picture has this range; -1 while its state is being read. */
+  /** The revision up to which the view has this range; -1 while its state is being read. */
   revision: number
-  /** The planner's last write to it. */
+  /** The revision of the planner's last write to this range. */
   written: number
 }
 
@@ -21,7 +24,7 @@ export interface FollowingPorts {
   readonly store: Pick<Store, 'follow'>
   readonly clock: Clock
   readonly onChange: () => void
-  /** A range can't be followed any longer, so the picture is of no more use. */
+  /** Called when a watch fails. The view is unusable from then on. */
   readonly onError: (error: unknown) => void
 }
 
@@ -36,7 +39,10 @@ export class Following {
     this.begin(ownPrefix)
   }
 
-  /** Begins and ends to follow namespaces. Tells whether the picture is whole, and has all that the planner has written. */
+  /**
+   * Starts and stops watches to match the current namespaces. Returns whether the view is complete and includes all the
+   * planner's writes.
+   */
   catchUp(): boolean {
     const prefixes = new Set([ownPrefix])
     for (const namespace of this.picture.namespaces) {
@@ -52,7 +58,7 @@ export class Following {
     return [...this.ranges.values()].every(({ revision, written }) => revision >= written)
   }
 
-  /** The planner has changed a key of this range. To plan before the picture has that would do the same again. */
+  /** Records a write of the planner to this range. Planning before the view includes it would repeat the same step. */
   wrote(prefix: string, revision: number): void {
     const range = this.ranges.get(prefix)
     if (range !== undefined) range.written = revision

@@ -1,10 +1,28 @@
-/** The hosts during one plan: which are there, how full they are, and where an instance goes. */
+/**
+ * The planner's placement logic: tracks the availability and load of hosts during one plan, and chooses the host for
+ * each new instance.
+ *
+ * A host is eligible if its runner is present, it is not drained, and it has the required labels and enough free
+ * memory. The planner prefers the host with the fewest up-to-date instances of the same service, then the host with the
+ * fewest instances overall, then the first by name.
+ *
+ * Example: placing four instances of 256 MiB each.
+ *
+ *     host   free MiB   other instances   gets
+ *     a      1024       2                 #3 (the only eligible host without one), #4 (b and c are full)
+ *     b       256       1                 #2
+ *     c       256       0                 #1 (the fewest instances overall)
+ *     d      1024       0, drained        nothing
+ */
 import type { Wanted } from '../state/model.ts'
 import { runLimits } from '../state/values.ts'
 import { patience } from './situation.ts'
 import type { KnownHost, Situation, Waits } from './situation.ts'
 
-/** `away`: the runner's lease has ended, but the host may be back in a moment. It keeps its instances, and gets no new ones. */
+/**
+ * `away`: the runner's lease has expired, but the host may return soon. It keeps its instances and gets no new ones.
+ * `lost`: it has been away so long that its instances start elsewhere.
+ */
 export type Presence = 'present' | 'away' | 'lost'
 
 export interface Seat extends KnownHost {
@@ -13,16 +31,16 @@ export interface Seat extends KnownHost {
   instances: number
 }
 
-/** What an instance asks of its host. */
+/** The labels and memory that an instance requires of its host. */
 export type Need = Pick<Wanted, 'on' | 'memoryMb'>
 
 const reasonsMax = 20
 const labelLengthMax = 100
 
 export class Hosts {
-  /** By name. */
+  /** Sorted by name. */
   readonly all: readonly Seat[]
-  /** Whether a host may be back in a moment, with room. */
+  /** Whether some host may return soon and add capacity. */
   readonly isAnyAway: boolean
   private readonly present: readonly Seat[]
   private readonly byName = new Map<string, Seat>()
@@ -45,7 +63,7 @@ export class Hosts {
     return this.byName.get(name)
   }
 
-  /** Whether the cluster runs as many instances as it may. */
+  /** Whether the cluster has reached its instance limit. */
   get isFull(): boolean {
     return this.instances >= runLimits.instancesMax
   }
@@ -59,8 +77,8 @@ export class Hosts {
   }
 
   /**
-   * Of the hosts that fit, the one with the lowest `crowd`, and among these the one that runs least. `freedMb` is memory that will be
-   * free by then.
+   * Returns the eligible host with the lowest `penalty`, and among equals the one with the fewest instances. `freedMb`
+   * is memory that will be free before the instance starts.
    */
   choose(need: Need, crowd: (seat: Seat) => number, freedMb?: (seat: Seat) => number): Seat | undefined {
     let best: Seat | undefined
@@ -71,7 +89,10 @@ export class Hosts {
     return best
   }
 
-  /** Why these hosts don't fit. It names no figure that changes with every placement, or it would be written again as often. */
+  /**
+   * Explains why these hosts are not eligible. The text avoids numbers that change with each placement, or the progress
+   * would be rewritten every time.
+   */
   whyNot(need: Need, seats = this.all): string {
     const reasons = seats.slice(0, reasonsMax).map((seat) => `${seat.name} ${whyNot(seat, need)}`)
     if (seats.length > reasonsMax) reasons.push(`and ${seats.length - reasonsMax} more`)
@@ -79,7 +100,7 @@ export class Hosts {
   }
 }
 
-/** Whether instances may be on this host. One that is away is taken to have the labels that it had. */
+/** Whether the host is not drained and has the required labels. A host that is away is assumed to still have them. */
 export function suits(seat: Seat, need: Need): boolean {
   return !seat.drained && missingLabel(seat, need) === undefined
 }

@@ -1,4 +1,7 @@
-/** The next moves that bring the instances of one service nearer to its target. Memory is taken from the hosts as it is given out. */
+/**
+ * The planner's rollout strategies: decide which instances of one service to add and remove next, to move towards its
+ * target. Memory is reserved on the hosts as instances are added. `plan.ts` has a worked example.
+ */
 import { hasMemory, suits } from './hosts.ts'
 import type { Hosts, Seat } from './hosts.ts'
 import { countByHost, isReady, isSameForm, leastMissedFirst } from './roster.ts'
@@ -9,7 +12,7 @@ export interface Moves {
   readonly remove: readonly KnownInstance[]
   /** A host for each new instance. */
   readonly add: readonly Seat[]
-  /** Why an instance that is due fits nowhere. */
+  /** Why a needed instance fits on no host. */
   readonly noRoom: string | undefined
 }
 
@@ -17,9 +20,12 @@ export interface MoveFacts {
   readonly roster: Roster
   readonly target: Target
   readonly hosts: Hosts
-  /** The service must not run twice, or what runs of it must not. */
+  /** True if the target or a running instance is single, so old and new must not overlap. */
   readonly isExclusive: boolean
-  /** An instance of the target has failed, so drained hosts wait for it no longer. */
+  /**
+   * True if an instance of the target has failed. Instances on drained hosts then stop without waiting for a
+   * replacement.
+   */
   readonly isStuck: boolean
 }
 
@@ -32,7 +38,10 @@ export function movesOf(facts: MoveFacts): Moves {
   return { ...moves, remove: [...new Set([...roster.useless, ...moves.remove, ...evicted])] }
 }
 
-/** Fills every gap at once. Beyond that there is one instance more than wanted at a time, until no old one is left. */
+/**
+ * Rolling update: adds all missing instances at once, and then runs one extra instance at a time until no old one is
+ * left.
+ */
 function newBeforeOld({ roster, target, hosts }: MoveFacts, count: number): Moves {
   const [surplus, current] = split(roster.current, count)
   const ready = current.filter(isReady).length
@@ -55,7 +64,10 @@ function newBeforeOld({ roster, target, hosts }: MoveFacts, count: number): Move
   return { remove: [...surplus, ...replaced, ...givenUp], add, noRoom }
 }
 
-/** The old instance ends only if the new one will fit, and the new one is placed when the old one has ended. */
+/**
+ * For single services: stops the old instance only if the new one will fit, and places the new one after the old one
+ * has stopped.
+ */
 function oldBeforeNew({ roster, target, hosts }: MoveFacts): Moves {
   const { old, lost, useless, leaving } = roster
   if (roster.current.length > 0) {
@@ -65,23 +77,27 @@ function oldBeforeNew({ roster, target, hosts }: MoveFacts): Moves {
   const crowds = countByHost(ending)
   const freedMb = ({ name }: Seat): number =>
     [...old, ...useless].reduce((sum, { host, placed }) => sum + (host === name ? (placed?.memoryMb ?? 0) : 0), 0)
-  // The host of the old instance has the packages, and perhaps files of the service.
+  // Prefer the old instance's host, which has the packages and perhaps the service's files.
   const seat = hosts.choose(target, ({ name }) => (crowds.has(name) ? 0 : 1), freedMb)
   if (seat === undefined || (hosts.isFull && ending.length === 0)) {
     return { remove: [], add: [], noRoom: `no room for the instance: ${hosts.whyNot(target)}` }
   }
-  // Also while it waits, so that no other service takes the room.
+  // Reserve the memory even while waiting, so that no other service takes it.
   if (old.length + useless.length === 0) hosts.take(seat.name, target.memoryMb)
   return { remove: [...old, ...lost], add: ending.length === 0 ? [seat] : [], noRoom: undefined }
 }
 
-/** Hosts without an instance get one at once. Of the others, one at a time gets a new one beside its old one. */
+/**
+ * For `each host`: hosts without an instance get one at once. The others, one at a time, get a new instance alongside
+ * the old one.
+ */
 function onEach({ roster, target, hosts }: MoveFacts): Moves {
   const current = new Map<string, Member>()
   const remove: KnownInstance[] = roster.lost.filter(({ placed }) => !isSameForm(placed, target))
   for (const member of leastMissedFirst(roster.current).toReversed()) {
     if (!current.has(member.host)) current.set(member.host, member)
-    // A new planner takes a lost host for one that is only away, and must decide about its instances as the planner before did.
+    // Only on present hosts: a new planner sees a lost host as merely away, and must make the same decision as its
+    // predecessor.
     else if (member.seat.presence === 'present') remove.push(member)
   }
   const suited = hosts.all.filter((seat) => seat.presence === 'present' && suits(seat, target))
@@ -108,7 +124,7 @@ function onEach({ roster, target, hosts }: MoveFacts): Moves {
   return { remove: [...remove, ...replaced], add, noRoom }
 }
 
-/** Those that go, and the at most `count` that stay. */
+/** Returns the instances to remove, and at most `count` instances to keep. */
 function split(members: readonly Member[], count: number, others?: readonly Member[]): [Member[], readonly Member[]] {
   if (members.length <= count) return [[], members]
   const sorted = leastMissedFirst(members, others)

@@ -1,4 +1,7 @@
-/** The planner's copy of the keys, as a {@link Situation}. A value that can't be read counts as missing, but for what is wanted. */
+/**
+ * The planner's in-memory view of the deployment keys, from which it builds each {@link PlanInput}. A malformed value
+ * is treated as missing, except a malformed desired state, which is reported as a failure.
+ */
 import { isServiceName, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
 import * as keys from '../state/keys.ts'
@@ -13,16 +16,16 @@ interface Service extends Changing<Omit<KnownService, 'instances'>> {
   readonly instances: Map<string, Changing<KnownInstance>>
 }
 
-/** What can stand in the key of a placement. */
+/** The host names that are valid in a placement's key. */
 const hostName = /^[^/\uFFFD]{1,255}$/
 
 export class Picture {
   readonly namespaces = new Set([keys.defaultNamespace])
   /** The text of {@link keys.runsInKey}. */
   runsIn: string | undefined
-  /** How often that key was noted: at each change, and whenever all keys are read anew. */
+  /** Counts the updates of that key: each change, and each full reload. */
   runsInNews = 0
-  /** Placements that can't be read. No host runs them, so they are deleted. */
+  /** The keys of malformed placements. No host runs them, so they are deleted. */
   readonly junk = new Set<string>()
   private readonly hosts = new Map<string, Changing<KnownHost>>()
   private readonly services = new Map<string, Service>()
@@ -32,7 +35,7 @@ export class Picture {
     this.host(host, nowMs)
   }
 
-  /** Notes the record of a key, or that it has none. */
+  /** Records a key's entry, or its deletion. */
   set(key: string, entry: Entry | undefined, nowMs: number): void {
     const namespace = key.slice(2, key.indexOf('/'))
     if (namespace === keys.ownNamespace) return this.setOwn(key, entry, nowMs)
@@ -46,7 +49,7 @@ export class Picture {
     else service.progress = readable(readProgress, entry)
   }
 
-  /** Also forgets services and hosts of which nothing is left. */
+  /** Builds the input of a plan. Also drops services and hosts that have no keys left. */
   situation(clusterId: string, ownHost: string): Situation {
     const services: KnownService[] = []
     const used = new Set([ownHost])
@@ -68,7 +71,7 @@ export class Picture {
     if (key === keys.runsInKey) {
       this.runsIn = entry?.text()
       this.runsInNews++
-      // The runners of a restored cluster may be started only now.
+      // Restart the hosts' timeouts: the runners of a restored cluster may only be starting now.
       for (const host of this.hosts.values()) host.sinceMs = nowMs
     }
     const namespace = after(keys.namespacesPrefix, key) ?? ''
@@ -93,7 +96,7 @@ export class Picture {
     else this.junk.delete(key)
     if (placed !== undefined) this.host(place.host, nowMs)
     this.change(place, nowMs, (known) => {
-      // Other than with a new state after a compaction, in which all is told again.
+      // Reset the timers only for a real change. A reload after a compaction delivers every key again.
       if (known.revision !== (entry?.modRevision ?? 0)) Object.assign(known, { sinceMs: nowMs, startedMs: undefined })
       Object.assign(known, { placed, revision: entry?.modRevision ?? 0 })
     })

@@ -1,9 +1,30 @@
 /**
- * Decides what runs where. The plan is only the next step: when that is written and the hosts have reported, the planner asks again.
+ * The planner's decision function: compares each service's desired state with its instances, and returns the placements
+ * to add and remove. A plan is only the next step. The planner writes it, the hosts report, and the planner plans
+ * again.
  *
- * A form that has not been ready yet is on trial. If one of its instances fails, the progress says so, and the good form is the target
- * until people write what they want again. Without a good form there is nothing to go back to: the instances stay, their runners go on
- * restarting them, and the failure ends when they are ready.
+ * A new spec (release, `single` and memory limit) is provisional until it is ready. If one of its instances fails, the
+ * progress records the failure, and the last good spec becomes the target until a user writes the desired state again.
+ * Without a good spec there is nothing to roll back to: the instances stay, their runners keep restarting them, and the
+ * failure clears when they are ready.
+ *
+ * Example: a service has two instances of release 1, #1 on host a and #2 on host b. A new instance takes the lowest
+ * free number, and `hosts.ts` chooses its host.
+ *
+ *        event                    step                      progress   good release
+ *     1  release 2 is deployed    add #3 (release 2) on a   moving     1
+ *     2  #3 is ready              remove #1                 moving     1
+ *     3  #1 has stopped           add #1 (release 2) on b   moving     1
+ *     4  #1 is ready              remove #2                 moving     2
+ *     5  #2 has stopped                                     done       2
+ *
+ * If the instance of step 3 fails instead, the same procedure rolls back to release 1:
+ *
+ *     4  #1 has crashed 4 times   remove #1                 failed     1
+ *     5  #1 has stopped           add #1 (release 1) on a   failed     1
+ *     6  #1 is ready              remove #3                 failed     1
+ *
+ * In both cases, at least two instances are ready throughout, and at most three exist.
  */
 import type { Failure, Progress, Wanted } from '../state/model.ts'
 import { Hosts } from './hosts.ts'
@@ -21,7 +42,7 @@ interface Round {
   readonly isHeld: boolean
 }
 
-/** What is decided for one service. */
+/** The decision for one service. */
 interface Decision {
   readonly remove?: readonly KnownInstance[]
   readonly add?: Step['add']
@@ -32,11 +53,13 @@ interface Decision {
 
 const held = 'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 
-/** The steps that are due. Its work grows with the number of instances, and with that of hosts for each one that it places. */
+/**
+ * Returns the next steps. The cost grows with the number of instances, plus the number of hosts for each new placement.
+ */
 export function plan(situation: Situation, now: Now): Plan {
   const waits = new Waits(now.monotonicMs)
   const round = { hosts: new Hosts(situation, waits), waits, wallMs: now.wallMs, isHeld: situation.isHeld }
-  // Where room is short, it goes to what has run before.
+  // When capacity is short, services that have run before get it first.
   const hasRun = ({ progress }: KnownService): boolean => (progress?.good ?? 0) > 0
   const services = [...situation.services.filter(hasRun), ...situation.services.filter((one) => !hasRun(one))]
   const steps = services
@@ -68,7 +91,7 @@ function decide(service: KnownService, wanted: KnownWanted, round: Round): Decis
   const { value } = wanted
   const good = goodOf(service.progress)
   const answer = service.progress?.revision === wanted.revision ? service.progress : undefined
-  // Nobody knows what is meant, so what runs goes on.
+  // The desired state is malformed, so leave the running instances alone.
   if (typeof value === 'string') {
     return { state: 'failed', good, failure: { code: 'ReleaseFailed', message: value, lines: [] } }
   }
@@ -85,13 +108,13 @@ function decide(service: KnownService, wanted: KnownWanted, round: Round): Decis
   const earlier = answer?.failure?.code === 'NoRoom' ? undefined : answer?.failure
   const fresh = judge(roster, isOnTrial)
   const failure = earlier ?? fresh
-  // What was single stays so, and so does what is to be.
+  // The rollback target is single if either the good or the desired spec is.
   const fallback = good && { ...good, single: good.single || value.single }
   if (failure === undefined || fallback === undefined || isSameForm(asked, fallback)) {
     const course = approach(service, { ...facts, target: asked, roster, isStuck: fresh !== undefined })
     const isProven = good === undefined ? roster.current.some(isReady) : course.isThrough
     const told = (roster.current.every(isReady) ? undefined : failure) ?? course.failure
-    // An instance that starts again later is its runner's business.
+    // Once done, the rollout stays done: later restarts are the runner's responsibility.
     const isDone = course.isSettled || answer?.state === 'done'
     const state = told === undefined ? (isDone ? 'done' : 'moving') : 'failed'
     return { ...course, state, failure: told, good: isProven ? asked : good }
@@ -103,7 +126,7 @@ function decide(service: KnownService, wanted: KnownWanted, round: Round): Decis
 }
 
 interface Course extends Required<Pick<Decision, 'remove' | 'add' | 'failure'>> {
-  /** Only the target's form is left after this step, and it is ready. */
+  /** True if only instances of the target spec remain after this step, and they are ready. */
   readonly isThrough: boolean
   /** Nothing is left to do, or to wait for. */
   readonly isSettled: boolean
@@ -119,7 +142,7 @@ interface CourseFacts extends Round {
 function approach(service: KnownService, facts: CourseFacts): Course {
   const { target, roster, good, hosts } = facts
   const { current, old, lost, leaving } = roster
-  // What is leaving has no placement that could say whether it is single.
+  // A stopping instance has no placement that shows whether it is single, so use the good spec.
   const followsSingle =
     old.some(({ placed }) => placed.single) ||
     (good?.single === true && current.length === 0 && leaving.length + roster.useless.length > 0)
@@ -133,7 +156,7 @@ function approach(service: KnownService, facts: CourseFacts): Course {
   const isSound = add.length === 0 && current.every(isReady) && old.every((one) => removed.has(one))
   const isEnding = removed.size + leaving.length > 0
   const isShort = moves.noRoom !== undefined
-  // Room that may come in a moment is no reason to alarm anybody, nor to take an alarm back.
+  // If capacity may appear soon, do not report a new `NoRoom` failure, but keep an existing one.
   const wasShort = service.progress?.failure?.code === 'NoRoom'
   const isTold = wasShort || !(hosts.isAnyAway || isEnding)
   return {
@@ -145,7 +168,10 @@ function approach(service: KnownService, facts: CourseFacts): Course {
   }
 }
 
-/** The lowest numbers that no instance has. That of one which is given up with its host goes to the one that takes its place. */
+/**
+ * Yields the lowest unused instance numbers. The number of an instance that is removed from a lost host is reused for
+ * its replacement.
+ */
 function* freeNumbers(
   instances: readonly KnownInstance[],
   lost: readonly KnownInstance[],
@@ -168,7 +194,7 @@ function goodOf(progress: Progress | undefined): Form | undefined {
   return { release: progress.good, single, memoryMb }
 }
 
-/** Release 0 can be wanted, but not be noted as good. */
+/** Whether the stored good spec is unchanged. Release 0 can be desired, but cannot be recorded as good. */
 const isKept = (good: Form | undefined, before: Form | undefined): boolean =>
   good === undefined || good.release === 0 ? before === undefined : isSameForm(good, before)
 

@@ -1,8 +1,8 @@
 /**
- * The part that every runner takes in planning: it campaigns, and plans while it leads.
+ * The planner's election and main loop. Every runner campaigns, and the elected one plans for the whole cluster.
  *
- * Whatever goes wrong ends the term. So a write of unknown outcome is either in the state that the next planner reads, or refused by its
- * guard, and after an outage all waits begin anew.
+ * Any error ends the term. So a write with an unknown outcome is either visible to the next planner or rejected by its
+ * leadership guard, and all timeouts restart after an outage.
  */
 import { isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
@@ -28,10 +28,10 @@ export interface PlannerOptions {
   readonly signal: AbortSignal
 }
 
-/** Shorter than a host's lease, so that the next planner is there to see the host of this one go. */
+/** Shorter than a host's lease, so that the next planner is elected in time to see this planner's host expire. */
 const leaderTtlMs = 10_000
 const retryMs = 1_000
-/** Changes that come within this time get one plan. */
+/** Changes within this window are handled by one plan. */
 const gatherMs = 20
 /** After a plan the planner rests this many times as long as the plan took, so that its runner has time for other work. */
 const restFactor = 4
@@ -62,7 +62,7 @@ export async function runPlanner(options: PlannerOptions): Promise<void> {
   }
 }
 
-/** Plans until the term is over, and throws why it is. */
+/** Plans until the term ends, and then throws the reason. */
 async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
   const { client, host, clock, scheduler, logger, metrics } = options
   const term = new AbortController()
@@ -87,7 +87,8 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
     for (let againAtMs = Infinity, restMs = gatherMs; ;) {
       await changes.sleep(againAtMs - clock.monotonicMs(), signal)
       await pause(scheduler, restMs, signal)
-      // A backup has the planner's lease, so a term can go on in the restored cluster, which has another id.
+      // Read the cluster id again: a backup includes the planner's lease, so a term can continue in a restored cluster
+      // with a different id.
       while (askedAt !== picture.runsInNews) {
         askedAt = picture.runsInNews
         clusterId = (await client.admin.status({ signal })).clusterId

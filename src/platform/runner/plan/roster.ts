@@ -1,17 +1,20 @@
-/** The instances of one service, sorted by what they are good for. */
+/**
+ * Classifies the instances of one service for the planner: up to date, to be replaced, on a lost host, to be removed,
+ * or stopping.
+ */
 import type { Placed, Report, Wanted } from '../state/model.ts'
 import { suits } from './hosts.ts'
 import type { Hosts, Seat } from './hosts.ts'
 import { patience, stateOf } from './situation.ts'
 import type { KnownInstance, KnownWanted, Waits } from './situation.ts'
 
-/** What an instance is started with. To change any of it takes a new instance. */
+/** The settings with which an instance is started. Changing any of them requires a new instance. */
 export type Form = Omit<Placed, 'at'>
 
 export const isSameForm = (a: Form, b: Form | undefined): boolean =>
   a.release === b?.release && a.single === b.single && a.memoryMb === b.memoryMb
 
-/** What is to run. */
+/** The spec, host labels and instance count that the planner works towards. */
 export interface Target extends Form, Pick<Wanted, 'on'> {
   readonly count: Wanted['instances']
 }
@@ -20,16 +23,16 @@ export interface Target extends Form, Pick<Wanted, 'on'> {
 export interface Member extends KnownInstance {
   readonly placed: Placed
   readonly seat: Seat
-  /** Undefined while its host says nothing of it. It may run well all the same. */
+  /** Undefined while the host has no report for it. The instance may be running nonetheless. */
   readonly state: Report['state'] | undefined
 }
 
 export interface Roster {
-  /** Of the target's form, on hosts that suit. */
+  /** Instances of the target spec on suitable hosts. */
   readonly current: readonly Member[]
   /** To be replaced. */
   readonly old: readonly Member[]
-  /** On lost hosts. They may run on there, so they stay placed for as long as nothing takes their place. */
+  /** Instances on lost hosts. They may still be running, so they stay placed until they are replaced. */
   readonly lost: readonly Member[]
   /** To be removed at once. */
   readonly useless: readonly KnownInstance[]
@@ -69,7 +72,7 @@ type Kind = 'current' | 'old' | 'lost' | 'useless'
 function kindOf({ placed, seat, state, revision }: Member, { wanted, target, good }: RosterFacts): Kind {
   if (target.count === 0 || revision < wanted.createRevision) return 'useless'
   if (seat.presence === 'lost') return seat.drained ? 'useless' : 'lost'
-  // Whoever asks again wants another try.
+  // Writing the desired state again retries a failed build.
   if (state === 'unbuilt' && revision < wanted.revision) return 'useless'
   if (isSameForm(placed, target) && suits(seat, target)) return 'current'
   const isIdle = state !== undefined && state !== 'ready'
@@ -85,7 +88,10 @@ export function countByHost(members: readonly Pick<Member, 'host'>[]): Map<strin
   return counts
 }
 
-/** Those that are missed least come first: not ready, on a drained host, on a host with many of them or of `others`, of a high number. */
+/**
+ * Sorts instances by which to remove first: those that are not ready, then those on a drained host, then those on a
+ * host with many of these instances or of `others`, then those with a high number.
+ */
 export function leastMissedFirst(members: readonly Member[], others: readonly Member[] = []): Member[] {
   const seen = countByHost(others)
   const ranked = members

@@ -1,12 +1,13 @@
 /**
- * What the planner knows, and what it decides.
+ * The input and output types of the planner, and its timeouts.
  *
- * Times that end in `Ms` are by the planner's monotonic clock, and say when it has seen something. The times in the values are never
- * used: they come from other machines, and they went on while the cluster was down. So a new planner begins every wait anew.
+ * Times that end in `Ms` are from the planner's monotonic clock, and record when it observed an event. Timestamps in
+ * stored values are never used for timeouts: they come from other machines, and time passed while the cluster was down.
+ * So a new planner restarts every timeout.
  */
 import type { Host, InstancePlace, Placed, Progress, Report, ServicePlace, Wanted } from '../state/model.ts'
 
-/** How long the planner waits, and for how much. */
+/** The planner's timeouts and its restart limit. */
 export const patience = {
   /** From the end of a host's lease until its instances start elsewhere. */
   lostMs: 15_000,
@@ -14,18 +15,18 @@ export const patience = {
   readyMs: 60_000,
   /** From the placement until the first start: for the lock, or for git, npm and a build, which may take 10 minutes each. */
   startMs: 1_800_000,
-  /** For an instance to end, before the next step is taken all the same. */
+  /** How long to wait for an instance to stop before taking the next step anyway. */
   endMs: 60_000,
-  /** A new instance that crashes after so many restarts has failed. */
+  /** A new instance has failed if it crashes again after this many restarts. */
   restarts: 3,
 } as const
 
 export interface KnownHost {
   readonly name: string
-  /** Undefined while its runner is away. */
+  /** Undefined while the host has no live runner. */
   readonly host: Host | undefined
   readonly drained: boolean
-  /** When the runner came or went. */
+  /** When the runner last appeared or disappeared. */
   readonly sinceMs: number
 }
 
@@ -37,23 +38,26 @@ export interface KnownInstance {
   /** The revision at which it was placed. */
   readonly revision: number
   readonly report: Report | undefined
-  /** When it was placed or taken away, or ceased to be ready or reported. */
+  /** When it was last placed or removed, or stopped being ready or reported. */
   readonly sinceMs: number
   /** When it was first started since then. */
   readonly startedMs: number | undefined
 }
 
-/** What the host says of the instance that is placed; undefined if it is silent, or still speaks of an earlier one. */
+/**
+ * Returns the reported state of a placed instance; undefined if there is no report, or the report is for an earlier
+ * placement.
+ */
 export function stateOf({ placed, report }: Pick<KnownInstance, 'placed' | 'report'>): Report['state'] | undefined {
   if (placed === undefined || report?.release !== placed.release) return undefined
   return (report.placedAt ?? placed.at) === placed.at ? report.state : undefined
 }
 
 export interface KnownWanted {
-  /** A text says why the value can't be read. */
+  /** The desired state, or an error message if it is malformed. */
   readonly value: Wanted | string
   readonly revision: number
-  /** What is older than this belongs to a service of the same name that was removed. */
+  /** Placements and progress that are older than this belong to a removed service of the same name. */
   readonly createRevision: number
 }
 
@@ -64,7 +68,7 @@ export interface KnownService extends ServicePlace {
 }
 
 export interface Situation {
-  /** With every host on which something is placed. */
+  /** Includes every host that has a placement. */
   readonly hosts: readonly KnownHost[]
   readonly services: readonly KnownService[]
   /** The cluster is a restored backup that nobody has resumed. */
@@ -73,13 +77,13 @@ export interface Situation {
 
 export interface Now {
   readonly monotonicMs: number
-  /** Only written down, for people. */
+  /** Only used for the timestamps in written values. */
   readonly wallMs: number
 }
 
-/** What is to be written for one service. */
+/** The writes for one service. */
 export interface Step extends ServicePlace {
-  /** The revision of the wanted state that it follows from; 0 if there is none. */
+  /** The revision of the desired state that this step is based on; 0 if there is none. */
   readonly revision: number
   /** Undefined leaves the progress as it is, null deletes it. */
   readonly progress: Progress | null | undefined
@@ -89,11 +93,11 @@ export interface Step extends ServicePlace {
 
 export interface Plan {
   readonly steps: readonly Step[]
-  /** When a wait ends, so that the same situation gives another plan; Infinity if none does. */
+  /** When the next timeout expires, so that the same input gives a different plan; Infinity if none is pending. */
   readonly againAtMs: number
 }
 
-/** Tells whether waits are over, and remembers the first one that is not. */
+/** Checks whether timeouts have expired, and records the earliest one that has not. */
 export class Waits {
   nextMs = Infinity
   private readonly nowMs: number

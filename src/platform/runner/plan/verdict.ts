@@ -1,13 +1,16 @@
-/** Whether an instance has failed, and what people are told then. */
+/** The planner's rules for deciding that an instance has failed, and the failure messages that users see. */
 import type { End, Failure } from '../state/model.ts'
 import type { Member } from './roster.ts'
 import { patience } from './situation.ts'
 import type { Waits } from './situation.ts'
 
-/** Whoever may write reports can't make the planner write more than this. */
+/** Bounds the log lines that the planner copies from a report, whose size it cannot trust. */
 const linesLengthMax = 2_048
 
-/** `isNew`: the instance has yet to prove itself. One that has run for months has restarts that say nothing. */
+/**
+ * The restart limit applies only with `isNew`, because the restart count of an instance that has run for months means
+ * nothing.
+ */
 export function failureOf(member: Member, isNew: boolean, waits: Waits): Failure | undefined {
   const { state, seat, placed, report, startedMs } = member
   if (state === 'ready' || seat.presence !== 'present') return undefined

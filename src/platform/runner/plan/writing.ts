@@ -1,4 +1,7 @@
-/** Writes a plan in bounded transactions. Each holds only while its planner leads, and each step while its service is wanted so. */
+/**
+ * Commits the planner's steps in transactions of bounded size. A transaction succeeds only while the planner is the
+ * elected leader, and each step only if its service's desired state is unchanged.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { Condition, Leader, Op, Store } from '../../../api/index.ts'
 import { del, key, put, txn } from '../../../client/index.ts'
@@ -7,13 +10,13 @@ import { bytesOf } from '../state/values.ts'
 import { ownPrefix } from './following.ts'
 import type { Step } from './situation.ts'
 
-/** A transaction may have 128 operations in a list and one within it together. */
+/** An operation list and a list nested in it may have at most 128 operations together. */
 const partsMax = 60
 const changesMax = 60
-/** In all parts of one transaction. A node applies these in a few milliseconds. */
+/** The limit over all parts of one transaction. A node applies this many in a few milliseconds. */
 const transactionChangesMax = 240
 
-/** A put, or without a value a delete, in the followed range of this prefix. */
+/** A put or, without a value, a delete. `prefix` identifies the watched range that contains the key. */
 interface Change {
   readonly prefix: string
   readonly key: string
@@ -27,8 +30,8 @@ export interface Part {
 }
 
 /**
- * The progress comes first, so that no failure is forgotten when its instance is removed. Removals come before placements, so that a plan
- * that is written in part never has too much.
+ * The progress is written first, so that a failure is recorded before its instance is removed. Removals precede
+ * placements, so that a partly written plan never has too many instances.
  */
 export function partsOf(step: Step, isFollowed: boolean): Part[] {
   const { progress } = step
@@ -38,7 +41,7 @@ export function partsOf(step: Step, isFollowed: boolean): Part[] {
     ...step.remove.map((place) => ({ prefix: ownPrefix, key: placedKey(place) })),
     ...step.add.map((place) => ({ prefix: ownPrefix, key: placedKey(place), value: bytesOf(place.placed) })),
   ]
-  // What is wanted in a namespace that was removed counts no longer.
+  // The desired state in a removed namespace is ignored.
   const conditions = isFollowed ? [key(wantedKey(step)).mod.eq(step.revision)] : []
   const parts: Part[] = []
   for (let at = 0; at < changes.length; at += changesMax) {
@@ -78,7 +81,7 @@ export async function write(parts: readonly Part[], { store, leader, signal, wro
       const inner = outcome.results[at]
       if (inner?.succeeded !== true) continue
       written.add(part)
-      // No watch tells of the deletion of a key that was gone already.
+      // Deleting a missing key produces no watch event, so do not wait for one.
       for (const [index, { prefix }] of part.changes.entries()) {
         const result = inner.results[index]
         if (result !== undefined && !('deleted' in result && result.deleted === 0)) wrote(prefix, outcome.revision)

@@ -1,4 +1,6 @@
-/** The command that starts a release. */
+/**
+ * Determines the command with which the runner starts a release: the given one, the `start` script, or an entry file.
+ */
 import { existsSync, statSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { NitroError } from '../../../../base/index.ts'
@@ -16,7 +18,10 @@ const usual = [
   'src/main',
 ].flatMap((name) => ['ts', 'js', 'mjs'].map((end) => `${name}.${end}`))
 
-/** `node` is the one that runs this; other programs are looked for in `path`. Throws `BuildFailed`, `InvalidArgument`. */
+/**
+ * `node` resolves to the runner's own executable; other programs are looked up in `path`. Throws `BuildFailed`,
+ * `InvalidArgument`.
+ */
 export async function commandIn(
   directory: string,
   given: readonly string[] | undefined,
@@ -36,7 +41,7 @@ export async function commandIn(
   return [process.execPath, ...args]
 }
 
-/** Without npm, and if possible without a shell, so that the process that gets signals and is measured is the program. */
+/** Avoids npm and, if possible, a shell, so that signals and measurements reach the program itself. */
 async function ownCommand(directory: string): Promise<readonly string[]> {
   const manifest = (await readObject(directory, 'package.json')) ?? {}
   const start = scriptOf(manifest, 'start')

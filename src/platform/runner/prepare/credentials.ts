@@ -1,4 +1,7 @@
-/** What a service is given of the cluster: an identity of its own, and the settings that its variables refer to. */
+/**
+ * Gives a deployed service its access to the cluster: its own identity, the members' addresses, and the settings that
+ * its environment variables refer to.
+ */
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
@@ -11,7 +14,7 @@ import type { ServicePlace } from '../state/model.ts'
 import { Turns } from './turns.ts'
 
 const reference = 'config:'
-/** How long a start waits for the cluster's word on an identity that is there. */
+/** How long a start waits for the cluster to confirm an existing identity. */
 const askMs = 2_000
 
 export class Credentials {
@@ -43,13 +46,19 @@ export class Credentials {
     }
   }
 
-  /** The cluster may have grown since the runner began. While it is away, what is known stays. */
+  /**
+   * Refreshes the endpoints, because members may have been added. If the cluster is unavailable, the known endpoints
+   * are kept.
+   */
   private async learnMembers({ signal }: Preparation): Promise<void> {
     const members = await this.client.admin.members({ signal, timeoutMs: askMs }).catch(() => [])
     this.endpoints = withMembers(this.given, this.endpoints, members, this.client.endpoint)
   }
 
-  /** The instances of a service share one file. Undefined on a cluster without an authority. */
+  /**
+   * Returns the path of the identity file, which a service's instances share. Undefined if the cluster has no
+   * certificate authority.
+   */
   private identityOf({ place, signal }: Preparation): Promise<string | undefined> {
     const file = fileOf(place)
     const path = join(this.directory, file)
@@ -68,7 +77,10 @@ export class Credentials {
     })
   }
 
-  /** Services of a cluster in plain text also start while it is away. */
+  /**
+   * Treats an unavailable cluster as having none, so that the services of a plain-text cluster can start during an
+   * outage.
+   */
   private async hasAuthority(signal: AbortSignal): Promise<boolean> {
     if (this.client.identity !== undefined) return true
     try {
@@ -79,7 +91,10 @@ export class Credentials {
     }
   }
 
-  /** Settings are read as the service, so that a release gets nothing that its service may not read. */
+  /**
+   * Resolves `config:` references with the service's own identity, so that a release cannot obtain settings that the
+   * service may not read.
+   */
   private async filledIn(
     { place, release, signal }: Preparation,
     identity: string | undefined,

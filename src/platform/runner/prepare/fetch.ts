@@ -1,4 +1,4 @@
-/** Gets the files that a release names, and no others. */
+/** Fetches a release's source from the cluster, git or npm, and verifies it against the pinned hash or commit. */
 import { createHash } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,7 +11,10 @@ import { fetchPackage } from '../sources/npm.ts'
 import { unpack } from '../sources/unpack.ts'
 import { runLimits } from '../state/values.ts'
 
-/** Throws `BuildFailed`, `InvalidArgument`, and what the store throws. `scratch` is made, used and removed. */
+/**
+ * Throws `BuildFailed`, `InvalidArgument`, and the store's errors. Creates and removes the temporary directory
+ * `scratch`.
+ */
 export async function fetchSource(
   store: Store,
   preparation: Preparation,

@@ -1,6 +1,7 @@
 /**
- * Installs the packages of a release, and builds it. What one lockfile gives is kept, and later releases get it as hard links. The package
- * `nitrostate` is that of the runner: npm does not hear of it, so no registry is asked for it.
+ * Installs a release's npm packages and runs its build. Installed packages are cached per lockfile and hard-linked into
+ * later releases. The `nitrostate` package is linked to the runner's own copy and hidden from npm, so it is never
+ * requested from a registry.
  */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -27,19 +28,23 @@ const modules = 'node_modules'
 const sections = ['dependencies', 'optionalDependencies', 'peerDependencies', 'devDependencies'] as const
 const installScripts = ['preinstall', 'install', 'postinstall'] as const
 
-/** What addons are built for. */
+/** The platform and ABI for which native addons are built. */
 export const platform: string = [process.platform, process.arch, process.versions.modules].join(' ')
 
-/** A name on a shelf for whatever is made of these. */
+/** Derives a cache key from these inputs. */
 export function nameFor(...parts: readonly unknown[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 24)
 }
 
-/** Gives the name of its packages on the shelf; empty if it has none there. Throws `BuildFailed`, `InvalidArgument`. */
+/**
+ * Returns the cache key of the installed packages; empty if they are not cached. Throws `BuildFailed`,
+ * `InvalidArgument`.
+ */
 export async function install(shelf: Shelf, installation: Installation): Promise<string> {
   const { directory, isPublished, say } = installation
   const found = await readObject(directory, 'package.json')
-  // Node would go by that one. Without any, it does not warn of modules whose type nobody has named.
+  // Shadow a package.json in a parent directory, which Node would otherwise use. If there is none, add none: Node then
+  // does not warn about modules without a declared type.
   if (found === undefined && hasManifestAbove(directory)) await replace(join(directory, 'package.json'), '{}\n')
   const isBuilt = !isPublished && scriptOf(found ?? {}, 'build') !== undefined
   if (!isPublished) await rm(join(directory, modules), { recursive: true, force: true })
@@ -80,7 +85,7 @@ async function installPackages(
     const files = { 'package.json': manifest, ...(lockName === undefined ? {} : { [lockName]: lock }) }
     return withFiles(directory, files, () => runTool('npm', [...args, '--prefix=.'], installation))
   }
-  // What depends on the files of the release is of no use to another one.
+  // An installation that depends on the release's own files cannot be shared.
   if (usesFiles || (isPublished && existsSync(join(directory, modules)))) return run().then(() => '')
   const settings = await readFile(join(directory, '.npmrc'), 'utf8').catch(() => '')
   const packages = lock && { ...lock, name: '', version: '', packages: { ...objectOf(lock['packages']), '': {} } }
@@ -104,7 +109,10 @@ async function installPackages(
   return name
 }
 
-/** Also without the script `prepare`, which is for those who work on the code and needs their tools. */
+/**
+ * Returns the manifest without `nitrostate` and without the `prepare` scripts, which are meant for developers and need
+ * their tools.
+ */
 function forNpm(manifest: JsonObject, isPublished: boolean): JsonObject {
   const scripts = without(objectOf(manifest['scripts']), (name) => /^(?:pre|post)?prepare$|^prepublish$/.test(name))
   return { ...withoutOwn(manifest), scripts, ...(isPublished ? { devDependencies: {}, workspaces: undefined } : {}) }
@@ -113,7 +121,7 @@ function forNpm(manifest: JsonObject, isPublished: boolean): JsonObject {
 function lockForNpm(lock: JsonObject): JsonObject {
   if (lock['packages'] === undefined) return withoutOwn(lock)
   const all = objectOf(lock['packages'])
-  // Where it was installed from a folder, that has an entry, too.
+  // If `nitrostate` was installed from a folder, that folder has an entry too.
   const { link: isLink, resolved } = objectOf(all[`${modules}/${own}`])
   const places = [`${modules}/${own}`, ...(isLink === true ? [String(resolved)] : [])]
   const packages = without(all, (path) => places.some((place) => `${path}/`.startsWith(`${place}/`)))
@@ -130,7 +138,7 @@ function without(object: JsonObject, isLeftOut: (name: string) => boolean): Json
   return Object.fromEntries(Object.entries(object).filter(([name]) => !isLeftOut(name)))
 }
 
-/** Some files have another content while `run` runs. */
+/** Replaces the contents of these files while `run` runs. */
 async function withFiles(directory: string, files: JsonObject, run: () => Promise<unknown>): Promise<void> {
   const before = new Map<string, Buffer>()
   for (const [name, content] of Object.entries(files)) {
@@ -148,7 +156,10 @@ async function replace(path: string, content: string | Buffer): Promise<void> {
   await writeFile(path, content, { flag: 'wx' })
 }
 
-/** Is called before each start, because the runner may have been installed elsewhere since. */
+/**
+ * Links the runner's `nitrostate` package into a release. Called before each start, because the runner's installation
+ * may have moved.
+ */
 export async function linkOwnPackage(directory: string): Promise<void> {
   const target = dirname(createRequire(import.meta.url).resolve(`${own}/package.json`))
   const path = join(directory, modules, own)

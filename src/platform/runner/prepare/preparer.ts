@@ -1,8 +1,8 @@
 /**
- * The {@link Preparer} of a real machine. In its directory lie
+ * The runner's on-disk {@link Preparer}: fetches, builds and caches releases. Its directory contains:
  *
  *   code/        a built copy for each service and source, so releases that differ only in variables share one
- *   packages/    what npm has installed, for each lockfile
+ *   packages/    the packages that npm has installed, for each lockfile
  *   releases/    an empty file RELEASE.CODE for each; two if instances from before an upgrade of Node may still run
  *   identities/  a file for each service
  */
@@ -32,16 +32,16 @@ export interface PreparerOptions {
 
 type Use = Pick<Preparation, 'place' | 'number'>
 
-/** Each takes the memory of an npm. */
+/** Limited because each build needs the memory of an npm process. */
 const buildsAtOnce = 2
-/** Sets of packages that stay although nothing uses them, for services that are stopped or go back. */
+/** How many unused package sets are kept, for services that are stopped or rolled back. */
 const sparePackages = 3
-/** Linux writes files within 35 s. */
+/** Linux writes dirty pages to disk within 35 s. */
 const writtenAfterMs = 45_000
-/** Beside the code: the name of its packages. */
+/** A file next to the code that holds the cache key of its packages. */
 const packagesFile = '.packages'
 
-/** These last until somebody mends them. */
+/** Errors that persist until an operator fixes them. */
 const diskFaults: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'ENOTDIR', 'EIO'])
 
 /** Makes the preparer of a runner. */
@@ -86,7 +86,7 @@ class DiskPreparer implements Preparer {
     } catch (error) {
       if (error instanceof Error && diskFaults.has((error as NodeJS.ErrnoException).code))
         throw new NitroError('BuildFailed', `the runner can't use its directory: ${error.message}`, { cause: error })
-      // No other try would go better.
+      // Retrying would not help with invalid input.
       throw isNitroError(error, 'InvalidArgument')
         ? new NitroError('BuildFailed', error.message, { cause: error })
         : error
@@ -144,7 +144,7 @@ function fileOf({ place, number }: Use): string {
   return `${place.namespace}_${place.name}_${number}`
 }
 
-/** Without Linux's id, the minute in which the machine started: at worst something is built once more. */
+/** Returns Linux's boot id, or else the minute of the boot. A wrong value only causes a rebuild. */
 function thisBoot(): string {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()

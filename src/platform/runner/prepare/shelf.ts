@@ -1,9 +1,10 @@
 /**
- * Directories that are made once and found again by a name. Each attempt has a directory of its own, so a tool that outlives a killed
- * runner disturbs nobody, and builds know their final path. The file `NAME.json`, written last, says which one is whole.
+ * The runner's on-disk cache of built code and installed packages: directories that are built once and looked up by
+ * name. Each attempt gets a new directory, so a tool that outlives a killed runner does no harm, and builds know their
+ * final path. The file `NAME.json` is written last and points to the complete directory.
  *
- * To sync thousands of new files at once would stall a node on the same disk. They are synced later, when the system has written them
- * anyway; until then a directory counts only as long as the machine has not started anew.
+ * Syncing thousands of new files at once would stall a node on the same disk. They are synced later, after the
+ * operating system has written them anyway. Until then, a reboot invalidates the entry.
  */
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -18,9 +19,9 @@ interface Label {
 }
 
 export interface ShelfOptions {
-  /** What tells this start of the machine from others. */
+  /** Identifies the current boot of the machine. */
   readonly boot: string
-  /** Runs a task when the system has had time to write what was made. */
+  /** Runs a task after the operating system has had time to write new files to disk. */
   readonly later: (task: () => Promise<void>) => void
 }
 
@@ -62,7 +63,7 @@ export class Shelf {
     return path
   }
 
-  /** The directory of this name, if it is whole. */
+  /** Returns the directory for this name if it is complete. */
   found(name: string): string | undefined {
     let label: Label
     let path: string
@@ -91,14 +92,17 @@ export class Shelf {
         await syncTree(path)
         if (this.found(name) === path) this.label(name, { directory: basename(path) })
       } catch {
-        // It was removed meanwhile, or is made again after the next boot.
+        // The directory has been removed, or will be rebuilt after the next boot.
       } finally {
         this.settling.delete(path)
       }
     })
   }
 
-  /** Removes what is half made, and all whole ones but those named and the newest `spare` others. What is in use at this moment stays. */
+  /**
+   * Removes incomplete entries, and all complete ones except `names` and the newest `spare` others. Entries in use are
+   * kept.
+   */
   async keepOnly(names: ReadonlySet<string>, spare: number): Promise<void> {
     if (!existsSync(this.root)) return
     const files = readdirSync(this.root).filter((file) => !this.turns.has(file.split(/[-.]/, 1).join('')))
@@ -111,13 +115,13 @@ export class Shelf {
     const kept = [...whole.filter(({ name }) => names.has(name)), ...others.slice(0, spare)]
     const staying = new Set(kept.flatMap(({ name, path }) => [name + ending, basename(path)]))
     const going = files.filter((file) => !staying.has(file)).map((file) => join(this.root, file))
-    // Before anything is awaited, so that nobody finds what is about to go.
+    // Remove the pointer files before the first await, so that no lookup finds a directory that is about to be deleted.
     for (const path of going) if (basename(path).includes(ending)) rmSync(path, { force: true })
     for (const path of going) if (!basename(path).includes(ending)) await remove(path)
   }
 }
 
-/** What can't be removed at this moment is tried again with the next sweep. */
+/** Ignores errors. The next sweep tries again. */
 async function remove(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true }).catch(() => {})
 }

@@ -1,4 +1,7 @@
-/** The endpoint `relay` of a runner, by which gateways reach programs on its loopback. `../state/relaying.ts` has the protocol. */
+/**
+ * The runner's `relay` endpoint, which tunnels a gateway's connections to programs that listen on this host's loopback.
+ * The protocol is in `../state/relaying.ts`.
+ */
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import { emptyBytes, messageOf } from '../../../../base/index.ts'
@@ -36,13 +39,14 @@ export function relayTo(host: Pick<RunningHost, 'reports'>): Relay {
 }
 
 function addressFor(host: Pick<RunningHost, 'reports'>, { user, headers }: Context): Address {
-  // It is the gateway that asks who may visit a website. Whoever may read logs here must not get around that.
+  // The gateway enforces access to websites. Other users who may call the runner, such as log readers, must not bypass
+  // it.
   if (user !== undefined && user !== 'nitro/gateway') {
     throw new ServiceError('NotGateway', 'a runner relays for the gateway alone', { status: 403 })
   }
   const place = relayedPlace(headers.get(relayedHeader) ?? '')
   const report = place && host.reports(place).find(({ instance }) => instance === place.instance)?.report
-  // One that is ending still answers those who have not heard of that.
+  // A stopping instance still serves gateways that have not seen its report yet.
   const isListening = (report?.state === 'ready' || report?.state === 'ending') && report.address !== ''
   const address = isListening ? parseAddress(report.address) : undefined
   if (address !== undefined && isLoopback(address.host)) return address
@@ -65,7 +69,7 @@ async function* received(socket: Socket): AsyncGenerator<Uint8Array> {
   try {
     yield* socket as AsyncIterable<Uint8Array>
   } catch {
-    // A connection that breaks ends as any other, so that what came before is not lost. HTTP knows whether that was all.
+    // Treat a broken connection as a normal end, so that earlier bytes are not lost. HTTP framing detects truncation.
   }
 }
 

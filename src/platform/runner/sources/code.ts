@@ -1,4 +1,7 @@
-/** From what people type after `run` to a pinned source. */
+/**
+ * Resolves the argument of `nitrostate run` (a folder, git URL or npm package) to a source that is pinned by hash or
+ * commit.
+ */
 import { mkdir, mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -14,13 +17,13 @@ import type { ToolOptions } from './tools.ts'
 
 export interface Code {
   readonly source: Source
-  /** Of a folder: what is to be uploaded. */
+  /** The archive to upload, if the source is a folder. */
   readonly packed?: Packed | undefined
-  /** For people, as in `4 files, 1.4 kB`. */
+  /** A description for display, as in `4 files, 1.4 kB`. */
   readonly summary: string
-  /** What the package, or else the folder or repository, is called. */
+  /** The name of the package, or else of the folder or repository. */
   readonly name: string
-  /** Where the files lie, until this is closed. */
+  /** The directory with the files; valid until `close`. */
   readonly directory: string
   close(): Promise<void>
 }
@@ -33,8 +36,8 @@ export async function isFolder(typed: string): Promise<boolean> {
 }
 
 /**
- * Packs a folder, or fetches `URL#REF:FOLDER` or `npm:NAME@VERSION` to learn what that stands for at this moment. Throws `InvalidArgument`,
- * `RequestTooLarge`, and `BuildFailed` if git or npm fail.
+ * Packs a folder, or fetches `URL#REF:FOLDER` or `npm:NAME@VERSION` to pin its current commit or version. Throws
+ * `InvalidArgument`, `RequestTooLarge`, and `BuildFailed` if git or npm fail.
  */
 export async function openCode(typed: string, signal?: AbortSignal): Promise<Code> {
   if (await isFolder(typed)) return folderCode(typed)

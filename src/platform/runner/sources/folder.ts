@@ -1,4 +1,7 @@
-/** Packs a folder. Equal contents give equal bytes, whenever and by whomever the files were written. */
+/**
+ * Packs a source folder into a reproducible archive for deployment. Equal contents give equal bytes, regardless of
+ * timestamps and owners.
+ */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { lstat, readFile, readdir, readlink, realpath } from 'node:fs/promises'
@@ -18,16 +21,16 @@ import { isWithin } from './unpack.ts'
 
 type Limits = Readonly<Record<'folderBytesMax' | 'unpackedBytesMax' | 'filesMax', number>>
 
-/** What belongs to a folder, in the order of its names. */
+/** The entries to pack, sorted by name. */
 export interface Listing {
   readonly root: string
   readonly entries: readonly TarEntry[]
 }
 
-/** Packages are installed on the host, and variables are often secrets. */
+/** Never packed: packages are installed on the host, and `.env` files often hold secrets. */
 const leftOut = /^(?:node_modules|\.git|\.env(?:\..*)?|\.DS_Store)$/
 
-/** Throws `InvalidArgument` for what can't be read and for links that leave the folder, and `RequestTooLarge`. */
+/** Throws `InvalidArgument` for unreadable files and for links that leave the folder, and `RequestTooLarge`. */
 export async function listFolder(folder: string, limits: Limits = runLimits): Promise<Listing> {
   const entries: TarEntry[] = []
   let bytes = 0
@@ -56,7 +59,10 @@ export async function listFolder(folder: string, limits: Limits = runLimits): Pr
   }
 }
 
-/** Those of `server` and of `dev` hold the keys of a cluster, whatever they are called. */
+/**
+ * Recognizes the data directories of `server` and `dev` by their contents. They hold a cluster's keys and must not be
+ * packed.
+ */
 function isDataDirectory(names: readonly string[]): boolean {
   return [
     ['identity', 'log', 'state'],
@@ -64,11 +70,11 @@ function isDataDirectory(names: readonly string[]): boolean {
   ].some((all) => all.every((name) => names.includes(name)))
 }
 
-/** Undefined for what is ignored, and for sockets and the like. */
+/** Returns undefined for ignored paths and for special files such as sockets. */
 async function entryOf(root: string, path: string, rules: readonly IgnoreRule[]): Promise<TarEntry | undefined> {
   const at = join(root, path)
   const facts = await lstat(at).catch((error: unknown) => {
-    // An editor may have taken away a file of its own meanwhile.
+    // An editor may have deleted one of its temporary files in the meantime.
     if (isIgnored(rules, path, false) || isIgnored(rules, path, true)) return undefined
     if (!path.includes('\uFFFD')) throw error
     throw new NitroError('InvalidArgument', `the name of ${path} is not UTF-8: rename it, or name it in .gitignore`)
@@ -102,7 +108,7 @@ export async function pack(listing: Listing, { folderBytesMax }: Limits = runLim
     throw unreadable(listing.root, error)
   }
   const bytes = Buffer.concat(chunks)
-  // Gzip notes the operating system there; this is "unknown".
+  // Set the operating system byte of the gzip header to "unknown".
   bytes[9] = 0xff
   return { bytes, hash: createHash('sha256').update(bytes).digest('hex') }
 }

@@ -1,4 +1,7 @@
-/** Code from a git repository. Address, name and path come from keys, too: each is checked, and none can be taken for an option. */
+/**
+ * Fetches a service's source from a git repository. URL, ref and path can come from untrusted keys, so each is
+ * validated and none can be parsed as an option.
+ */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
@@ -34,8 +37,8 @@ function check({ git, ref, path }: GitPlace): void {
 }
 
 /**
- * Puts the files of a commit into a directory, and gives the commit. The options' directory is an empty one to work in. Throws
- * `InvalidArgument`, `BuildFailed`.
+ * Extracts the files of a commit into `into`, and returns the commit id. `options.directory` must be an empty working
+ * directory. Throws `InvalidArgument`, `BuildFailed`.
  */
 export async function fetchGit(place: GitPlace, into: string, options: ToolOptions): Promise<string> {
   check(place)
@@ -47,7 +50,7 @@ export async function fetchGit(place: GitPlace, into: string, options: ToolOptio
   try {
     await git('fetch', '--quiet', '--depth=1', '--', place.git, place.ref)
   } catch (error) {
-    // Not every server gives a single commit, and none knows one by its first digits.
+    // Some servers cannot serve a single commit, and none resolves an abbreviated id. Fall back to a full fetch.
     const isWorthMore =
       /^[\da-f]{7,}$/.test(place.ref) || /shallow/.test(String(isNitroError(error) && error.details['lines']))
     if (!isWorthMore) throw error

@@ -1,4 +1,4 @@
-/** `package.json`, as far as running needs it. */
+/** Reads the `package.json` and lockfile of a service's source. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NitroError, messageOf } from '../../../../base/index.ts'
@@ -31,7 +31,7 @@ export async function readObject(directory: string, name: string): Promise<JsonO
   throw new NitroError('InvalidArgument', `${name} is no JSON object`)
 }
 
-/** An empty object for all that is none. */
+/** Returns the value if it is an object, or else an empty object. */
 export function objectOf(value: unknown): JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : {}
 }

@@ -1,4 +1,7 @@
-/** Code from the registry that npm is set up for. Only names of packages are taken: npm would also read paths and addresses. */
+/**
+ * Fetches a service's source from the configured npm registry. Only package names are accepted, although npm would also
+ * take paths and URLs.
+ */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readdir } from 'node:fs/promises'
@@ -21,8 +24,8 @@ export function packageOf(spec: string): { readonly name: string; readonly versi
 }
 
 /**
- * Puts the files of a package into a directory, and gives its integrity. With `pinned`, nothing is unpacked unless that is the same. The
- * options' directory is an empty one to work in. Throws `InvalidArgument`, `BuildFailed`.
+ * Extracts a package into `into`, and returns its integrity hash. If `pinned` is given and differs, nothing is
+ * extracted. `options.directory` must be an empty working directory. Throws `InvalidArgument`, `BuildFailed`.
  */
 export async function fetchPackage(
   { spec, pinned }: { readonly spec: string; readonly pinned?: string },

@@ -1,4 +1,7 @@
-/** Runs git and npm: without a shell, with few variables, and in a process group that ends as a whole. */
+/**
+ * Runs git and npm for deployments: without a shell, with a minimal environment, and in a process group that is killed
+ * as a whole.
+ */
 import { spawn } from 'node:child_process'
 import { delimiter, dirname } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
@@ -7,7 +10,7 @@ import { NitroError } from '../../../../base/index.ts'
 export interface ToolOptions {
   readonly directory: string
   readonly signal?: AbortSignal | undefined
-  /** More variables. */
+  /** Additional environment variables. */
   readonly marks?: Readonly<Record<string, string>> | undefined
   /** Gets each line of output. */
   readonly say?: ((line: string) => void) | undefined
@@ -16,10 +19,13 @@ export interface ToolOptions {
 const timeMsMax = 600_000
 const linesKept = 20
 const lineLengthMax = 500
-/** How long output may follow the end of a tool: what it has left behind can keep the pipes open. */
+/** How long to keep reading after the tool exits. Processes that it left behind can keep the pipes open. */
 const afterEndMs = 1_000
 
-/** What tells the tools their way to registries and repositories. Scripts of packages see these, and nothing of the cluster. */
+/**
+ * The variables that the tools need to reach registries and repositories. Package scripts see these, and no cluster
+ * credentials.
+ */
 const passed = new RegExp(
   `^(?:${[
     'HOME|USER|LOGNAME|TMPDIR|LANG|XDG_\\w+_HOME|(?:HTTPS?|ALL|NO)_PROXY|SSL_CERT_(?:FILE|DIR)|NODE_EXTRA_CA_CERTS',
@@ -46,7 +52,7 @@ function environment(): NodeJS.ProcessEnv {
     npm_config_audit: 'false',
     npm_config_fund: 'false',
     npm_config_update_notifier: 'false',
-    // By default npm is silent for more than a minute about a registry that is away.
+    // By default, npm silently retries an unreachable registry for more than a minute.
     npm_config_fetch_retry_mintimeout: '1000',
     npm_config_fetch_retry_maxtimeout: '5000',
   }
@@ -76,7 +82,7 @@ export async function runTool(tool: 'git' | 'npm', args: readonly string[], opti
     try {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
     } catch {
-      // Nobody is left of the group.
+      // The group has already exited.
     }
   }
   let timer = setTimeout(() => {

@@ -1,6 +1,6 @@
 /**
- * Unpacks a compressed tar archive, which anybody may have made. Nothing is written outside the directory: paths with `..` are refused,
- * no file is written twice, and links are made last, so that no path leads through one.
+ * Safely extracts an untrusted, compressed tar archive of a service's source. Nothing is written outside the directory:
+ * paths with `..` are refused, no file is written twice, and links are created last, so that no path leads through one.
  */
 import { createReadStream } from 'node:fs'
 import { mkdir, realpath, symlink, writeFile } from 'node:fs/promises'
@@ -13,7 +13,7 @@ import { TarReader } from './tar.ts'
 import type { TarEntry } from './tar.ts'
 
 export interface UnpackOptions {
-  /** So many directories at the beginning of each path are left out. */
+  /** The number of leading path components to remove. */
   readonly strip?: number | undefined
   readonly signal?: AbortSignal | undefined
   readonly limits?: { readonly unpackedBytesMax: number; readonly filesMax: number } | undefined
@@ -40,7 +40,7 @@ export async function unpack(archive: string, into: string, options: UnpackOptio
   }
 }
 
-/** Gives the links that are still to be made. */
+/** Writes files and directories, and returns the links that remain to be created. */
 async function writeFiles(
   root: string,
   reader: TarReader,
@@ -72,7 +72,7 @@ async function makeLinks(root: string, links: readonly TarEntry[]): Promise<void
     if (isAbsolute(target) || !isWithin(root, resolve(dirname(path), target))) throw leaving(path)
     await symlink(target, path)
   }
-  // Links that stay inside one by one can lead out together.
+  // A chain of links can escape even if each link alone stays inside.
   for (const { path } of links) if (!isWithin(root, await realpath(path).catch(() => root))) throw leaving(path)
 }
 

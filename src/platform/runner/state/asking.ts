@@ -1,22 +1,28 @@
-/** What a runner is asked, as the service `runner` of the namespace `nitro`, at the address in its host's key. */
+/**
+ * The request and response types of the runner's `logs` and `stats` endpoints. They belong to the service
+ * `nitro/runner`, at the address in each host's key.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { ServicePlace } from './model.ts'
 
-/** The input of `logs`, which has many answers: lists of {@link LogLine}, oldest first. An empty list follows those that were there. */
+/**
+ * The input of `logs`, which streams batches of {@link LogLine}, oldest first. An empty batch marks the end of the
+ * existing lines.
+ */
 export interface LogsQuestion extends ServicePlace {
   readonly instance?: number | undefined
   /** Begins with this many of the newest lines of each instance. */
   readonly tail: number
   /** Leaves out lines from before this time. */
   readonly since?: number | undefined
-  /** Goes on with lines as they are written. */
+  /** Keeps streaming new lines. */
   readonly follow: boolean
 }
 
 export interface LogLine {
   readonly at: number
   readonly instance: number
-  /** `runner` for what the runner says of the instance: installing, starts, ends. */
+  /** `runner` marks the runner's own messages about installing, starting and stopping the instance. */
   readonly stream: 'out' | 'err' | 'runner'
   readonly text: string
 }
@@ -29,10 +35,10 @@ export interface InstanceStats {
   readonly cpuMs: number
 }
 
-/** The name of that service. Its instances have the names of their hosts as `host` in their metadata, for people. */
+/** The runner's service name. Each instance has its host's name in the metadata field `host`, for display. */
 export const runnerService = 'runner'
 
-/** The refusal of a user who may not read a service's logs and figures. */
+/** The error for a user who may not read a service's logs and stats. */
 export function noReader(user: string, { namespace, name }: ServicePlace): NitroError {
   const message = `${user || 'nobody'} may not read the logs of ${namespace}/${name}; the role ${namespace}/developer may`
   return new NitroError('PermissionDenied', message, { details: { user } })

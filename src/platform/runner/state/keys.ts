@@ -1,4 +1,7 @@
-/** The keys of services that are run. A function that ends in `Prefix` gives the beginning of many. */
+/**
+ * The key layout of the deployment state: desired states, releases, sources, placements, reports and hosts. Names that
+ * end in `Prefix` give the prefix of a key range.
+ */
 import type { InstancePlace, ServicePlace } from './model.ts'
 
 /** The namespace of the product's own services. */
@@ -20,12 +23,15 @@ export const sourcesPrefix = (namespace: string): string => `${of(namespace)}sou
 export const sourcePrefix = (namespace: string, hash: string): string => `${sourcesPrefix(namespace)}${hash}/`
 export const pieceKey = (namespace: string, hash: string, piece: number): string =>
   sourcePrefix(namespace, hash) + piece
-/** A key on a lease for each upload that is under way. */
+/** Has one leased key for each upload in progress. */
 export const claimsPrefix = (namespace: string, hash?: string): string =>
   `${of(namespace)}uploads/${hash === undefined ? '' : `${hash}/`}`
 
 export const removedPrefix = (namespace: string): string => `${of(namespace)}removed/`
-/** The last number of a removed service's releases. The next go on from there: a host that was away must not take the old code for them. */
+/**
+ * Stores the last release number of a removed service. Numbering continues from there, so that a host that was offline
+ * does not mistake its old code for a new release.
+ */
 export const removedKey = ({ namespace, name }: ServicePlace): string => removedPrefix(namespace) + name
 
 export const progressPrefix = (namespace: string): string => `${of(namespace)}progress/`
@@ -33,23 +39,23 @@ export const progressKey = ({ namespace, name }: ServicePlace): string => progre
 
 export const reportsPrefix = (namespace: string, name?: string): string =>
   `${of(namespace)}reports/${name === undefined ? '' : `${name}/`}`
-/** With the host, because one that was given up can come back while its instance runs elsewhere. */
+/** Includes the host, because a lost host can return while the same instance number runs elsewhere. */
 export const reportKey = ({ namespace, name, instance, host }: InstancePlace): string =>
   `${reportsPrefix(namespace, name)}${instance}/${host}`
 
-/** Nothing lies there: who may read it may read the service's log. */
+/** Holds no value. Read permission on this key grants access to the service's log. */
 export const logsKey = ({ namespace, name }: ServicePlace): string => `${of(namespace)}logs/${name}`
 
 /** A key for each namespace besides the default one, so that the planner need not look through all keys. */
 export const namespacesPrefix = `${own}namespaces/`
 export const hostsPrefix = `${own}hosts/`
-/** A key for each host that is to run nothing. It outlives the runner. */
+/** Has one key for each drained host. The key outlives the runner. */
 export const drainedPrefix = `${own}drained/`
 /** The id of the cluster in which services may run. A restored backup has another, and starts nothing. */
 export const runsInKey = `${own}runs-in`
 /** Whether services may run in a cluster, given the text of {@link runsInKey}. The planner writes the key where it is missing. */
 export const mayRunIn = (clusterId: string, runsIn: string | undefined): boolean => (runsIn ?? clusterId) === clusterId
-/** The election of the planner. Its name lies among the product's keys, so that only runners may take part. */
+/** The name of the planner's election. It is in the `nitro` key range, so that only runners may campaign. */
 export const plannerElection = `${own}planner`
 
 export const placedPrefix = (host?: string): string => `${own}placed/${host === undefined ? '' : `${host}/`}`

@@ -1,27 +1,33 @@
-/** What the cluster keeps about services that are run. Times are milliseconds since 1970. */
+/**
+ * The types of the deployment state that the cluster stores as JSON: desired states, releases, hosts, placements,
+ * reports and progress. Times are milliseconds since 1970.
+ */
 
-/** A service of a namespace. */
+/** Identifies a service. */
 export interface ServicePlace {
   readonly namespace: string
   readonly name: string
 }
 
-/** One instance, on one host. Numbers begin at 1; an instance keeps its release, so an update makes instances of other numbers. */
+/**
+ * Identifies one instance on one host. Numbers begin at 1. An instance never changes its release, so an update creates
+ * instances with other numbers.
+ */
 export interface InstancePlace extends ServicePlace {
   readonly instance: number
   readonly host: string
 }
 
-/** What people want. Only people change it. */
+/** The desired state of a service. Only users change it. */
 export interface Wanted {
   readonly release: number
   readonly instances: number | 'each host'
   readonly running: boolean
-  /** Never runs twice. */
+  /** Makes the service a singleton: two instances never run at once. */
   readonly single: boolean
   /** Labels that a host must have. */
   readonly on: Readonly<Record<string, string>>
-  /** Of one instance; 0 is no limit. */
+  /** The memory limit of one instance; 0 is no limit. */
   readonly memoryMb: number
   /** A name under which the gateway serves a `port` service. */
   readonly domain?: string | undefined
@@ -38,7 +44,7 @@ export interface Release {
   /** An app registers itself, a `port` program listens on `PORT`, a worker only runs. */
   readonly kind: 'app' | 'port' | 'worker'
   readonly source: Source
-  /** Default: what the source itself says. */
+  /** Default: derived from the source's `package.json` or entry file. */
   readonly command?: readonly string[] | undefined
   /** A value `config:PATH` is read from the service's settings when an instance starts. */
   readonly env: Readonly<Record<string, string>>
@@ -48,19 +54,19 @@ export interface Release {
   readonly at: number
 }
 
-/** What a runner says of its machine, on its lease. */
+/** A runner's description of its machine, stored on its lease. */
 export interface Host {
-  /** What services may take together. */
+  /** The memory available to all services together. */
   readonly memoryMb: number
   readonly labels: Readonly<Record<string, string>>
   readonly node: string
   /** Where the app `nitro/runner` of this host listens. */
   readonly address: string
-  /** Names the runner's directory, so that the next runner there may take the key over, and no other. */
+  /** The id of the runner's directory. Only the next runner in that directory may take over the key. */
   readonly runner?: string | undefined
 }
 
-/** An instance that a host is to run. Only the planner writes it. */
+/** Assigns an instance to a host. Only the planner writes it. */
 export interface Placed {
   readonly release: number
   readonly single: boolean
@@ -68,20 +74,26 @@ export interface Placed {
   readonly at: number
 }
 
-/** How a process ended. Both are null for an adopted one, whose end can't be known. */
+/** How a process exited. `code` and `signal` are both null for an adopted process, whose exit status is unknown. */
 export interface End {
   readonly code: number | null
   readonly signal: string | null
   readonly at: number
 }
 
-/** What a runner says of an instance, on its lease. It is written when the state changes, and deleted when the process is gone for good. */
+/**
+ * A runner's report on an instance, stored on its lease. It is written when the state changes, and deleted when the
+ * instance has stopped permanently.
+ */
 export interface Report {
   /** `waiting`: a single service waits for its lock. `unbuilt`: the release could not be installed. */
   readonly state: 'installing' | 'unbuilt' | 'waiting' | 'starting' | 'ready' | 'crashing' | 'ending'
   readonly since: number
   readonly release: number
-  /** `at` of the placement that this answers. A service that was removed and run again has the same numbers for other code. */
+  /**
+   * The `at` of the placement that this report refers to. A service that was removed and redeployed can reuse the same
+   * numbers for different code.
+   */
   readonly placedAt?: number | undefined
   /** 0 while there is no process. */
   readonly pid: number
@@ -94,17 +106,19 @@ export interface Report {
   readonly lines?: readonly string[] | undefined
 }
 
-/** How far what is wanted has come. Only the planner writes it. */
+/** The progress of a service towards its desired state. Only the planner writes it. */
 export interface Progress {
-  /** The revision at which the wanted state that this answers was written. */
+  /** The revision of the desired state that this progress refers to. */
   readonly revision: number
   readonly state: 'moving' | 'done' | 'failed'
-  /** The newest release that has been ready; 0 if none has. It runs in place of one that failed. */
+  /** The newest release that has been ready; 0 if none has. A failed release is rolled back to it. */
   readonly good: number
-  /** How the good release ran. A change of these can fail as a release can, and then they hold again. */
+  /**
+   * The settings with which the good release ran. Changing them can fail like a release, and is then rolled back too.
+   */
   readonly goodAs?: Pick<Placed, 'single' | 'memoryMb'> | undefined
   readonly since: number
-  /** With `failed`: the error that whoever waits for it gets. */
+  /** In the state `failed`, the error that waiting clients receive. */
   readonly failure?: Failure | undefined
 }
 

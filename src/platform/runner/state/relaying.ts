@@ -1,10 +1,11 @@
 /**
- * How other hosts reach a program that listens on loopback: by the endpoint `relay` of its runner. One call is one connection. Its many
- * inputs and answers are the bytes of both directions, after a first, empty answer that says that the program has accepted.
+ * The protocol of the runner's `relay` endpoint, through which other hosts reach a program that listens on loopback.
+ * One streaming call is one TCP connection. A first, empty response signals that the program has accepted. After it,
+ * the inputs and responses carry the bytes of the two directions.
  */
 import type { InstancePlace } from './model.ts'
 
-/** The header of the call that names the instance. Callers can name no address. */
+/** The call header that selects the instance. Callers cannot specify an address. */
 export const relayedHeader = 'nitro-instance'
 
 export const relayedName = ({ namespace, name, instance }: Omit<InstancePlace, 'host'>): string =>

@@ -1,23 +1,23 @@
 /**
- * The values of the keys, as JSON. Whoever may deploy can write anything there, so readers check each value; members that they do not know
- * stay unread, for later releases.
+ * Encodes and validates the JSON values of the deployment state. Any user who may deploy can write arbitrary bytes, so
+ * readers validate each value. Unknown properties are ignored, for compatibility with later versions.
  */
 import { NitroError, utf8 } from '../../../../base/index.ts'
 import type { Host, Placed, Progress, Release, Report, Wanted } from './model.ts'
 
-/** Bounds of what is run. */
+/** Limits on deployed services. */
 export const runLimits = {
-  /** In one namespace. */
+  /** Per namespace. */
   servicesMax: 1_000,
-  /** Of all services together. */
+  /** Across all services. */
   instancesMax: 5_000,
   releasesKept: 5,
-  /** Of a packed folder. */
+  /** The size of a packed folder. */
   folderBytesMax: 8 << 20,
-  /** Of the code of a release without its packages, wherever it comes from. */
+  /** The unpacked size of a release's code without its packages, for any kind of source. */
   unpackedBytesMax: 256 << 20,
   filesMax: 50_000,
-  /** Of a release's command, variables and the like. */
+  /** The size of a release's record: its command, variables and so on. */
   releaseBytesMax: 64 << 10,
 } as const
 

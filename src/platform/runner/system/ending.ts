@@ -1,6 +1,6 @@
 /**
- * Ends the services that a runner has left behind. It needs no cluster: the records in the runner's directory name the
- * processes.
+ * Stops the services that are still running after their runner has exited. This needs no cluster, because the records
+ * in the runner's directory identify the processes.
  */
 import type { Scheduler } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
@@ -17,7 +17,7 @@ export async function endServices(
 ): Promise<readonly InstanceRecord[]> {
   const ran = records.all().filter(({ mark }) => lives(processes, mark))
   const leaders = (): readonly number[] => ran.flatMap(({ mark }) => (lives(processes, mark) ? mark.pid : []))
-  // Also what has left its group, or has no record.
+  // Also finds processes that have left their group or have no record.
   const tagged = (): readonly number[] =>
     processes.tagged().flatMap(({ pid, tag }) => (tag.startsWith(`${id}/`) ? pid : []))
   const ended = async (): Promise<void> => {

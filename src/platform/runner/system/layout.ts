@@ -1,11 +1,11 @@
 /**
- * What lies where in a runner's directory.
+ * The layout of a runner's directory.
  *
- *     runners/PID.START              there while that runner lives
- *     id                             the id that the directory had at the last start
+ *     runners/PID.START              exists while that runner is alive
+ *     id                             the directory's id at the last start
  *     instances/NS.NAME.I.json       the record of a process
- *     instances/NS.NAME.I.out, .err  what it writes; the copied part is a hole
- *     logs/NS/NAME/I.jsonl           the copy; older lines are in I.1.jsonl, I.2.jsonl ...
+ *     instances/NS.NAME.I.out, .err  its raw output; the part that was copied to the log is a sparse hole
+ *     logs/NS/NAME/I.jsonl           the log; older lines are in I.1.jsonl, I.2.jsonl ...
  *     home/                          HOME of services, so that none finds the login of the runner's user
  */
 import { mkdirSync, readdirSync } from 'node:fs'
@@ -34,7 +34,10 @@ export class Layout {
     this.home = join(directory, 'home')
   }
 
-  /** Also for each log that is opened: cleaners of temporary files and people delete directories that are in use. */
+  /**
+   * Creates the directories. Also called whenever a log is opened, because users and temp-file cleaners delete
+   * directories that are in use.
+   */
   make(): void {
     for (const folder of [this.runners, this.instances, this.home]) mkdirSync(folder, { recursive: true, mode: 0o700 })
   }
@@ -47,7 +50,7 @@ export class Layout {
     return join(this.instances, `${stemOf(place)}.${stream}`)
   }
 
-  /** The instances that have a file with this ending. */
+  /** Returns the instances that have a file with this extension. */
   having(ending: 'json' | 'out'): readonly Local[] {
     return namesIn(this.instances).flatMap((file) => {
       const [, namespace = '', name = '', instance, last] = /^([^.]+)\.([^.]+)\.(\d+)\.(\w+)$/.exec(file) ?? []
@@ -59,7 +62,7 @@ export class Layout {
     return join(this.logs, namespace, name)
   }
 
-  /** The file that is written has the age 0. */
+  /** Age 0 is the current file; higher ages are rotated files. */
   log(place: Local, age: number): string {
     return join(this.logsOf(place), `${place.instance}${age === 0 ? '' : `.${age}`}.jsonl`)
   }
@@ -71,7 +74,7 @@ export class Layout {
   }
 }
 
-/** Undefined if the file that `use` wants is not there. */
+/** Runs `use`, and returns undefined if it fails because a file does not exist. */
 export function ifThere<T>(use: () => T): T | undefined {
   try {
     return use()

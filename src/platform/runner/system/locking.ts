@@ -1,17 +1,18 @@
 /**
- * How a single service is started: `nitrostate lock` → a shell that guards → the command, all in one process group.
+ * Wraps the command of a single (singleton) service so that it runs only under its lock: `nitrostate lock` → a guard
+ * shell → the command, all in one process group.
  *
- * When the lock is lost, `lock` sends its child SIGTERM, and another host may have the lock a fifth of a second later. When `lock` is
- * killed, the system sends the same. The shell answers by killing the whole group, so all that the command has started ends, without a
- * runner.
+ * When the lock is lost, `lock` sends SIGTERM to its child, and another host may get the lock a fifth of a second
+ * later. If `lock` is killed, the kernel sends the same signal. The shell then kills the whole group, so the command
+ * and its children stop even without a runner.
  */
 import { spawnSync } from 'node:child_process'
 import type { Start } from '../host/ports.ts'
 
-/** Holds the service's NODE_OPTIONS, which are not for the process of the lock. */
+/** Carries the service's NODE_OPTIONS, which must not apply to the `lock` process. */
 const heldOptions = 'NITROSTATE_HELD_OPTIONS'
 
-/** Whether a process can be told to end with its parent. */
+/** Whether `setpriv --pdeathsig` works, which signals a process when its parent dies. */
 export function hasParentSignal(): boolean {
   return spawnSync('setpriv', ['--pdeathsig', 'KILL', 'true'], { stdio: 'ignore' }).status === 0
 }
@@ -19,14 +20,17 @@ export function hasParentSignal(): boolean {
 function guard(hasSignal: boolean): string {
   return [
     `trap 'echo "the lock is lost or its process has ended, so the service is killed" >&2; kill -KILL 0' TERM HUP`,
-    // A parent that died before the signal was asked for sends none. The one that should be there leads the group.
+    // No signal comes if the parent died before it was requested. So check that the parent is still the group leader.
     ...(hasSignal ? ['read -r _ _ _ _ group _ </proc/$$/stat; [ "$group" = "$PPID" ] || exit 1'] : []),
     `[ -z "$${heldOptions}" ] || export NODE_OPTIONS="$${heldOptions}"; unset ${heldOptions}`,
     `${hasSignal ? 'setpriv --pdeathsig KILL -- ' : ''}"$@" & wait $!`,
   ].join('\n')
 }
 
-/** The same start under its lock, which is taken with the service's own identity. `nitrostate` is the command that runs this product. */
+/**
+ * Returns the wrapped command and environment. The lock is taken with the service's own identity. `nitrostate` is the
+ * command that runs the CLI.
+ */
 export function underLock(
   { place, command, environment }: Start,
   lock: string,

@@ -1,4 +1,7 @@
-/** Copies the output of one instance into its log. Every method throws what the disk throws; a new copy goes on where the log ends. */
+/**
+ * Copies the raw stdout and stderr of one service instance into its log. Every method can throw disk errors. A new
+ * `LogCopy` resumes where the log ends.
+ */
 import type { Clock } from '../../../../base/index.ts'
 import type { Layout, Local } from './layout.ts'
 import { LogFile } from './log-file.ts'
@@ -13,11 +16,11 @@ export interface CopyOptions {
   readonly punch: Punch
 }
 
-/** Of the lines in a report, as JSON. */
+/** The size limit of the lines in a report, as JSON. */
 const lastBytesMax = 2048
 const lastLinesMax = 20
 export const lastLineLengthMax = 300
-/** Node's own part of a stack trace, which would push the file and the line of a mistake out of a report. */
+/** Matches Node's internal stack frames, which would push the location of the error out of a report. */
 const frameOfNode = /^\s+at (?:.{0,200}[( ])?node:internal\//
 
 export class LogCopy {
@@ -90,7 +93,7 @@ export class LogCopy {
     this.err.endLine()
   }
 
-  /** What the log has so far is not among the last lines. */
+  /** Excludes all lines so far from {@link lastLines}. */
   begin(): void {
     this.fresh = 0
   }

@@ -1,4 +1,4 @@
-/** Writes the files of one instance's log, and drops the oldest when they are full. */
+/** Appends to the log files of one service instance, rotates them, and drops the oldest. */
 import { appendFileSync, closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, renameSync } from 'node:fs'
 import { ifThere } from './layout.ts'
 import type { Layout, Local } from './layout.ts'
@@ -9,9 +9,9 @@ export class LogFile {
   private readonly layout: Layout
   private readonly place: Local
   private readonly limits: LogLimits
-  /** Undefined between two files. */
+  /** The descriptor; undefined while no file is open. */
   private file: number | undefined
-  /** Of the whole lines. What a crash or a full disk has left behind them is cut off before the next write. */
+  /** The size of the complete lines. A partial line from a crash or a full disk is truncated before the next write. */
   private size = 0
 
   constructor(layout: Layout, place: Local, limits: LogLimits) {
@@ -36,7 +36,7 @@ export class LogFile {
     }
   }
 
-  /** If it throws, some of the first lines may be there: {@link newest} tells. */
+  /** If this throws, some of the first lines may have been written; {@link newest} shows which. */
   append(lines: readonly StoredLine[]): void {
     const text = lines.map((line) => `${JSON.stringify(line)}\n`).join('')
     const length = Buffer.byteLength(text)
@@ -62,7 +62,7 @@ export class LogFile {
     return file
   }
 
-  /** The oldest file first, so that the files are in order after every step. */
+  /** Renames the oldest file first, so that the files are in order after every step. */
   private rotate(): number {
     const { layout, place, limits } = this
     this.close()

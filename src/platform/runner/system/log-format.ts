@@ -1,8 +1,9 @@
 /**
- * The files of a log: a JSON object on each line, `{"at":1700000000000,"stream":"out","text":"hello","copied":[6,0]}`.
+ * The format of a service instance's log files: one JSON object per line, such as
+ * `{"at":1700000000000,"stream":"out","text":"hello","copied":[6,0]}`.
  *
- * `copied` says how many bytes of standard output and error the log holds with this line. So the place from which to go on is written
- * together with the lines, and a runner that is killed at any byte leaves a log that the next one continues without gap or double.
+ * `copied` holds the offsets in stdout and stderr up to and including this line. The resume position is thus written
+ * together with each line, so a runner can be killed at any byte and the next one continues without gaps or duplicates.
  */
 import { readSync } from 'node:fs'
 import type { LogLine } from '../state/asking.ts'
@@ -15,13 +16,13 @@ export interface StoredLine extends Omit<LogLine, 'instance' | 'text'> {
 
 export interface LogLimits {
   readonly fileBytesMax: number
-  /** With the one that is written. */
+  /** Includes the current file. */
   readonly filesMax: number
-  /** Longer lines are broken. At least 4. */
+  /** Longer lines are split. At least 4. */
   readonly lineBytesMax: number
-  /** What is read at once; more than `lineBytesMax`. */
+  /** The size of one read; more than `lineBytesMax`. */
   readonly blockBytes: number
-  /** How much is copied before it is given back to the disk. */
+  /** How much raw output is copied before its disk space is freed. */
   readonly punchBytes: number
 }
 
@@ -49,7 +50,7 @@ export function storedLine(bytes: Buffer): StoredLine | undefined {
 /** Buffers are freed late, so reads share one. */
 const shared = Buffer.allocUnsafeSlow(logLimits.blockBytes)
 
-/** The bytes of a file from a position on; fewer at its end. They are good until the next read. */
+/** Reads `length` bytes, or fewer at the end of the file. The result is valid until the next read. */
 export function readAt(file: number, position: number, length: number): Buffer {
   const bytes = length <= shared.length ? shared : Buffer.allocUnsafe(length)
   return bytes.subarray(0, readSync(file, bytes, 0, length, position))
@@ -58,13 +59,13 @@ export function readAt(file: number, position: number, length: number): Buffer {
 export interface FoundLine {
   readonly bytes: Buffer
   readonly start: number
-  /** Behind its newline. */
+  /** The offset after its newline. */
   readonly end: number
 }
 
 /** The whole lines of the first `size` bytes of a file, the last one first. */
 export function* linesBackwards(file: number, size: number, blockBytes: number): Generator<FoundLine, void> {
-  /** The bytes from `start` up to the lines that were given. */
+  /** The bytes from `start` up to the lines that were already yielded. */
   let held = Buffer.alloc(0)
   let start = size
   let isWhole = false

@@ -1,6 +1,7 @@
 /**
- * Answers a question for logs from the files alone. A reader holds a block of each instance and reads on when its lines were taken, so a
- * slow one costs no memory. One that falls behind by all files goes on with the oldest.
+ * Reads a service's logs from the runner's files, for the `logs` endpoint. A reader buffers one block per instance and
+ * reads more only after its lines were consumed, so a slow reader costs no extra memory. A reader whose file has been
+ * rotated away continues with the oldest file.
  */
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import type { Scheduler } from '../../../../base/index.ts'
@@ -18,13 +19,13 @@ export interface ReadingOptions {
 }
 
 const followMs = 100
-/** Of the texts in one answer, with an allowance for each line. */
+/** The total text length in one batch, including an allowance for each line. */
 const answerLengthMax = 32 << 10
 const lineAllowance = 40
-/** Lines that are passed over in one turn, on the way back to the first that is wanted. */
+/** How many lines `seek` scans backwards in one turn of the event loop. */
 const turnLinesMax = 2_000
 
-/** A place in the log of one instance. It stays with its file when that is renamed. */
+/** A position in the log of one instance. It follows its file through rotation. */
 class Cursor {
   /** The time of the newest line that `seek` has found. */
   newestAt = 0
@@ -32,7 +33,7 @@ class Cursor {
   private readonly options: ReadingOptions
   private file: number | undefined
   private position = 0
-  /** Read and not taken, the oldest last. */
+  /** Lines that were read but not consumed, the oldest last. */
   private held: LogLine[] = []
 
   constructor(place: Local, options: ReadingOptions) {
@@ -40,7 +41,7 @@ class Cursor {
     this.options = options
   }
 
-  /** Goes to the first of the newest lines that are wanted. */
+  /** Moves to the first line that `tail` and `since` select. */
   async seek({ tail, since = 0 }: Pick<LogsQuestion, 'tail' | 'since'>, signal: AbortSignal): Promise<void> {
     const { limits, scheduler } = this.options
     let count = 0
@@ -70,7 +71,10 @@ class Cursor {
     return statSync(this.options.layout.log(this.place, age), { throwIfNoEntry: false })?.ino
   }
 
-  /** The age of the next older (1) or newer (-1) file. Behind one that was deleted comes the oldest. */
+  /**
+   * Returns the age of the next older (1) or newer (-1) file. The successor of a deleted file is the oldest remaining
+   * one.
+   */
   private neighbour(step: 1 | -1): number | undefined {
     const own = this.file === undefined ? undefined : fstatSync(this.file).ino
     if (step === -1 && own !== undefined && own === this.inode(0)) return undefined
@@ -132,7 +136,7 @@ class Cursor {
   }
 }
 
-/** Lists of lines, merged by time. An empty list says that all lines from before the question were given. */
+/** Yields batches of lines, merged by time. An empty batch marks the end of the lines that existed before the query. */
 export async function* readLogs(
   question: LogsQuestion,
   options: ReadingOptions,
@@ -155,7 +159,7 @@ export async function* readLogs(
       return cursor
     })
   }
-  /** Up to a time: a service may write faster than its reader reads. */
+  /** Stops at a fixed timestamp, because a service may write faster than the reader reads. */
   async function* upTo(endAt: number): AsyncGenerator<readonly LogLine[], void> {
     for (let lines = next(cursors, endAt); lines.length > 0 && !signal.aborted; lines = next(cursors, endAt)) {
       yield lines

@@ -1,4 +1,7 @@
-/** The logs of a host: when output is copied, what happens while the disk fails, and how long the logs of ended instances stay. */
+/**
+ * Maintains the logs of all service instances on a host: polls their output, retries after disk errors, and deletes the
+ * old logs of stopped instances.
+ */
 import { existsSync, rmSync, rmdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { messageOf } from '../../../../base/index.ts'
@@ -10,11 +13,11 @@ import type { Local } from './layout.ts'
 import { LogCopy, lastLineLengthMax } from './log-copy.ts'
 import type { CopyOptions } from './log-copy.ts'
 
-/** Between two looks at output. */
+/** The interval between polls for new output. */
 const lookMs = 100
-/** Blocks that are copied before a line of the runner, which waits for no more. */
+/** At most this many blocks of pending output are copied before a message of the runner is appended. */
 const catchUpStepsMax = 32
-/** Of each service, the logs of so many ended instances stay, for so long. */
+/** Retention: how many stopped instances per service keep their logs, and for how long. */
 const endedKept = 10
 const endedKeptMs = 7 * 24 * 3_600_000
 const pruneMs = 3_600_000
@@ -41,7 +44,7 @@ export class Logs {
 
   constructor(options: LogsOptions) {
     this.options = options
-    // By then the instances of the records have opened theirs, and strays are gone.
+    // By then, the adopted instances have opened their logs and stray processes are gone.
     this.pruning = options.scheduler.after(10 * lookMs, () => this.pruneAll())
   }
 
@@ -51,7 +54,7 @@ export class Logs {
     open.isEnded = false
     this.opened.set(key, open)
     this.looking ??= this.options.scheduler.after(lookMs, () => this.look())
-    /** The runner's last line, if the disk did not take it. It may say just that. */
+    /** The runner's last message, if it could not be written. It may describe that very disk error. */
     let unsaid: string | undefined
     return {
       say: (line) => {
@@ -67,7 +70,9 @@ export class Logs {
     }
   }
 
-  /** The next process writes to the files that have these names, which are other ones if somebody has deleted them. */
+  /**
+   * Reopens the files if they have been deleted, because the next process will write to new files of the same names.
+   */
   private begin(open: Open): void {
     const { layout } = this.options
     const paths = [layout.raw(open.place, 'out'), layout.raw(open.place, 'err'), layout.log(open.place, 0)]
@@ -154,7 +159,7 @@ export class Logs {
     }
   }
 
-  /** What is not copied yet stays for the next runner. */
+  /** Output that has not been copied yet is left for the next runner. */
   close(): void {
     this.pruning.cancel()
     this.looking?.cancel()

@@ -1,4 +1,7 @@
-/** A real machine, as one runner has it by its directory. */
+/**
+ * The real implementation of the runner's {@link Machine}: locks the runner's directory and assembles processes,
+ * records, probes and logs.
+ */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, totalmem } from 'node:os'
@@ -19,7 +22,7 @@ import { fileRecords } from './records.ts'
 
 export interface MachineOptions {
   readonly directory: string
-  /** The command that runs this product. */
+  /** The command that runs the NitroState CLI. */
   readonly nitrostate: readonly string[]
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -31,17 +34,17 @@ export interface SystemMachine extends Machine {
   readonly directory: string
   /** The version of Node. */
   readonly node: string
-  /** Of the machine, or of its container. */
+  /** The memory of the machine, or the limit of its container. */
   readonly memoryMb: number
   readLogs(question: LogsQuestion, signal: AbortSignal): AsyncIterable<readonly LogLine[]>
-  /** Leaves the directory to the next runner. */
+  /** Unlocks the directory for the next runner. */
   close(): void
 }
 
 const digest = (...parts: readonly string[]): string =>
   createHash('sha256').update(parts.join('\0')).digest('hex').slice(0, 16)
 
-/** Makes the directory, and takes it. Throws `DirectoryLocked` if another runner has it, and `DirectoryUnusable`. */
+/** Creates and locks the directory. Throws `DirectoryLocked` if another runner holds it, and `DirectoryUnusable`. */
 export function openMachine(options: MachineOptions): SystemMachine {
   try {
     mkdirSync(options.directory, { recursive: true, mode: 0o700 })
@@ -58,7 +61,7 @@ function open({ directory, nitrostate, clock, scheduler, logger }: MachineOption
   const table = processTable()
   const processes = new SystemProcesses({ table, layout, nitrostate, logger })
   const claim = takeDirectory(layout, (pid) => processes.markOf(pid))
-  // Nothing that lies in the directory, so that a copy of it has another id, and one that was emptied has the same.
+  // Independent of the directory's contents, so that a copy gets a different id and an emptied directory keeps its id.
   const id = digest(table.boot, hostname(), directory)
   const formerId = ifThere(() => readFileSync(layout.id, 'utf8'))
   if (formerId !== id) writeFileSync(layout.id, id)

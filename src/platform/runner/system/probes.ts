@@ -1,4 +1,4 @@
-/** The loopback ports of a real machine. */
+/** Finds free loopback ports for services, and runs the runner's TCP and HTTP readiness probes. */
 import { randomInt } from 'node:crypto'
 import { get as httpGet } from 'node:http'
 import { connect, createServer } from 'node:net'
@@ -6,7 +6,7 @@ import { NitroError } from '../../../../base/index.ts'
 import { formatAddress } from '../../../../net/index.ts'
 import type { Probes } from '../host/ports.ts'
 
-/** Below the ports that systems give to outgoing connections, one of which could take a port before its program listens. */
+/** Below the ephemeral range, where an outgoing connection could take the port before the program listens. */
 const ports = { first: 20_000, end: 32_768 }
 const attemptsMax = 200
 const probeMs = 2_000

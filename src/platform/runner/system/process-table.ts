@@ -1,4 +1,4 @@
-/** What the system knows of its processes: on Linux from /proc, elsewhere from `ps`. */
+/** Reads the operating system's process table for the runner: from /proc on Linux, and from `ps` elsewhere. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { tagVariable } from '../host/environment.ts'
@@ -8,7 +8,7 @@ export interface ProcessRow {
   readonly pid: number
   readonly parent: number
   readonly group: number
-  /** It has ended, and its parent has not asked how. */
+  /** True if the process has exited but has not been reaped. */
   readonly isZombie: boolean
   readonly start: string
   readonly cpuMs: number
@@ -16,12 +16,12 @@ export interface ProcessRow {
 }
 
 export interface ProcessTable {
-  /** Empty where `start` is a time of day, which no other boot has. */
+  /** The boot id. Empty where `start` is a wall-clock time, which is already unique across boots. */
   readonly boot: string
   row(pid: number): ProcessRow | undefined
   rows(): readonly ProcessRow[]
   hasChild(pid: number): boolean
-  /** Of this system user: the variables of others can't be read. */
+  /** Finds only this system user's processes, because the environment of others is unreadable. */
   tagged(): readonly Tagged[]
 }
 
@@ -31,12 +31,14 @@ export function processTable(): ProcessTable {
 
 /** Linux counts the time of processes in hundredths of a second, whatever its own clock does. */
 const tickMs = 10
-/** The process is gone, or is somebody else's. Any other error says nothing of it. */
+/**
+ * These errors mean that the process has exited or belongs to another user. Any other error leaves its state unknown.
+ */
 const unreadable: ReadonlySet<unknown> = new Set(['ENOENT', 'ESRCH', 'EACCES', 'EPERM'])
 
 function procFile(pid: number, name: string): string | undefined {
   try {
-    // Only as UTF-8 does Node read a file without buffers, of which a look at all processes would take megabytes.
+    // Only with UTF-8 does Node read a file without allocating buffers, which would add up to megabytes per scan.
     return readFileSync(`/proc/${pid}/${name}`, 'utf8')
   } catch (error) {
     if (unreadable.has((error as NodeJS.ErrnoException).code)) return undefined
@@ -49,7 +51,8 @@ const pids = (): readonly number[] => readdirSync('/proc').flatMap((name) => (/^
 function procRow(pid: number): ProcessRow | undefined {
   const stat = procFile(pid, 'stat')
   if (stat === undefined || stat === '') return undefined
-  // The second field is the program's name, in which blanks and brackets may stand. `field` counts as proc_pid_stat(5) does.
+  // The second field is the program's name, which may contain spaces and parentheses. `field` uses the numbering of
+  // proc_pid_stat(5).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const field = (number: number): string => fields[number - 3] ?? ''
   return {
@@ -59,7 +62,7 @@ function procRow(pid: number): ProcessRow | undefined {
     isZombie: /^[ZX]/.test(field(3)),
     start: field(22),
     cpuMs: (Number(field(14)) + Number(field(15))) * tickMs,
-    // Without the pages of files, such as Node itself, which all processes share and the system can take back.
+    // Excludes file-backed pages, such as the Node binary, which are shared and reclaimable.
     memoryMb() {
       const sizes = (procFile(pid, 'status') ?? '').matchAll(/^(?:RssAnon|RssShmem|VmSwap):\s*(\d+) kB/gm)
       return [...sizes].reduce((sum, [, kb]) => sum + Number(kb), 0) / 1024

@@ -1,4 +1,4 @@
-/** The processes of services, on a real machine. */
+/** Spawns, signals and measures the operating system processes of services, for the runner. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import type { ProcessRow, ProcessTable } from './process-table.ts'
 export interface ProcessesOptions {
   readonly table: ProcessTable
   readonly layout: Layout
-  /** The command that runs this product. */
+  /** The command that runs the NitroState CLI. */
   readonly nitrostate: readonly string[]
   readonly logger: Logger
 }
@@ -40,7 +40,7 @@ export class SystemProcesses implements Processes {
     const ended: Started['ended'] = new Promise((resolve) => {
       child.once('exit', (code, signal) => resolve({ code, signal }))
     })
-    // Until this turn is over nobody has asked how the child ended, so the pid is still its own.
+    // The child cannot be reaped before this turn ends, so its pid has not been reused.
     return { mark: { pid, start: this.table.row(pid)?.start ?? '', boot: this.table.boot }, ended }
   }
 
@@ -107,7 +107,7 @@ export class SystemProcesses implements Processes {
   }
 }
 
-/** The process that holds the lock of its group, or the shell that guards. */
+/** Whether this is the group's lock process or its guard shell. */
 const isOfLock = ({ pid, parent, group }: ProcessRow): boolean => pid === group || parent === group
 
 function send(target: number, signal: NodeJS.Signals): void {

@@ -1,11 +1,14 @@
-/** A file to which processes append their output. It is read as lines, and what was read is given back to the disk. */
+/**
+ * Reads lines from the file to which a service's processes append their stdout or stderr, and frees the disk space of
+ * the part that has been read.
+ */
 import { execFile } from 'node:child_process'
 import { closeSync, fstatSync, ftruncateSync, openSync, rmSync, writeSync } from 'node:fs'
 import { assert } from '../../../../base/index.ts'
 import { newline, readAt } from './log-format.ts'
 import type { LogLimits } from './log-format.ts'
 
-/** Frees the first bytes of a file, which keeps its length. After `failed` it is worth another try. */
+/** Deallocates the first bytes of a file without changing its length. `failed` is a transient error. */
 export type Punch = (path: string, length: number) => Promise<'done' | 'failed' | 'impossible'>
 
 export const punchHole: Punch = (path, length) =>
@@ -19,7 +22,7 @@ export const punchHole: Punch = (path, length) =>
 
 export interface RawLine {
   readonly text: string
-  /** The position behind it. */
+  /** The offset after the line. */
   readonly end: number
 }
 
@@ -27,7 +30,7 @@ const carriageReturn = 0x0d
 const diskBlockBytes = 512
 
 export class RawOutput {
-  /** Up to here it is in the log. */
+  /** The offset up to which the output has been copied to the log. */
   copied: number
   /** Resolves when no hole is being punched. */
   punching: Promise<void> | undefined
@@ -38,10 +41,10 @@ export class RawOutput {
   private readonly punch: Punch
   private freed = 0
   private canPunch = true
-  /** The size at which nothing but a part of a line was left. */
+  /** The file size at which the last read found only an incomplete line. */
   private idleAt = -1
 
-  /** `copied` is undefined if the log does not say it. */
+  /** `copied` is undefined if the log has no recorded offset. */
   constructor(path: string, copied: number | undefined, limits: LogLimits, punch: Punch) {
     this.path = path
     this.descriptor = openSync(path, 'a+', 0o600)
@@ -60,7 +63,7 @@ export class RawOutput {
     return fstatSync(this.file).size
   }
 
-  /** The next lines; none if there is no whole one. Bytes that are no UTF-8 become U+FFFD. */
+  /** Returns the next complete lines, if any. Invalid UTF-8 becomes U+FFFD. */
   read(size: number): readonly RawLine[] {
     // A script that writes to /dev/stdout with ">" has emptied the file.
     if (size < this.copied) {
@@ -93,8 +96,9 @@ export class RawOutput {
   }
 
   /**
-   * Gives back what is copied. Where holes can't be punched it empties the file, and loses what is written in that instant; then it
-   * returns true, and the log must say so. A writer that is never caught up with loses more, but does not fill the disk.
+   * Frees the disk space of the copied output. If holes cannot be punched, it truncates the file and returns true, and
+   * the caller must record the new offset in the log. Truncating loses output written at that instant. If the copy
+   * never catches up with the writer, more is lost, but the disk does not fill.
    */
   free(): boolean {
     const { copied, limits } = this
@@ -123,7 +127,7 @@ export class RawOutput {
   }
 }
 
-/** The position, or one of the three before it if a character of UTF-8 begins there that reaches over it. */
+/** Moves a position back by up to three bytes, to the start of a UTF-8 character. */
 function characterStart(bytes: Buffer, position: number): number {
   for (let at = position; at > position - 4; at--) if (((bytes[at] ?? 0) & 0xc0) !== 0x80) return at
   return position

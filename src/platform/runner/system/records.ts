@@ -1,4 +1,7 @@
-/** The records of processes as files. They are not synced: what takes the system's buffers also ends the processes. */
+/**
+ * Stores the runner's instance records as files, so that the next runner can adopt the processes. The files are not
+ * synced, because a crash that loses the page cache also ends the processes.
+ */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { NitroError, messageOf, utf8 } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
@@ -30,7 +33,10 @@ export function fileRecords(layout: Layout, logger: Logger): Records {
   }
 }
 
-/** A record that can't be read may be whole, and its process would be killed without it. So the runner does not start. */
+/**
+ * A read error prevents the runner from starting: the record may be intact, and without it the process would be killed
+ * as a stray.
+ */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8')
