@@ -13,10 +13,10 @@ export function readOrigin(typed: string, from = 'allowOrigin'): string {
     const message = `${from}: "${typed}" ${why}; an origin is a scheme, a host and maybe a port, like https://app.example`
     return new NitroError('InvalidArgument', message)
   }
-  if (typed.includes('*')) throw refuse('would let in the pages of strangers: name each origin')
+  if (typed.includes('*')) throw refuse('would allow untrusted pages: name each origin')
   const [, scheme = '', host = '', port = '', slash, more] = originPattern.exec(typed.toLowerCase()) ?? []
-  if (host === '' || (slash === '' && more !== '')) throw refuse('is no origin of web pages')
+  if (host === '' || (slash === '' && more !== '')) throw refuse('is not a web origin')
   const origin = `${scheme}://${host}${port === '' || port === usualPorts[scheme] ? '' : `:${port}`}`
-  if (more !== '') throw refuse(`says more than an origin, which is ${origin}`)
+  if (more !== '') throw refuse(`has more than an origin; the origin is ${origin}`)
   return origin
 }

@@ -76,7 +76,7 @@ describe('problems of the cluster', () => {
   test('a member that is away says how many more losses the cluster bears', () => {
     expect(told(clusterProblems(round([{}, 'away', {}])))).toEqual(['bad: n2 is away. One more loss stops writes.'])
     expect(told(clusterProblems(round([{}, 'away', {}, {}, {}])))).toEqual([
-      'warn: n2 is away. The cluster bears 1 more loss.',
+      'warn: n2 is away. The cluster tolerates 1 more loss.',
     ])
     expect(told(clusterProblems(round([{}, 'away'], undefined, { role: 'learner' })))).toEqual([
       'warn: n2 is away. It has no vote, so writes go on.',
@@ -110,14 +110,14 @@ describe('problems of the cluster', () => {
   test.each<[Partial<NodeStatus>, string]>([
     [{ appliedIndex: 189_999 }, 'n2 is behind'],
     [{ durableAppliedIndex: 99_999 }, 'n2 stores its state too slowly'],
-    [{ worstLateMs: 250 }, 'The ticks of n2 are late'],
+    [{ worstLateMs: 250 }, 'The event loop of n2 lags'],
     [{ ready: false, waiting: 'state' }, 'n2 is not ready'],
-    [{ certificateEndMs: now + 3_600_000 }, 'A certificate of n2 is about to end'],
+    [{ certificateEndMs: now + 3_600_000 }, 'A certificate of n2 is about to expire'],
     [{ certificateEndMs: now - 1 }, 'A certificate of n2 is out of date'],
     [{ stateHash: 'b' }, 'The states of n1, n2 and n3 are not all the same'],
     [{ sessions: 9001 }, 'The sessions of clients are near their limit'],
     [{ version: '1.1.0' }, 'The members run different releases'],
-    [{ evidence: [{ member: 'n3', view: 1, votes: ['a', 'b'] }] }, 'n3 is proven to lie'],
+    [{ evidence: [{ member: 'n3', view: 1, votes: ['a', 'b'] }] }, 'n3 is proven to be Byzantine'],
   ])('%j is told as "%s"', (status, what) => {
     expect(whats({}, status, {})).toEqual([what])
   })
@@ -223,7 +223,7 @@ describe('problems of services', () => {
   test('one cause is one sentence, however many services it holds up', () => {
     const many = Array.from({ length: 1000 }, (_, i) => ({ ...mailer([]), name: `s${i}` }))
     expect(findingsOf(many, { hosts: [] }).map(({ what }) => what)).toEqual(['No runner is there'])
-    expect(findingsOf(many, { standsStill: true }).map(({ what }) => what)).toEqual(['Services stand still'])
+    expect(findingsOf(many, { standsStill: true }).map(({ what }) => what)).toEqual(['Services are paused'])
   })
 })
 

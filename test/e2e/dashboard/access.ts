@@ -106,7 +106,7 @@ async function more(report: Report, site: Site, stage: Stage, tab: Tab): Promise
 
   await report.check('an invite that the page makes lets its user in; another is revoked', async () => {
     await tab.go('#/access/invites')
-    await act(tab, 'New invite', { User: 'joan', 'Counts once, within': 'One day' })
+    await act(tab, 'New invite', { User: 'joan', 'Single use, expires after': 'One day' })
     const line = await page.getByRole('status').locator('code').innerText()
     await tab.audit('an invite')
     await (await openAs(stage, site, line, '#/access')).shows('The roles of joan')

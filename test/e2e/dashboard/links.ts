@@ -146,7 +146,7 @@ async function underStrain(report: Report, stage: Stage): Promise<void> {
     }
     await until('each link has its answer', () => answers === linksMax)
     const told = await refusalOf(linkTo(port))
-    expect(told === 'Overloaded: the gateway passes 1000 links on already', told)
+    expect(told === 'Overloaded: the gateway already proxies 1000 links', told)
     expect((await metric(port, 'nitrostate_gateway_links_total{outcome="Overloaded"}')) === 1, 'it is not counted')
     expect((await fetch(`http://${port.address}/`)).ok, 'the page is not served')
     sessions.pop()?.close()

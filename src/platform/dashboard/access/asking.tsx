@@ -92,7 +92,7 @@ function Answer({ asked }: { readonly asked: Asked }): VNode {
           <strong>Yes.</strong> {user} may {deed}, by {reasons.map(reasonText).join('; and by ')}.
         </p>
       )}
-      {session.user === '' && <p>That counts once permissions are in force.</p>}
+      {session.user === '' && <p>This applies once authentication is enabled.</p>}
     </Notice>
   )
 }

@@ -36,7 +36,7 @@ export function Invites(): VNode {
       command={['nitrostate', 'trust', 'revoke', String(number)]}
       run={() => client.trust.revoke(number).then(() => setMade((one) => (one?.number === number ? undefined : one)))}
     >
-      <p>Nobody gets in by it any more. Who has used it stays in.</p>
+      <p>The invite can no longer be used. Anyone who has already used it keeps access.</p>
     </Action>
   )
   const columns: Column<InviteInfo>[] = [
@@ -136,12 +136,14 @@ function NewInvite({ onMade }: { readonly onMade: (made: Made) => void }): VNode
           value={name}
           onInput={setName}
           required
-          hint={`As ${namespace}/billing. The invite counts until it is revoked.`}
+          hint={`As ${namespace}/billing. The invite is valid until it is revoked.`}
         />
       )}
       {kind !== 'member' && <RoleField value={typedRole} onInput={setRole} />}
       {kind === 'member' && <p>The machine becomes a member with a vote, and has all data.</p>}
-      {kind !== 'service' && <Select label="Counts once, within" options={times} value={hours} onChoose={setHours} />}
+      {kind !== 'service' && (
+        <Select label="Single use, expires after" options={times} value={hours} onChoose={setHours} />
+      )}
     </Action>
   )
 }

@@ -23,8 +23,8 @@ export function AccessPage(): VNode {
         <Notice>
           <div class="field">
             <p>
-              <strong>Permissions are not in force:</strong> whoever reaches the cluster may do everything. Make a user
-              root with a password and the role root, then put them in force:
+              <strong>Authentication is disabled:</strong> whoever reaches the cluster may do everything. Make a user
+              root with a password and the role root, then enable it:
             </p>
             <Command words={['nitrostate', 'auth', 'enable']} />
           </div>

@@ -197,7 +197,7 @@ function Grant({ role, onDone }: { readonly role: string; readonly onDone: () =>
           hint={kind === 'service' ? hint : undefined}
         />
       )}
-      {kind === 'range' && <Field label="First key behind it" value={end} onInput={setEnd} required />}
+      {kind === 'range' && <Field label="End key (exclusive)" value={end} onInput={setEnd} required />}
       {kind !== 'service' && <Select label="Access" options={accesses} value={wanted} onChoose={setWanted} />}
     </Action>
   )

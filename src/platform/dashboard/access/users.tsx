@@ -106,7 +106,7 @@ function NewUser({ onChange }: { readonly onChange: () => void }): VNode {
         autocomplete="new-password"
         value={password}
         onInput={setPassword}
-        hint="Without one, the user gets in by an invite or a company login only."
+        hint="Without one, the user can only log in with an invite or through an OIDC provider."
       />
     </Action>
   )

@@ -59,7 +59,7 @@ function Fields({ opened, back }: { readonly opened: Opened; readonly back: stri
         ) : (
           isThere && <Badge tone="good">saved</Badge>
         )}
-        {mayWrite && <span class="hint">Changes count at once, and merge with those of others.</span>}
+        {mayWrite && <span class="hint">Changes apply at once, and merge with those of others.</span>}
       </div>
       <Failure error={refusal} />
       {fields.length === 0 && (
@@ -81,7 +81,7 @@ function Fields({ opened, back }: { readonly opened: Opened; readonly back: stri
           command={wordsOf('doc delete', [doc.key])}
           run={() => client.store.deleteDoc(doc.key).then(() => go(back))}
         >
-          <p>It ends for everybody. Changes that devices have not sent yet are refused.</p>
+          <p>It is deleted for everybody. Changes that devices have not sent yet are refused.</p>
         </Action>
       </div>
       {isThere && words !== undefined && <Command words={words} />}

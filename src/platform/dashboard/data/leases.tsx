@@ -57,7 +57,7 @@ export function Leases(): VNode {
     >
       <p>This deletes {counted(keyCount, 'key')}, and whoever has the lease loses the locks that it holds.</p>
       {keys.some((key) => isProductKey(latin1(key))) && (
-        <p>An app or a runner lives on it, and is missing until it has entered itself again.</p>
+        <p>An app or a runner uses this lease, and will be missing until it registers again.</p>
       )}
     </Action>
   )

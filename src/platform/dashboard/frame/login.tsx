@@ -62,7 +62,7 @@ const hints: Readonly<Record<Way, ComponentChildren>> = {
       <code>nitrostate invite --user NAME</code> makes one. This browser stays logged in until you log out.
     </>
   ),
-  token: "Of your company's login service, or of the cluster. It counts in this tab, until it ends.",
+  token: 'A token from your OIDC provider or from the cluster. It is used in this tab until it expires.',
 }
 
 function Asked({ way, logIn }: { readonly way: Way; readonly logIn: LoginFormProps['logIn'] }): VNode {

@@ -114,13 +114,13 @@ function absence(member: Member, spare: number): readonly Finding[] {
     return [{ id: `silent/${name}`, tone: 'warn', what: `${name} does not answer this page`, follows, helps }]
   }
   if (incarnation === '') {
-    const what = `The place of ${name} waits for its server`
+    const what = `${name} has been added but has not joined`
     const follows = 'It has no copy of the data yet.'
-    const helps = 'Start that server with --join, or give the place up.'
+    const helps = 'Start that server with --join, or remove the member.'
     return [{ id, tone: 'warn', what, follows, helps, command: ['nitrostate', 'member', 'remove', name] }]
   }
   const losses =
-    spare === 0 ? 'One more loss stops writes.' : `The cluster bears ${counted(spare, 'more loss', 'more losses')}.`
+    spare === 0 ? 'One more loss stops writes.' : `The cluster tolerates ${counted(spare, 'more loss', 'more losses')}.`
   return [
     {
       id,
@@ -145,7 +145,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
       'Do not restart it: it waits for others.',
     )
   } else if (newest - appliedIndex > bounds.behindEntries) {
-    const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so what it tells is old.`
+    const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so its reads are stale.`
     add(
       'behind',
       `${name} is behind`,
@@ -162,23 +162,23 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
     )
   }
   if (worstLateMs >= bounds.lateMs) {
-    const follows = `In the last minute one came ${countText(worstLateMs)} ms late. Requests wait meanwhile, and elections may follow.`
+    const follows = `In the last minute a tick ran ${countText(worstLateMs)} ms late. Requests wait meanwhile, and elections may follow.`
     add(
       'late',
-      `The ticks of ${name} are late`,
+      `The event loop of ${name} lags`,
       follows,
       'Take other work off its machine, or give it a faster processor.',
     )
   }
   if (certificateEndMs - now < bounds.certificateMs) {
     const helps =
-      'Members renew their own halfway, and their log says why they could not. Replace a file of --cert-file yourself.'
+      'Members renew their certificates at half their lifetime, and log why that failed. Replace a --cert-file yourself.'
     if (certificateEndMs <= now)
       add('certificate', `A certificate of ${name} is out of date`, 'Clients refuse it.', helps, 'bad')
     else
       add(
         'certificate',
-        `A certificate of ${name} is about to end`,
+        `A certificate of ${name} is about to expire`,
         `In ${spanText(certificateEndMs - now)} clients will refuse it.`,
         helps,
       )
@@ -193,9 +193,9 @@ function together(statuses: readonly NodeStatus[]): readonly Finding[] {
     findings.push({
       id: `lie/${liar}`,
       tone: 'bad',
-      what: `${liar} is proven to lie`,
+      what: `${liar} is proven to be Byzantine`,
       command: ['nitrostate', 'status'],
-      follows: 'It has signed two votes that exclude each other. The cluster bears only so many members that do.',
+      follows: 'It has signed two conflicting votes. The cluster tolerates only a limited number of such members.',
       helps: 'Look at its machine and its software.',
     })
   }
@@ -230,7 +230,7 @@ function together(statuses: readonly NodeStatus[]): readonly Finding[] {
       tone: 'warn',
       what: 'The members run different releases',
       command: statusCommand,
-      follows: `They have ${listed(versions)}. What only the newer one can do is not in force.`,
+      follows: `They have ${listed(versions)}. Features of the newer release are not enabled yet.`,
       helps: 'Finish the upgrade, one member at a time.',
     })
   }

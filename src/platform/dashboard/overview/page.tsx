@@ -56,7 +56,7 @@ export function OverviewPage(): VNode {
               points={cluster.samples.map(({ at, writesPerSecond: value }) => ({ at, value }))}
             />
             <Chart
-              title="Worst tick of the last minute"
+              title="Highest event loop lag in the last minute"
               unit="ms late"
               least={50}
               points={cluster.samples.map(({ at, lateMs: value }) => ({ at, value }))}
@@ -165,7 +165,7 @@ function Members({ cluster }: { readonly cluster: Cluster }): VNode {
     { title: 'Up for', kind: 'number', cell: ({ said }) => said && spanText(said.status.uptimeMs) },
     { title: 'Entries behind', kind: 'number', cell: behind },
     { title: 'Log', kind: 'number', cell: ({ said }) => said && bytesText(said.status.logBytes) },
-    { title: 'Worst tick', kind: 'number', cell: ({ said }) => said && `${countText(said.status.worstLateMs)} ms` },
+    { title: 'Event loop lag', kind: 'number', cell: ({ said }) => said && `${countText(said.status.worstLateMs)} ms` },
   ]
   return (
     <Card title="Members">
@@ -175,7 +175,7 @@ function Members({ cluster }: { readonly cluster: Cluster }): VNode {
         rows={cluster.members}
         keyOf={({ id }) => id}
         isOld={({ answers }) => !answers}
-        empty="No member has told who they are."
+        empty="No member has returned the member list."
       />
     </Card>
   )

@@ -27,9 +27,9 @@ export function serviceProblems({ services, hosts, standsStill, now }: ServiceFa
       {
         id: 'standstill',
         tone: 'warn',
-        what: 'Services stand still',
+        what: 'Services are paused',
         follows: `This cluster is a restored backup, which starts nothing by itself. ${waiting}`,
-        helps: 'If it is no copy for tests, let them run.',
+        helps: 'Unless this is a test copy, resume them.',
         command: ['nitrostate', 'service', 'host', 'resume'],
       },
     ]
@@ -40,7 +40,7 @@ export function serviceProblems({ services, hosts, standsStill, now }: ServiceFa
         id: 'runners',
         tone: 'bad',
         what: 'No runner is there',
-        follows: `${waiting} What runs already may go on, but nothing is started, or started again.`,
+        follows: `${waiting} Running instances may continue, but none is started or restarted.`,
         helps: 'Start a server with --services, or "nitrostate service runner" on the machine that is to run them.',
       },
     ]
@@ -55,8 +55,8 @@ function ofHost({ name, host, placed }: HostState): readonly Finding[] {
       id: `host/${name}`,
       tone: 'warn',
       what: `The host ${name} is lost`,
-      follows: `It had ${counted(placed.length, 'instance')}. After 15 s, what another host has room for starts there.`,
-      helps: 'Start its runner again, which adopts what still runs.',
+      follows: `It had ${counted(placed.length, 'instance')}. After 15 s, instances move to other hosts that have capacity.`,
+      helps: 'Start its runner again, which adopts the processes that still run.',
       command: ['nitrostate', 'service', 'host', 'list'],
     },
   ]
@@ -88,7 +88,7 @@ function ofService({ name, ready, wanted, condition }: Service, run: ServiceStat
         at: progress?.since,
         follows: `${instead}. Cause: ${failure.message.replace(/\.$/, '')}.`,
         what: hasNoRoom ? `${name} found no room` : `Release ${run.wanted?.release} of ${name} failed`,
-        helps: hasNoRoom ? 'Add or resume a host, or ask for less.' : 'Its log says why. Mend that, and run it again.',
+        helps: hasNoRoom ? 'Add or resume a host, or ask for less.' : 'Its log says why. Fix that, and run it again.',
         ...(hasNoRoom ? { command: ['nitrostate', 'service', 'host', 'list'] } : {}),
       },
     ]

@@ -31,7 +31,7 @@ function Draining({ name, isDrained, placed }: HostState): VNode {
       <p>
         {isDrained
           ? 'The host runs services again.'
-          : `The host runs nothing until it is resumed. Of its ${counted(placed.length, 'instance')}, what fits nowhere else ends.`}
+          : `The host runs nothing until it is resumed. Of its ${counted(placed.length, 'instance')}, any that fit on no other host are stopped.`}
       </p>
     </Action>
   )

@@ -87,7 +87,7 @@ const ofRunners: readonly Column<Instance>[] = [
   { title: 'Host', cell: ({ host }) => host },
   { title: 'Release', cell: ({ release }) => release },
   { title: 'Process', cell: ({ pid }) => pid || undefined },
-  { title: 'Last end', cell: ({ last }) => last && [`${causeOf(last)}, `, <Age at={last.at} />] },
+  { title: 'Last exit', cell: ({ last }) => last && [`${causeOf(last)}, `, <Age at={last.at} />] },
   { title: 'Restarts', kind: 'number', cell: ({ restarts }) => countText(restarts) },
 ]
 

@@ -95,7 +95,7 @@ export class Calls implements Finder {
     const { namespaces, traffic, callsMax } = this.options
     const fail = (error: unknown): void => arrival.fail(asNitroError(error), noHeaders)
     if (traffic.calls >= callsMax)
-      return fail(new NitroError('Overloaded', `the gateway passes ${callsMax} calls on already`))
+      return fail(new NitroError('Overloaded', `the gateway already forwards ${callsMax} calls`))
     settle(
       () => namespaces.of(arrival.head.headers.get('nitro-namespace')),
       (namespace) => void this.pass(namespace, arrival),

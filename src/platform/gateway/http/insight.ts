@@ -26,7 +26,7 @@ export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
     await namespace.callers.mustSee(token, service?.name ?? name)
     if (service?.kind !== 'app') throw noService(name, [])
     const description = await callable(namespace, service.name, token)
-    if (description === undefined) throw new NitroError('Unavailable', `${name} does not tell its endpoints`)
+    if (description === undefined) throw new NitroError('Unavailable', `${name} does not describe its endpoints`)
     return description
   }
   const traffic = async (typed: string | undefined, token: string | undefined): Promise<DashboardTraffic> => {

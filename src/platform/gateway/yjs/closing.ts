@@ -23,7 +23,8 @@ const closeCodes: Partial<Record<ErrorCode, number>> = {
 }
 /** The longest reason that fits a close frame (RFC 6455, section 5.5). */
 const reasonBytesMax = 123
-const noLogin = "log in with protocols: ['Bearer', token]; guests need a user public and a gateway with an identity"
+const noLogin =
+  "log in with protocols: ['Bearer', token]; anonymous use needs a user public and a gateway with an identity"
 
 export function closeWith(socket: WebSocket, error: unknown): void {
   const { code, message } = asNitroError(error)

@@ -79,7 +79,7 @@ export class Editor {
     if (this.hasLeft) return
     const message = isBinary ? checkedMessage(bytes) : undefined
     if (message === undefined) {
-      this.end(new NitroError('MalformedFrame', 'this is no sound message of y-websocket'))
+      this.end(new NitroError('MalformedFrame', 'this is not a valid y-websocket message'))
       return
     }
     this.queue.push(message)

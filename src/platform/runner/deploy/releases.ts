@@ -92,7 +92,7 @@ export async function amend(
       await claim?.check()
       draft = await drafted(ports, service, change, by)
     }
-    throw new NitroError('Conflict', `others change ${service.name} all the time`)
+    throw new NitroError('Conflict', `too many concurrent changes to ${service.name}`)
   } finally {
     await claim?.close()
   }
@@ -208,7 +208,7 @@ export async function remove({ client: { store }, signal }: DeployPorts, service
       .commit({ signal })
     if (succeeded) return tidy(store, service.namespace)
   }
-  throw new NitroError('Conflict', `others change ${service.name} all the time`)
+  throw new NitroError('Conflict', `too many concurrent changes to ${service.name}`)
 }
 
 /**

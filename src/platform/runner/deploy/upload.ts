@@ -84,7 +84,7 @@ async function leaderOnTime({ client, clock, scheduler, signal }: DeployPorts): 
     const { lateMs, name } = await client.admin.status({ signal })
     if (lateMs < pacing.lateMsMax) return
     if (clock.monotonicMs() >= endMs) {
-      const message = `${name} has been late for a minute, last by ${Math.round(lateMs)} ms, so the upload could cost an election`
+      const message = `the event loop of ${name} has lagged for a minute, last by ${Math.round(lateMs)} ms, so the upload could cost an election`
       throw new NitroError('Overloaded', message)
     }
     await pause(scheduler, pacing.askEveryMs)

@@ -165,7 +165,7 @@ export class Instance {
         else if (this.around.mayStart()) await this.start()
         else await this.bell.sleep()
       } catch (error) {
-        logger.error({ ...this.place, reason: messageOf(error) }, 'cannot look after an instance, and tries again')
+        logger.error({ ...this.place, reason: messageOf(error) }, 'cannot supervise an instance; retrying')
         await pause(scheduler, pauseMsMin)
       }
     }
@@ -330,7 +330,7 @@ export class Instance {
     } catch (error) {
       this.around.ports.logger.error(
         { ...this.place, reason: messageOf(error) },
-        'cannot keep the record of an instance',
+        'cannot update the record of an instance',
       )
     }
   }

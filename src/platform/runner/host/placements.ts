@@ -66,7 +66,7 @@ export class Placements {
     } catch (error) {
       reason = messageOf(error)
     }
-    this.ports.logger.warn({ key, reason }, 'a placement is left out')
+    this.ports.logger.warn({ key, reason }, 'ignoring a malformed placement')
     return undefined
   }
 

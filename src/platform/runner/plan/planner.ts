@@ -122,7 +122,9 @@ function tell({ namespace, name, add, remove, progress }: Step, logger: Logger, 
   const service = `${namespace}/${name}`
   const hostsOf = (places: Step['remove']): string[] => [...new Set(places.map(({ host }) => host))]
   metrics.add('nitrostate_runner_placements_total', add.length)
-  if (progress?.failure) logger.warn({ service, reason: progress.failure.message }, 'a service is not as it is wanted')
-  if (remove.length > 0) logger.info({ service, count: remove.length, hosts: hostsOf(remove) }, 'instances are to end')
+  if (progress?.failure)
+    logger.warn({ service, reason: progress.failure.message }, 'a service is not in its desired state')
+  if (remove.length > 0)
+    logger.info({ service, count: remove.length, hosts: hostsOf(remove) }, 'instances are being stopped')
   if (add.length > 0) logger.info({ service, count: add.length, hosts: hostsOf(add) }, 'instances are placed')
 }

@@ -58,5 +58,5 @@ async function ownCommand(directory: string): Promise<readonly string[]> {
   if (file !== undefined) return ['node', file.startsWith('-') ? `./${file}` : file]
   const remedy =
     'give package.json a "start" script, call the file service.ts or service.js, or name the command after --'
-  throw new NitroError('BuildFailed', `nothing says how the code is started: ${remedy}`)
+  throw new NitroError('BuildFailed', `no start command was found: ${remedy}`)
 }

@@ -85,7 +85,7 @@ export class Links {
     if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
     const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
     if (this.count >= linksMax && !this.makeRoomFor(passed.from))
-      throw new NitroError('Overloaded', `the gateway passes ${linksMax} links on already`)
+      throw new NitroError('Overloaded', `the gateway already proxies ${linksMax} links`)
     this.opening++
     let node: Socket
     try {

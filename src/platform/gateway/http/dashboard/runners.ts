@@ -44,7 +44,7 @@ export class Runners {
     // A HEAD response has no body, so it would follow the log forever without sending anything.
     if (request.method === 'HEAD') query.delete('follow')
     if (this.questions >= questionsMax) {
-      throw new NitroError('Overloaded', `the gateway passes ${questionsMax} questions on to runners already`)
+      throw new NitroError('Overloaded', `the gateway already forwards ${questionsMax} queries to runners`)
     }
     this.questions++
     try {

@@ -51,7 +51,7 @@ export class Mirror<T> {
       } catch (error) {
         if (signal.aborted) return
         const facts = { keys: prefix.slice('\0n'.length), reason: messageOf(error) }
-        if (!isTold) ports.logger.warn(facts, 'cannot follow the cluster; what is known stays in use')
+        if (!isTold) ports.logger.warn(facts, 'cannot follow the cluster; using cached data')
         isTold = true
       }
       await pauses.wait(signal)

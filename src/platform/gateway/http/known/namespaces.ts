@@ -186,6 +186,6 @@ function noNamespace(name: string): NitroError {
 }
 
 function silent(name: string, cause?: unknown): NitroError {
-  const message = `the cluster has not told this gateway about the namespace ${name}`
+  const message = `this gateway could not load the namespace ${name}`
   return new NitroError('Unavailable', message, { executed: 'no', cause })
 }

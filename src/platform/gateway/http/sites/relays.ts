@@ -57,7 +57,7 @@ export class Relays {
   /** Resolves with an app that calls runners, once it knows them. Throws `Unavailable`. */
   async runners(timeoutMs: number): Promise<App> {
     if (await atMost(this.ports.scheduler, timeoutMs, this.first)) return this.app
-    throw new NitroError('Unavailable', 'the cluster does not tell the gateway which runners there are')
+    throw new NitroError('Unavailable', 'the gateway could not read the list of runners')
   }
 
   /** Resolves when the program has accepted. Nothing was sent to it if this rejects. */

@@ -173,7 +173,7 @@ async function admitted({ callers }: Namespace, name: string, { request }: Visit
 
 function failureOf(outcome: Outcome, name: string): NitroError {
   if (outcome === 'stalled')
-    return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the body did not go on')
+    return new HttpError('Timeout', { code: 'deadlineExceeded', status: 408 }, 'the request body stalled')
   if (outcome === 'late') return new NitroError('Timeout', `${name} did not answer in time`, { executed: 'maybe' })
   const what =
     outcome === 'garbled'
