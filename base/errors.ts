@@ -1,13 +1,13 @@
 /**
- * Errors as data: one class, a stable code, typed facts.
+ * Defines `NitroError`, the one error class of the public API, and the table of its stable error codes.
  *
- * `executed` answers the question that every caller of a replicated system has: was my request executed?
- *  - `no`    it certainly did not and will not
- *  - `maybe` it may have happened, or may still happen
- *  - `yes`   it happened; the error is about what came after
+ * Every error reports in `executed` whether the request took effect:
+ *  - `no`    it was not executed and never will be
+ *  - `maybe` it may have been executed, or may still be
+ *  - `yes`   it was executed; the error is about what came after
  *
- * NitroErrors report problems outside our code (bad input, disks, peers). A broken invariant of our own is an assertion
- * (`assert.ts`), which never becomes part of the public contract.
+ * NitroErrors report problems outside our code (bad input, disks, peers). A broken internal invariant is an assertion
+ * failure (`assert.ts`), which is never part of the public contract.
  */
 import type { ValueMap } from './value.ts'
 
@@ -36,15 +36,15 @@ export const errorCodes = {
   RequestTooLarge: row(false, 'no', 'The encoded command or answer is larger than the limit.'),
   LimitExceeded: row(false, 'no', 'A count or a size is above its limit.'),
   NotCanonical: row(false, 'no', 'A value has no canonical form, or bytes are not the canonical form.'),
-  UnknownProgram: row(false, 'no', 'No program of this name is in force.'),
+  UnknownProgram: row(false, 'no', 'No program of this name is active.'),
   UnknownMethod: row(false, 'no', 'The program has no method of this name.'),
   ProgramError: row(false, 'yes', 'A program method threw; its effects were rolled back.'),
   NonDeterministic: row(
     false,
     'yes',
-    'A program method used what differs between nodes; its effects were rolled back.',
+    'A program method did something non-deterministic; its effects were rolled back.',
   ),
-  InvalidModule: row(false, 'no', 'The module breaks a rule.'),
+  InvalidModule: row(false, 'no', 'The WebAssembly module failed validation.'),
   NotFound: row(false, 'no', 'The named thing does not exist.'),
   Compacted: row(false, 'no', 'The revision is older than the history that is kept.'),
   FutureRevision: row(false, 'no', 'The revision is newer than the newest one of the node that was asked.'),
@@ -58,15 +58,15 @@ export const errorCodes = {
     'no',
     'The cluster orders its log by another protocol, or this is not possible with its protocol.',
   ),
-  DocumentGone: row(false, 'no', 'The document was deleted or never begun; one of the same name may have begun since.'),
-  NotHeld: row(false, 'no', 'The grant of this token is not held, or no longer.'),
+  DocumentGone: row(false, 'no', 'The document was deleted or never created; another may have its name now.'),
+  NotHeld: row(false, 'no', 'The grant with this fencing token is not held.'),
   CapacityMismatch: row(false, 'no', 'Others use the semaphore or lock with another capacity.'),
   LeaseLost: row(false, 'no', 'The owner can no longer be sure of its lease.'),
-  LockLost: row(false, 'no', 'The grant is over, or its holder can no longer be sure of it.'),
+  LockLost: row(false, 'no', 'The grant has ended, or its holder can no longer be sure of it.'),
   Reentrant: row(false, 'no', 'The caller already holds what it asks for, and would wait for itself.'),
-  Conflict: row(true, 'no', 'Others changed the key between read and write, again and again.'),
+  Conflict: row(true, 'no', 'The key was changed concurrently between read and write on every attempt.'),
   // users and permissions
-  UserEmpty: row(false, 'no', "The user's name is empty, or the request names no user and permissions are in force."),
+  UserEmpty: row(false, 'no', "The user's name is empty, or the request names no user and authentication is enabled."),
   UserNotFound: row(false, 'no', 'There is no user of this name.'),
   UserExists: row(false, 'no', 'A user of this name exists already.'),
   RoleEmpty: row(false, 'no', "The role's name is empty."),
@@ -76,20 +76,20 @@ export const errorCodes = {
   PermissionNotGiven: row(false, 'no', 'No permission was given.'),
   PermissionNotGranted: row(false, 'no', 'The role does not have this permission.'),
   PermissionDenied: row(false, 'no', 'The user may not do this.'),
-  RootUserNotFound: row(false, 'no', 'There is no user root, so permissions can not be put in force.'),
+  RootUserNotFound: row(false, 'no', 'There is no user root, so authentication cannot be enabled.'),
   RootRoleNotGranted: row(
     false,
     'no',
-    'The user root does not have the role root, so permissions can not be put in force.',
+    'The user root does not have the role root, so authentication cannot be enabled.',
   ),
   InvalidAuthManagement: row(false, 'no', 'A permission without keys, or a change that would lock root out.'),
   AuthFailed: row(false, 'no', 'Unknown user or wrong password.'),
   NoPasswordUser: row(false, 'no', 'The user has no password and can not log in with one.'),
-  AuthNotEnabled: row(false, 'no', 'Permissions are not in force, so nobody logs in.'),
+  AuthNotEnabled: row(false, 'no', 'Authentication is not enabled.'),
   InvalidAuthToken: row(
     false,
     'no',
-    'The token is malformed, too old, or void since a password changed or permissions were put in force anew.',
+    'The token is malformed, expired, or invalidated by a password change or by re-enabling authentication.',
   ),
   AuthOldRevision: row(
     false,
@@ -97,14 +97,14 @@ export const errorCodes = {
     'Users, roles or permissions changed after the caller was identified: identify it again.',
   ),
   // identities
-  InviteInvalid: row(false, 'no', 'The invite is unknown, used up, expired, revoked, or of another cluster.'),
+  InviteInvalid: row(false, 'no', 'The invite is unknown, used up, expired, revoked, or for another cluster.'),
   CertificateInvalid: row(
     false,
     'no',
-    'The certificate is of another authority, not valid at this time, or names somebody else.',
+    'The certificate is from another authority, not valid at this time, or names somebody else.',
   ),
-  CertificateRevoked: row(false, 'no', 'The certificate was revoked: its holder must be invited anew.'),
-  EncryptionRequired: row(false, 'no', 'The node takes no plain text, or a secret has no encryption.'),
+  CertificateRevoked: row(false, 'no', 'The certificate was revoked: its holder needs a new invite.'),
+  EncryptionRequired: row(false, 'no', 'The node accepts no plain text, or a secret would be unencrypted.'),
   // availability
   Unavailable: row(true, 'no', 'No leader, or no endpoint could be reached, before the deadline.'),
   Timeout: row(true, 'maybe', 'The deadline passed before an answer came.'),
@@ -128,7 +128,7 @@ export const errorCodes = {
   // links
   WrongCluster: row(false, 'no', 'The other side belongs to another cluster.'),
   DuplicateName: row(false, 'no', 'A different process already uses this name.'),
-  UnsupportedVersion: row(false, 'no', 'No protocol version is shared, or a program or flag in force is missing.'),
+  UnsupportedVersion: row(false, 'no', 'No protocol version is shared, or an active program or flag is missing.'),
   MalformedFrame: row(false, 'no', 'A frame or message could not be decoded.'),
   FrameTooLarge: row(false, 'no', 'A frame is larger than the limit.'),
   AddressInUse: row(false, 'no', 'The listen address is already in use.'),
@@ -154,17 +154,17 @@ export const errorCodes = {
   StateDiverged: row(false, 'no', 'The state hash differs from a quorum; this node stopped.'),
   UnsupportedFormat: row(false, 'no', 'This version does not know the format of the data.'),
   // defects
-  HostFailed: row(false, 'maybe', 'The node could not run a module.'),
+  HostFailed: row(false, 'maybe', 'The node could not run a WebAssembly module.'),
   Internal: row(false, 'maybe', 'A defect in NitroState; the cause has the stack.'),
 } as const satisfies Record<string, CodeRow>
 
 /** The stable name of an error. */
 export type ErrorCode = keyof typeof errorCodes
 
-/** Machine-readable facts of an error. They are canonical values, so that they can be sent to other processes. */
+/** Machine-readable details of an error. They are canonical values, so that they can be sent to other processes. */
 export type ErrorDetails = ValueMap
 
-/** Optional parts of a {@link NitroError}; for parts that are not given, the code table has the values. */
+/** Optional properties of a {@link NitroError}. The defaults come from the table of error codes. */
 export interface ErrorOptions {
   readonly retryable?: boolean
   readonly executed?: Executed
@@ -194,12 +194,15 @@ export function isNitroError(value: unknown, code?: ErrorCode): value is NitroEr
   return value instanceof NitroError && (code === undefined || value.code === code)
 }
 
-/** Whether a node or client ended because its owner closed it. If it ended by itself, the error has the reason as its cause. */
+/**
+ * Whether a node or client stopped because its owner closed it. If it stopped by itself, the error's `cause` is the
+ * reason.
+ */
 export function isClosedInOrder(error: unknown): boolean {
   return isNitroError(error, 'Closed') && error.cause === undefined
 }
 
-/** Makes an error that can be reported: a NitroError stays as it is; anything else is a defect and becomes the cause of an `Internal`. */
+/** Returns a NitroError unchanged. Anything else is a bug, and is wrapped as the cause of an `Internal` error. */
 export function asNitroError(thrown: unknown): NitroError {
   return isNitroError(thrown) ? thrown : new NitroError('Internal', messageOf(thrown), { cause: thrown })
 }
@@ -213,7 +216,10 @@ export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }
 
-/** The stack of a defect, for the log; undefined for other NitroErrors, because the place where they were made says nothing. */
+/**
+ * Returns the stack trace of a bug, for the log. Returns undefined for other NitroErrors, whose stack traces are of no
+ * use.
+ */
 export function stackOf(thrown: unknown): string | undefined {
   const defect = isNitroError(thrown, 'Internal') ? thrown.cause : thrown
   return defect instanceof Error && !isNitroError(defect) ? defect.stack : undefined

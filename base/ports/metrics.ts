@@ -1,6 +1,6 @@
 /**
- * Metrics as a port. Names are part of the public contract: `docs/reference/metrics.md` is tested against
- * {@link metricTable}. The server renders them in Prometheus text format.
+ * The port for recording metrics, and the table of all metrics. Their names are part of the public contract:
+ * `docs/reference/metrics.md` is tested against {@link metricTable}. The server renders them in Prometheus text format.
  */
 
 type Kind = 'counter' | 'gauge' | 'histogram'
@@ -14,7 +14,10 @@ export const metricTable = {
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],
   nitrostate_server_proposals_pending: ['gauge', 'Commands waiting for their outcome.'],
-  nitrostate_server_proposals_failed_total: ['counter', 'Commands given up without an answer of the machine.'],
+  nitrostate_server_proposals_failed_total: [
+    'counter',
+    'Commands that failed without a result from the state machine.',
+  ],
   nitrostate_server_commands_total: ['counter', 'Commands applied by the machine.'],
   nitrostate_server_reads_total: ['counter', 'Queries answered, of every consistency.'],
   nitrostate_server_connections: ['gauge', 'Open client connections.'],
@@ -28,35 +31,32 @@ export const metricTable = {
   nitrostate_store_sessions: ['gauge', 'Sessions known to the machine.'],
   nitrostate_store_leases: ['gauge', 'Leases that have not ended.'],
   nitrostate_store_streams: ['gauge', 'Streams of events.'],
-  nitrostate_store_stream_bytes: ['gauge', 'Length of the events that all streams keep.'],
+  nitrostate_store_stream_bytes: ['gauge', 'Total size of the events that all streams retain.'],
   nitrostate_store_deployed_programs: ['gauge', 'Programs that are deployed as WebAssembly.'],
   nitrostate_program_calls_total: [
     'counter',
     'Calls and queries of deployed programs that ran on this node, by `program` and `outcome`.',
   ],
-  nitrostate_program_fuel_total: ['counter', 'Fuel that deployed programs have taken, by `program`.'],
+  nitrostate_program_fuel_total: ['counter', 'Fuel used by deployed programs, by `program`.'],
   nitrostate_program_time_seconds_total: ['counter', 'Time that deployed programs have taken, by `program`.'],
   nitrostate_program_waits_total: ['counter', 'Calls and queries that could not run at once, by `program`.'],
   nitrostate_program_refused_total: [
     'counter',
-    'Calls and queries that waited in vain for their share of time, by `program`.',
+    'Calls and queries refused after waiting for their share of execution time, by `program`.',
   ],
-  nitrostate_store_draws: ['gauge', 'Names that were drawn for.'],
-  nitrostate_draws_signed_total: ['counter', 'Draws whose parts this node has combined.'],
-  nitrostate_draws_holders: ['gauge', 'Members that hold a share of the key of draws.'],
-  nitrostate_draws_threshold: ['gauge', 'Holders that a draw needs.'],
-  nitrostate_draws_faults_total: ['counter', 'Wrong shares and false parts that other members have given this node.'],
+  nitrostate_store_draws: ['gauge', 'Names for which a draw (random beacon value) was made.'],
+  nitrostate_draws_signed_total: ['counter', 'Draws whose partial signatures this node has combined.'],
+  nitrostate_draws_holders: ['gauge', 'Members that hold a share of the threshold key for draws.'],
+  nitrostate_draws_threshold: ['gauge', 'Key shares needed for a draw.'],
+  nitrostate_draws_faults_total: ['counter', 'Invalid key shares and partial signatures received from other members.'],
   nitrostate_store_documents: ['gauge', 'Documents in the store.'],
-  nitrostate_documents_updates: ['gauge', 'Updates that are in no folded document yet, without those of Yjs.'],
-  nitrostate_documents_updates_bytes: ['gauge', 'Length of these updates.'],
+  nitrostate_documents_updates: ['gauge', 'Document updates not yet folded (compacted), excluding Yjs.'],
+  nitrostate_documents_updates_bytes: ['gauge', 'Total size of the unfolded document updates, excluding Yjs.'],
   nitrostate_documents_folds_total: ['counter', 'Documents that this node folded as the leader.'],
-  nitrostate_documents_folds_refused_total: [
-    'counter',
-    'Folded documents that differed from what they were made of, and did not enter the log.',
-  ],
+  nitrostate_documents_folds_refused_total: ['counter', 'Folds that failed verification and did not enter the log.'],
   nitrostate_documents_fold_duration_seconds: ['histogram', 'Time from reading a document to its new base in the log.'],
   nitrostate_watch_watchers: ['gauge', 'Open watches.'],
-  nitrostate_watch_left_behind: ['gauge', 'Watches that wait for their reader before they go on.'],
+  nitrostate_watch_left_behind: ['gauge', 'Watches paused for a slow reader.'],
   nitrostate_watch_left_behind_total: ['counter', 'How often a watch had to wait for its reader.'],
   nitrostate_watch_events_total: ['counter', 'Events handed to watches, once for each watch.'],
   nitrostate_snapshots_sent_total: ['counter', 'Snapshots sent to peers.'],
@@ -73,24 +73,21 @@ export const metricTable = {
     'histogram',
     'Time from making a batch until it is final, for batches of this node.',
   ],
-  nitrostate_bft_members_accused: ['gauge', 'Members that are proven to have lied.'],
-  nitrostate_bft_peers_cut_off_total: ['counter', 'How often a peer was cut off for a wrong signature.'],
+  nitrostate_bft_members_accused: ['gauge', 'Members that are proven to be Byzantine.'],
+  nitrostate_bft_peers_cut_off_total: ['counter', 'How often a peer was disconnected for an invalid signature.'],
   nitrostate_trust_certificate_expiry_seconds: [
     'gauge',
-    'Time until the first certificate that this node shows ends; 0 if it has none.',
+    'Time until the earliest expiry of the certificates that this node presents; 0 if it has none.',
   ],
   nitrostate_trust_handshakes_total: ['counter', 'Encrypted connections that were accepted.'],
-  nitrostate_trust_handshakes_waiting: ['gauge', 'Encrypted connections that wait for their turn to begin.'],
-  nitrostate_trust_login_failures_total: ['counter', 'Wrong passwords, and certificates that do not count.'],
+  nitrostate_trust_handshakes_waiting: ['gauge', 'Connections queued for a TLS handshake.'],
+  nitrostate_trust_login_failures_total: ['counter', 'Wrong passwords and rejected certificates.'],
   nitrostate_trust_plain_connections: ['gauge', 'Open connections in plain text.'],
   nitrostate_service_calls_made_total: ['counter', 'Calls of services that this process made and that have ended.'],
   nitrostate_service_calls_failed_total: ['counter', 'Calls that ended in an error.'],
-  nitrostate_service_calls_repeated_total: [
-    'counter',
-    'How often a call was made again, on another instance or the same.',
-  ],
-  nitrostate_service_call_duration_seconds: ['histogram', 'Time from a call to its last answer, repetitions included.'],
-  nitrostate_service_calls_answered_total: ['counter', 'Calls that handlers of this process have ended.'],
+  nitrostate_service_calls_repeated_total: ['counter', 'Retries of calls, on the same instance or another.'],
+  nitrostate_service_call_duration_seconds: ['histogram', 'Time from a call to its last answer, including retries.'],
+  nitrostate_service_calls_answered_total: ['counter', 'Calls completed by handlers of this process.'],
   nitrostate_service_handlers_failed_total: ['counter', 'Calls that their handlers ended with an error.'],
   nitrostate_service_handler_duration_seconds: [
     'histogram',
@@ -98,79 +95,79 @@ export const metricTable = {
   ],
   nitrostate_service_instances_ejected_total: [
     'counter',
-    'How often an instance got no calls for a time because it failed.',
+    'How often a failing instance was temporarily ejected from load balancing.',
   ],
   nitrostate_service_messages_delivered_total: [
     'counter',
-    'Subscriptions that took a message that this process broadcast.',
+    'Broadcasts of this process that were delivered, counted per subscription.',
   ],
-  nitrostate_service_messages_undelivered_total: ['counter', 'Subscriptions that did not take such a message.'],
-  nitrostate_service_messages_handled_total: [
+  nitrostate_service_messages_undelivered_total: [
     'counter',
-    'Broadcast messages that handlers of this process have ended.',
+    'Broadcasts of this process that were not delivered, counted per subscription.',
   ],
+  nitrostate_service_messages_handled_total: ['counter', 'Broadcast messages completed by handlers of this process.'],
   nitrostate_service_messages_failed_total: ['counter', 'Broadcast messages that their handlers ended with an error.'],
-  nitrostate_gateway_requests_total: [
-    'counter',
-    'Requests of HTTP/1 that have ended, by `namespace`, `service` and `status`.',
-  ],
+  nitrostate_gateway_requests_total: ['counter', 'Completed HTTP/1 requests, by `namespace`, `service` and `status`.'],
   nitrostate_gateway_request_duration_seconds: [
     'histogram',
-    'Time from such a request to its end, by `namespace` and `service`.',
+    'Duration of HTTP/1 requests, by `namespace` and `service`.',
   ],
   nitrostate_gateway_calls_total: [
     'counter',
     'Calls of any protocol that were passed on to apps, by `namespace`, `service` and `outcome`.',
   ],
   nitrostate_gateway_connections: ['gauge', 'Open connections of callers.'],
-  nitrostate_gateway_links: ['gauge', "Open links of the dashboard's pages."],
-  nitrostate_gateway_links_total: ['counter', 'Links that pages of the dashboard have asked for, by `outcome`.'],
+  nitrostate_gateway_links: ['gauge', "Open connections from the dashboard's pages to members."],
+  nitrostate_gateway_links_total: ['counter', 'Connection attempts from the dashboard to members, by `outcome`.'],
   nitrostate_stream_events_appended_total: [
     'counter',
-    'Events of this process that streams have taken, without those of transactions.',
+    'Events that this process appended to streams outside transactions.',
   ],
   nitrostate_stream_events_handled_total: ['counter', 'Events that consumers of this process have handled.'],
   nitrostate_stream_handlers_failed_total: ['counter', 'Attempts at an event that ended with an error.'],
-  nitrostate_stream_dead_letters_total: ['counter', 'Events that consumers of this process have given up.'],
+  nitrostate_stream_dead_letters_total: ['counter', 'Events that consumers of this process have dead-lettered.'],
   nitrostate_stream_gaps_total: [
     'counter',
     'How often retention had dropped events before a partition was read up to them.',
   ],
-  nitrostate_stream_lag_events: ['gauge', 'The lags of all consumers of this process together.'],
-  nitrostate_runner_instances: ['gauge', 'Instances of services that this runner looks after.'],
-  nitrostate_runner_instances_ready: ['gauge', 'Those of them that are ready.'],
+  nitrostate_stream_lag_events: ['gauge', 'Total lag of all consumers of this process.'],
+  nitrostate_runner_instances: ['gauge', 'Service instances that this runner supervises.'],
+  nitrostate_runner_instances_ready: ['gauge', 'Service instances of this runner that are ready.'],
   nitrostate_runner_starts_total: ['counter', 'Processes of services that this runner has started.'],
   nitrostate_runner_crashes_total: ['counter', 'Processes that ended although their instance was still wanted.'],
   nitrostate_runner_memory_restarts_total: ['counter', 'Processes that were ended because they took too much memory.'],
-  nitrostate_runner_adoptions_total: ['counter', 'Processes that this runner took over from the one before.'],
+  nitrostate_runner_adoptions_total: ['counter', 'Processes that this runner adopted from its predecessor.'],
   nitrostate_runner_strays_total: ['counter', 'Processes that were killed because they belonged to no instance.'],
   nitrostate_runner_is_planner: ['gauge', '1 if this runner plans for the cluster.'],
   nitrostate_runner_placements_total: ['counter', 'Instances that this runner has given to hosts as the planner.'],
   nitrostate_runner_services_failed: [
     'gauge',
-    'Services that are not as they are wanted, and say why; 0 except on the planner.',
+    'Services that failed to reach their desired state; 0 except on the planner.',
   ],
-  nitrostate_mesh_seats: ['gauge', 'Seats in the rooms of documents: one for each opening, and one for each presence.'],
+  nitrostate_mesh_seats: [
+    'gauge',
+    'Seats (presence slots) in document rooms: one per document handle and one per presence.',
+  ],
   nitrostate_mesh_changes_total: ['counter', 'Changes of documents that were passed on outside the log.'],
-  nitrostate_mesh_refused_total: ['counter', 'How often a client was put out of a room, or not let in.'],
-  nitrostate_mesh_kept_bytes: ['gauge', 'Messages that are kept for whoever has missed them.'],
-  nitrostate_mesh_dropped_total: ['counter', 'Kept messages that had to go for newer ones.'],
+  nitrostate_mesh_refused_total: ['counter', 'How often a client was removed from a room or refused entry.'],
+  nitrostate_mesh_kept_bytes: ['gauge', 'Size of the messages retained for peers that missed them.'],
+  nitrostate_mesh_dropped_total: ['counter', 'Retained messages that were evicted for newer ones.'],
   nitrostate_mesh_damaged_total: ['counter', 'Damaged messages that were dropped.'],
-  nitrostate_mesh_members: ['gauge', 'Members of the mesh, with this one and with suspects.'],
+  nitrostate_mesh_members: ['gauge', 'Members of the mesh, including this one and suspects.'],
   nitrostate_mesh_links: ['gauge', 'Links to other members of the mesh.'],
   nitrostate_mesh_messages_total: ['counter', 'Messages for the whole mesh that were delivered here.'],
   nitrostate_mesh_sent_bytes_total: ['counter', 'Bytes sent to neighbours in the mesh.'],
   nitrostate_mesh_received_bytes_total: ['counter', 'Bytes received from neighbours in the mesh.'],
-  nitrostate_mesh_probes_failed_total: ['counter', 'Probes that a neighbour answered by no way.'],
+  nitrostate_mesh_probes_failed_total: ['counter', 'Probes that a neighbour answered neither directly nor indirectly.'],
   nitrostate_mesh_deaths_total: ['counter', 'Members of the mesh that this one has declared dead.'],
-  nitrostate_event_loop_lateness_seconds: ['histogram', 'How late ticks ran.'],
+  nitrostate_event_loop_lateness_seconds: ['histogram', 'Event loop lag: how late ticks ran.'],
 } as const satisfies Record<string, Row>
 
 export type MetricName = keyof typeof metricTable
 
 /** Records measurements; never throws. */
 export interface Metrics {
-  /** Adds to a counter. Who keeps no labels gets their sum. */
+  /** Adds to a counter. An implementation that ignores labels records the sum over all label values. */
   add(name: MetricName, amount?: number, labels?: Readonly<Record<string, string>>): void
   /** Sets a gauge. */
   set(name: MetricName, value: number): void

@@ -1,4 +1,4 @@
-/** The page Access. Root sees and changes users, roles and invites; everybody else sees their own roles. */
+/** The dashboard's Access page. Root manages users, roles and invites; other users see their own roles. */
 import type { VNode } from 'preact'
 import { Parts } from '../data/controls.tsx'
 import { Command } from '../parts/action.tsx'
@@ -23,8 +23,8 @@ export function AccessPage(): VNode {
         <Notice>
           <div class="field">
             <p>
-              <strong>Permissions are not in force:</strong> whoever reaches the cluster may do everything. Make a user
-              root with a password and the role root, then put them in force:
+              <strong>Authentication is disabled:</strong> whoever reaches the cluster may do everything. Make a user
+              root with a password and the role root, then enable it:
             </p>
             <Command words={['nitrostate', 'auth', 'enable']} />
           </div>

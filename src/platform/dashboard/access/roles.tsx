@@ -1,4 +1,4 @@
-/** The list of roles, with the chosen one beside it. The query has `role`. */
+/** The dashboard's Roles tab: lists roles and edits the selected one, which the URL parameter `role` names. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1 } from '../../../../base/index.ts'
@@ -197,7 +197,7 @@ function Grant({ role, onDone }: { readonly role: string; readonly onDone: () =>
           hint={kind === 'service' ? hint : undefined}
         />
       )}
-      {kind === 'range' && <Field label="First key behind it" value={end} onInput={setEnd} required />}
+      {kind === 'range' && <Field label="End key (exclusive)" value={end} onInput={setEnd} required />}
       {kind !== 'service' && <Select label="Access" options={accesses} value={wanted} onChoose={setWanted} />}
     </Action>
   )

@@ -1,4 +1,4 @@
-/** The machines that run services. */
+/** The dashboard's Hosts tab: lists the machines that run services, and drains or resumes them. */
 import type { VNode } from 'preact'
 import { drainedPrefix } from '../../runner/codec.ts'
 import { drain, resume } from '../../runner/deploy/index.ts'
@@ -31,7 +31,7 @@ function Draining({ name, isDrained, placed }: HostState): VNode {
       <p>
         {isDrained
           ? 'The host runs services again.'
-          : `The host runs nothing until it is resumed. Of its ${counted(placed.length, 'instance')}, what fits nowhere else ends.`}
+          : `The host runs nothing until it is resumed. Of its ${counted(placed.length, 'instance')}, any that fit on no other host are stopped.`}
       </p>
     </Action>
   )

@@ -1,4 +1,7 @@
-/** What the gateway itself knows of services, and tells to pages whose user may know of them: their endpoints, and their requests. */
+/**
+ * Serves the dashboard's `/v1/endpoints` and `/v1/traffic`: the endpoints and request counts of the services that the
+ * user may see.
+ */
 import { NitroError, asNitroError, isNitroError } from '../../../../base/index.ts'
 import type { DashboardTraffic } from '../../../api/index.ts'
 import { noService } from '../../service/gateway.ts'
@@ -23,7 +26,7 @@ export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
     await namespace.callers.mustSee(token, service?.name ?? name)
     if (service?.kind !== 'app') throw noService(name, [])
     const description = await callable(namespace, service.name, token)
-    if (description === undefined) throw new NitroError('Unavailable', `${name} does not tell its endpoints`)
+    if (description === undefined) throw new NitroError('Unavailable', `${name} does not describe its endpoints`)
     return description
   }
   const traffic = async (typed: string | undefined, token: string | undefined): Promise<DashboardTraffic> => {
