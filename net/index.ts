@@ -1,5 +1,8 @@
 /// <reference types="node" preserve="true" />
-/** Links between processes, wherever they run: the transport port, links in memory and of web pages, the handshake, sessions, dialing. */
+/**
+ * Entry point for the parts of the network layer that run on any platform: the transport interface, in-memory and
+ * browser transports, the handshake, sessions and reconnection.
+ */
 export type {
   Credentials,
   Encryption,

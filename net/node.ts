@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-/** Everything of `net` that there is in Node: what `index.ts` lists, and links over sockets. */
+/** Entry point of the network layer in Node: all exports of `index.ts`, plus the socket transports. */
 export * from './index.ts'
 export { acceptOver, dialOver } from './sockets/over-socket.ts'
 export { socketTransport } from './sockets/sockets.ts'

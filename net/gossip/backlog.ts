@@ -1,4 +1,7 @@
-/** The changes that a member has passed on and that the log may lack, for whoever enters their room later. */
+/**
+ * A bounded buffer of the document changes that a relay has forwarded and that may not be in the log yet. They are
+ * replayed to clients that enter the document's room later.
+ */
 import { overheadBytes } from './limits.ts'
 
 interface Kept {
@@ -18,7 +21,7 @@ export class Backlog {
     this.capacityBytes = capacityBytes
   }
 
-  /** Returns how many older ones had to go. */
+  /** Stores a copy of the frame. Returns the number of older frames that were evicted. */
   add(room: string, lent: Uint8Array): number {
     const frame = new Uint8Array(lent)
     this.all.push({ room, frame })

@@ -1,6 +1,6 @@
 /**
- * What the seats of all rooms show. A process that moves to another relay is heard from two sources for a moment, so each source's word is
- * kept, and the latest counts.
+ * A relay's table of presence state, by room and seat (presence slot). While a process moves to another relay, two
+ * sources briefly report its seat. The table therefore stores one entry per source, and the latest entry wins.
  */
 import { emptyBytes } from '../../base/index.ts'
 import { overheadBytes } from './limits.ts'
@@ -11,7 +11,7 @@ interface Posted<Source> {
   readonly show: Show
 }
 
-/** What a seat that shows this takes in memory. */
+/** Estimates the memory, in bytes, that a seat's presence state takes. */
 export function weightOf({ room, user, state }: Show): number {
   return state.length === 0 ? 0 : overheadBytes + room.length + user.length + state.length
 }
@@ -23,10 +23,13 @@ export function hidden(room: string, seat: string): Show {
 
 export class Boards<Source> {
   bytes = 0
-  /** By room and seat, the latest last. Nothing in here is empty. */
+  /** Entries by room and seat, the latest last. Empty maps, lists and states are removed. */
   private readonly rooms = new Map<string, Map<string, readonly Posted<Source>[]>>()
 
-  /** Returns what the seat shows from now on; undefined if that is as before. Nobody takes the seat of another user. */
+  /**
+   * Records a source's state for a seat. Returns the seat's new effective state, or undefined if it is unchanged. A
+   * user cannot take over another user's seat.
+   */
   post(source: Source, show: Show): Show | undefined {
     const seats = this.rooms.get(show.room) ?? new Map<string, readonly Posted<Source>[]>()
     const before = seats.get(show.seat) ?? []
@@ -45,7 +48,7 @@ export class Boards<Source> {
     return [...(this.rooms.get(room)?.values() ?? [])].flatMap((posted) => posted.at(-1)?.show ?? [])
   }
 
-  /** The words about a seat, the latest last. */
+  /** Returns each source's entry for a seat, the latest last. */
   about(room: string, seat: string): readonly Posted<Source>[] {
     return this.rooms.get(room)?.get(seat) ?? []
   }

@@ -1,9 +1,9 @@
-/** Counts the damaged frames of one link. */
+/** Counts the malformed frames on one mesh or relay link, and closes the link when there are too many. */
 import { NitroError } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import { meshLimits } from './limits.ts'
 
-/** Returns what is to be called for each such frame. */
+/** Returns the function to call for each malformed frame. */
 export function damageCounter(metrics: Metrics, end: (error: NitroError) => void): () => void {
   let count = 0
   return () => {

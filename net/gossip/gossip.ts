@@ -1,4 +1,7 @@
-/** One member of a mesh: its parts put together. Whoever owns it makes the links that it asks for, and hands over what comes on them. */
+/**
+ * One member of a gossip mesh. Combines membership, failure detection, routing, broadcast and presence. It does no I/O:
+ * the caller opens the links that it requests and passes in the frames that arrive on them.
+ */
 import { NitroError, decodeValue, emptyBytes, fraction } from '../../base/index.ts'
 import type { Clock, Metrics, Random, Scheduler, Timer, Value } from '../../base/index.ts'
 import { hidden } from './boards.ts'
@@ -24,12 +27,15 @@ import { encodeWithin } from './values.ts'
 
 /** A process in a mesh. */
 export interface MeshMember {
-  /** Drawn when the process opens the mesh. */
+  /** Chosen at random when the process opens the mesh. */
   readonly id: string
   readonly label: string
   /** Where it listens; empty if it can't be dialed. */
   readonly address: string
-  /** A `suspect` has not answered somebody. Only watchers hear of those that are `dead`, or have `left` in order. */
+  /**
+   * A `suspect` has failed to answer another member. `dead` and `left` (after a clean shutdown) are reported only to
+   * watchers.
+   */
   readonly state: 'alive' | 'suspect' | 'dead' | 'left'
   /** The ids of its neighbours. */
   readonly links: readonly string[]
@@ -57,19 +63,22 @@ export interface GossipOptions extends Pick<MeshMember, 'id' | 'label' | 'addres
   readonly shown: (member: string, value: Value | undefined) => void
 }
 
-/** What the owner of a link calls. */
+/** Callbacks through which the owner of a link reports its events. */
 export interface Linked {
   frame(bytes: Uint8Array): void
-  /** Something else has come than a frame of the mesh. */
+  /** A frame arrived that is not a mesh frame. */
   damaged(): void
   closed(): void
 }
 
-/** The topic of rooms, and the key of what the program itself shows; the other keys are seats. */
+/**
+ * The topic that carries room messages, and the presence key of the application's own value. All other presence keys
+ * are seats.
+ */
 const unnamed = ''
 
 export class Gossip {
-  /** For the documents of this process. */
+  /** The relay for the documents that are open in this process. */
   readonly relay: Relay
   private readonly options: GossipOptions
   private readonly neighbours: Neighbours
@@ -159,7 +168,7 @@ export class Gossip {
 
   // --- links ---
 
-  /** Why this member takes no link to another one. */
+  /** Returns the reason to reject a link to member `id`, or undefined if the link is allowed. */
   refusal(id: string): NitroError | undefined {
     const { living } = this.members
     if (this.isClosed) return new NitroError('Closed', 'the mesh is closed')
@@ -169,12 +178,12 @@ export class Gossip {
     return new NitroError('Overloaded', `the mesh has ${meshLimits.members} members`)
   }
 
-  /** An attempt to dial has ended; `id` is who answered. */
+  /** Reports the end of a dial attempt. `id` is the member that answered, or undefined if the attempt failed. */
   dialed(address: string, id: string | undefined): void {
     this.topology.dialed(address, id)
   }
 
-  /** Takes a link. If two members dial each other, the link of the smaller id stays. */
+  /** Adds a link. If two members dial each other, the link dialed by the member with the smaller id is kept. */
   link(neighbour: Neighbour): Linked {
     const { id, isDialed, wire } = neighbour
     const { neighbours, members, options } = this
@@ -185,7 +194,8 @@ export class Gossip {
       this.unlink(id)
       neighbours.all.set(id, neighbour)
       this.probes.add(id)
-      // Its card must count even if it is an old one, for its protocols may speak right behind it.
+      // Accept the neighbour's member record even if its version is old, because protocol messages may follow it
+      // immediately.
       members.graves.delete(id)
       members.relinked()
       neighbours.send(id, members.own)
@@ -217,7 +227,7 @@ export class Gossip {
     for (const protocol of this.protocols.values()) protocol.part(id)
   }
 
-  /** Protocols meet when both the link and the card are there. */
+  /** Announces a neighbour to the application's protocols, once both its link and its member record are present. */
   private meet(id: string): void {
     if (!this.neighbours.all.has(id)) return
     for (const key of this.members.living.get(id)?.protocols ?? []) this.protocols.get(key)?.meet(id)
@@ -272,7 +282,7 @@ export class Gossip {
     }
   }
 
-  /** Goes on from this member's last place in the path, so no path leads in a circle. */
+  /** Forwards to the hop after this member's last occurrence in the path, so that no path can loop. */
   private forward(message: MessageOf<'ping' | 'ack' | 'letter'>): void {
     const at = message.path.lastIndexOf(this.options.id)
     if (at >= 0) this.neighbours.send(message.path[at + 1] ?? '', message)
@@ -294,7 +304,10 @@ export class Gossip {
     this.rumors.repair(to, new Map(origins.map(({ id, next }) => [id, next])))
   }
 
-  /** A payload is its origin's, so the link that has brought it is not to blame for damage. */
+  /**
+   * Decodes a payload. A malformed one is the fault of its origin, so it does not count against the link that delivered
+   * it.
+   */
   private withValue(payload: Uint8Array, use: (value: Value) => void): void {
     const value = unlessDamaged(() => decodeValue(payload))
     if (value === undefined) this.options.metrics.add('nitrostate_mesh_damaged_total')
@@ -318,7 +331,7 @@ export class Gossip {
     }
   }
 
-  // --- the program ---
+  // --- application API ---
 
   list(): MeshMember[] {
     const { living, suspicions } = this.members
@@ -340,7 +353,7 @@ export class Gossip {
     return this.protocols.get(keyOf(protocol))
   }
 
-  /** Says goodbye, and closes all links. */
+  /** Announces that this member is leaving, and closes all links. */
   close(): void {
     if (this.isClosed) return
     this.isClosed = true

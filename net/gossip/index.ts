@@ -1,4 +1,4 @@
-/** The protocols of a mesh, without I/O. */
+/** Entry point for the gossip protocols of a peer-to-peer mesh. They do no I/O. */
 export { Gossip } from './gossip.ts'
 export type { MeshMember } from './gossip.ts'
 export { meshLimits } from './limits.ts'

@@ -1,26 +1,29 @@
-/** The bounds of meshes and rooms; `docs/reference/limits.md` says what happens beyond each. */
+/**
+ * Size and count limits of meshes and document rooms. `docs/reference/limits.md` describes what happens when each is
+ * exceeded.
+ */
 
 export const meshLimits = {
   members: 1024,
-  /** Of one member. */
+  /** Links per member. */
   links: 256,
   protocols: 16,
   /** Characters in the name of a mesh, a topic or a protocol, and in a label. */
   name: 128,
-  /** An encoded value on a topic, or of a protocol. */
+  /** Size of an encoded topic message or protocol message. */
   messageBytes: 1024 * 1024,
-  /** An encoded value of presence. */
+  /** Size of an encoded presence value. */
   presenceBytes: 8 * 1024,
-  /** What one member, or one guest of a relay, shows in all. */
+  /** Total presence state of one member or one relay client. */
   shownBytes: 4 * 1024 * 1024,
-  /** Messages that are kept for whoever has missed them. Beyond, the oldest go. */
+  /** Total size of the messages retained for members that missed them. The oldest are evicted first. */
   keptBytes: 16 * 1024 * 1024,
-  /** So many damaged frames end a link. */
+  /** The number of malformed frames after which a link is closed. */
   damagedFrames: 3,
 } as const
 
-/** What is told in a room at once: a whole document fits. */
+/** The largest payload of one room message. A whole document fits. */
 export const toldBytesMax: number = 2 * 1024 * 1024
 
-/** What a kept message or seat is reckoned to take in memory beside its bytes. */
+/** Estimated memory overhead of each retained message or seat. */
 export const overheadBytes = 400

@@ -1,9 +1,10 @@
 /**
- * Who is in the mesh: the suspicion of SWIM (Das, Gupta and Motivala, 2002), shortened by confirmations as in Lifeguard (Dadgar, Phillips
- * and Currey, 2018).
+ * Tracks the membership of a gossip mesh. Uses the suspicion mechanism of SWIM (Das, Gupta and Motivala, 2002), with
+ * timeouts that shrink as other members confirm a suspicion, as in Lifeguard (Dadgar, Phillips and Currey, 2018).
  *
- * Only suspicion travels, never death: each member waits for a refutation by itself. So when a partition heals, neither side can kill the
- * other, whom it holds dead. Time is counted in ticks, so a member that was paused blames nobody for it.
+ * Only suspicions are gossiped, never deaths: each member waits for a refutation on its own. So when a partition heals,
+ * neither side can evict members from the other side's view merely because it considered them dead. Time is counted in
+ * ticks, so a member that was paused does not time out the others when it resumes.
  */
 import { meshLimits } from './limits.ts'
 import { markOf } from './messages.ts'
@@ -11,11 +12,16 @@ import type { MessageOf } from './messages.ts'
 import type { Neighbours } from './neighbours.ts'
 
 export const tickMs = 500
-/** How long a suspect has, by the number of those who suspect it. */
+/** Ticks that a suspect has to refute the suspicion, when 1, 2, 3 or 4 members suspect it. */
 const suspicionTicks: readonly number[] = [20, 16, 14, 12]
-/** For how long old news of a dead member can't revive it, and its address is tried. */
+/**
+ * How long a tombstone is kept. During this time stale records cannot revive a dead member, and its address is
+ * redialed.
+ */
 const rememberedTicks = 3_600_000 / tickMs
-/** With more members, changes of links wait for the next tick, since each card crosses every link of the mesh. */
+/**
+ * In a larger mesh, link changes are announced only at the next tick, because each member record crosses every link.
+ */
 const fewMembers = 16
 
 export type Card = MessageOf<'alive'>
@@ -27,14 +33,14 @@ interface Suspicion {
 
 interface Grave {
   readonly version: number
-  /** Empty if it has said goodbye. */
+  /** Empty if the member left cleanly. */
   readonly address: string
   readonly tick: number
 }
 
 export interface MemberEvents {
   joined(card: Card): void
-  /** It has said goodbye, or is held dead. */
+  /** The member has left cleanly, or is considered dead. */
   gone(card: Card, isDead: boolean): void
   /** This member had to refute a suspicion. */
   accused(): void
@@ -42,17 +48,17 @@ export interface MemberEvents {
 
 export class Members {
   own: Card
-  /** With this member, and with suspects. */
+  /** Includes this member and suspects. */
   readonly living = new Map<string, Card>()
   readonly suspicions = new Map<string, Suspicion>()
   /** Oldest first. */
   readonly graves = new Map<string, Grave>()
   digest = 0
-  /** Rises whenever a card or a suspicion comes or goes. */
+  /** Incremented whenever a member record or a suspicion is added or removed. */
   changes = 0
   private ticks = 0
   private isCardStale = false
-  /** Cards that are to be passed on, and who has them. */
+  /** The ids of the records that still have to be forwarded, each with the members known to have it already. */
   private readonly news = new Map<string, Set<string>>()
   private readonly neighbours: Neighbours
   private readonly events: MemberEvents
@@ -72,13 +78,13 @@ export class Members {
     this.changes++
   }
 
-  /** A link has come or gone. */
+  /** Reports that a link was added or removed. */
   relinked(): void {
     if (this.living.size > fewMembers) this.isCardStale = true
     else this.announce()
   }
 
-  /** Tells everybody that this member lives, and which links it has. */
+  /** Broadcasts a new version of this member's record, which shows that it is alive and lists its links. */
   announce(above: number = this.own.version): void {
     this.isCardStale = false
     this.own = { ...this.own, version: above + 1, links: [...this.neighbours.all.keys()] }
@@ -111,7 +117,7 @@ export class Members {
     if (before === undefined) this.events.joined(card)
   }
 
-  /** This member can't reach another one. */
+  /** Raises a suspicion against a member that this member cannot reach. */
   doubt(id: string): void {
     const card = this.living.get(id)
     if (card !== undefined) this.suspect({ type: 'suspect', id, version: card.version, by: this.own.id }, this.own.id)
@@ -121,7 +127,7 @@ export class Members {
     const { id, version, by } = message
     const card = this.living.get(id)
     if (card === undefined) return
-    // Whoever has a newer card refutes in its owner's place.
+    // Any member that has a newer record refutes the suspicion on the suspect's behalf.
     if (version < card.version) return this.neighbours.send(from, card)
     if (id === this.own.id) return this.refute(version)
     const suspicion = this.suspicions.get(id) ?? { by: new Set<string>(), ticks: 0 }
@@ -164,7 +170,10 @@ export class Members {
     }
   }
 
-  /** Sends what a neighbour with these versions lacks, and whom it holds alive in vain. */
+  /**
+   * Given a neighbour's versions, sends it the records that it lacks, and a suspicion for each member that it considers
+   * alive but that has a tombstone here.
+   */
   repair(to: string, theirs: ReadonlyMap<string, number>): void {
     for (const card of this.living.values()) {
       if (card.version > (theirs.get(card.id) ?? 0)) this.neighbours.send(to, card)
@@ -175,7 +184,10 @@ export class Members {
     }
   }
 
-  /** Whether a member has had a flooded message that came from this neighbour, or gets it from there. */
+  /**
+   * Whether a flooded message received from neighbour `from` need not be sent to `id`, because `id` is the sender or is
+   * linked to it.
+   */
   isCovered(id: string, from: string): boolean {
     return id === from || (from !== this.own.id && this.living.get(from)?.links.includes(id) === true)
   }

@@ -1,13 +1,19 @@
-/** What the members of a mesh say to each other. A frame is messages, one after the other, and their checksum of 32 bits. */
+/**
+ * Wire format of the messages between the members of a gossip mesh. A frame is a sequence of messages followed by a
+ * 32-bit checksum.
+ */
 import { ByteReader, checksum32 } from '../../base/index.ts'
 import { meshLimits, overheadBytes, toldBytesMax } from './limits.ts'
 import { atMost, blob, list, oneOf, record, uint, unlessDamaged, words } from './shapes.ts'
 import type { Shape, Shaped } from './shapes.ts'
 
-/** The members whose messages are told apart, those that have gone included. */
+/** The maximum number of broadcast origins that are tracked, including members that have left. */
 export const originsMax: number = 4 * meshLimits.members
 
-/** Cards are mostly ids, and a decoder of UTF-8 takes longer to call than an id takes to read. */
+/**
+ * Member records consist mostly of ids. They are decoded by hand, because calling a UTF-8 decoder takes longer than
+ * reading an id.
+ */
 const id: Shape<string> = {
   write: (out, value) => out.latin1(value),
   read(from) {
@@ -17,13 +23,13 @@ const id: Shape<string> = {
   },
 }
 const protocol = words(meshLimits.name + 16)
-/** A message of a room fits, with the room's name. */
+/** Large enough for a room message, including the room's name. */
 const payload = blob(toldBytesMax + 16 * 1024)
-/** From the sender to the receiver, with both. */
+/** The route from sender to receiver, including both. */
 const path = list(id, meshLimits.members)
 
 export const meshMessage = oneOf({
-  /** What a member says of itself. A higher version replaces a lower one, and any suspicion of that. */
+  /** A member's own record. A higher version replaces a lower one and clears any suspicion of it. */
   alive: {
     id,
     version: uint,
@@ -37,23 +43,26 @@ export const meshMessage = oneOf({
   ping: { path, number: uint },
   /** Two members with the same digest have nothing to repair. */
   ack: { path, number: uint, digest: uint },
-  /** Asks for all that the sender lacks. */
+  /** Lists the sender's versions, and requests everything newer. */
   summary: {
     members: list(record({ id, version: uint, shown: uint }), meshLimits.members),
     origins: list(record({ id, next: uint }), originsMax),
   },
-  /** The sender has nothing of this origin below `floor` any more. */
+  /** A broadcast message. The sender no longer has this origin's messages with numbers below `floor`. */
   rumor: { origin: id, number: uint, floor: uint, ageMs: uint, topic: words(meshLimits.name), payload },
   have: { origin: id, number: uint, floor: uint },
   want: { origin: id, number: uint },
-  /** Leads from one version of what a member shows to another; from 0 it is everything. An empty value removes its key. */
+  /**
+   * A delta between two versions of a member's presence. With `from` 0 it is the full state. An empty value removes its
+   * key.
+   */
   shown: {
     id,
     from: uint,
     to: uint,
     entries: list(record({ key: words(32), value: payload }), Math.ceil(meshLimits.shownBytes / overheadBytes)),
   },
-  /** A message of a room, for one member. */
+  /** A room message addressed to one member. */
   letter: { path, payload },
   custom: { protocol, payload },
 })
@@ -61,7 +70,7 @@ export const meshMessage = oneOf({
 export type Message = Shaped<typeof meshMessage>
 export type MessageOf<Type extends Message['type']> = Extract<Message, { type: Type }>
 
-/** Undefined for a damaged frame. */
+/** Returns undefined for a malformed frame. */
 export function readFrame(frame: Uint8Array): Message[] | undefined {
   const end = frame.length - 4
   if (end < 1 || new ByteReader(frame, end).u32() !== checksum32(frame, 0, end)) return undefined
@@ -73,7 +82,7 @@ export function readFrame(frame: Uint8Array): Message[] | undefined {
   })
 }
 
-/** What a member at a version adds to a digest, by exclusive or. Version 0 adds nothing. */
+/** Hashes a member id and a version. A digest is the XOR of these hashes. Version 0 contributes nothing. */
 export function markOf(member: string, version: number): number {
   if (version === 0) return 0
   let mark = version

@@ -1,4 +1,7 @@
-/** The members that this one has links to. What is said to one of them during a turn leaves as one frame. */
+/**
+ * Holds the direct links of a mesh member. All messages sent to one neighbour during a turn of the event loop are
+ * batched into one frame.
+ */
 import { ByteWriter, NitroError, checksum32 } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import { meshMessage } from './messages.ts'
@@ -7,7 +10,7 @@ import { encode } from './shapes.ts'
 
 /** A link, as the mesh uses it. */
 export interface Wire {
-  /** False if too much is unsent. */
+  /** Returns false if the send buffer is full. */
   send(frame: Uint8Array): boolean
   close(error?: NitroError): void
 }
@@ -19,7 +22,7 @@ export interface Neighbour {
   readonly isDialed: boolean
 }
 
-/** A frame of this length leaves before the turn ends. */
+/** A frame that reaches this size is sent without waiting for the end of the turn. */
 const fullBytes = 256 * 1024
 
 export class Neighbours {
@@ -27,7 +30,7 @@ export class Neighbours {
   private readonly unsent = new Map<Neighbour, ByteWriter>()
   private isFlushing = false
   private readonly metrics: Metrics
-  /** Sees to it that the turn ends with {@link flush}. */
+  /** Schedules {@link flush} for the end of the turn. */
   readonly wake: () => void
 
   constructor(metrics: Metrics, wake: () => void) {
@@ -41,7 +44,7 @@ export class Neighbours {
     if (neighbour !== undefined) this.add(neighbour, encode(meshMessage, message))
   }
 
-  /** Sends to all neighbours that do not know it. */
+  /** Sends to every neighbour for which `knows` returns false. */
   flood(message: Message, knows: (id: string) => boolean): void {
     let bytes: Uint8Array | undefined
     for (const neighbour of this.all.values()) {
@@ -63,7 +66,7 @@ export class Neighbours {
     else if (!this.isFlushing) this.wake()
   }
 
-  /** Sends everything, with what these parts have held back until the end of the turn. */
+  /** Lets `parts` add the messages that they deferred to the end of the turn, then sends all pending frames. */
   flush(parts: readonly { flush(): void }[]): void {
     this.isFlushing = true
     for (const part of parts) part.flush()
@@ -75,7 +78,7 @@ export class Neighbours {
     this.unsent.delete(neighbour)
     out.u32(checksum32(out.view()))
     const frame = out.take()
-    // Protocols may count on it that nothing is lost while a link lasts.
+    // Close rather than drop: protocols rely on no message being lost while a link is open.
     if (neighbour.wire.send(frame)) this.metrics.add('nitrostate_mesh_sent_bytes_total', frame.length)
     else neighbour.wire.close(new NitroError('Overloaded', 'the other end reads too slowly'))
   }

@@ -1,12 +1,18 @@
-/** What a relay has yet to show to one peer: the latest of each seat. It may be more than the link takes at once. */
+/**
+ * The presence updates that a relay still has to send to one peer relay. Only the latest state of each seat is queued.
+ * The queue may hold more than the link accepts at once.
+ */
 import { roomMessage } from './room-messages.ts'
 import type { Show } from './room-messages.ts'
 import { encode } from './shapes.ts'
 
 export class Owed {
-  /** Undefined if the peer is to forget what it has, and get everything. */
+  /** Undefined if the peer needs a reset followed by the full state. */
   private shows: Map<string, Show> | undefined
-  /** Seats that have gone since nothing was owed. The relay's bounds hold only for the others. */
+  /**
+   * Seats removed since the queue was last empty. They need their own bound, because the relay's limits cover only
+   * existing seats.
+   */
   private gone = 0
   private readonly all: () => readonly Show[]
   private readonly goneMax: number
@@ -22,7 +28,7 @@ export class Owed {
     this.shows?.set(keyOf(show), show)
   }
 
-  /** Sends until a frame is not taken; true if nothing is left. */
+  /** Sends until `send` rejects a frame. Returns true if the queue is empty. */
   pay(send: (frame: Uint8Array) => boolean): boolean {
     if (this.shows === undefined) {
       if (!send(encode(roomMessage, { type: 'reset' }))) return false

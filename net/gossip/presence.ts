@@ -1,6 +1,7 @@
 /**
- * What each member shows, for as long as it lives: values by key, of which only the latest counts. Changes are flooded; whoever has missed
- * one gets all of that member's values with the next repair, so nothing has to remember what was removed.
+ * Replicates presence across a gossip mesh. Each member publishes values by key, which exist while it is alive; only
+ * the latest value of a key matters. Changes are flooded. A member that missed one receives the owner's full state in
+ * the next anti-entropy repair, so removed keys need no tombstones.
  */
 import { emptyBytes, equalBytes } from '../../base/index.ts'
 import { meshLimits, overheadBytes } from './limits.ts'
@@ -24,10 +25,10 @@ export class Presence {
   private readonly members: Members
   private readonly neighbours: Neighbours
   private readonly changed: ShownChanged
-  /** What this member has set during this turn. */
+  /** The values that this member has set during this turn. */
   private readonly unsent = new Map<string, Uint8Array>()
 
-  /** `changed` is told of the other members. */
+  /** `changed` is called only for the values of other members. */
   constructor(members: Members, neighbours: Neighbours, changed: ShownChanged) {
     this.members = members
     this.neighbours = neighbours
@@ -56,7 +57,7 @@ export class Presence {
     const { id, from, to } = message
     const version = this.versionOf(id)
     if (id === this.members.own.id || !this.members.living.has(id) || from > version || to <= version) return
-    // A card must come before what its member shows.
+    // Neighbours must receive a member's record before its presence.
     this.members.flush()
     this.take(message, sender)
   }
@@ -93,7 +94,10 @@ export class Presence {
     for (const key of shown.values.keys()) this.put(id, shown, key, emptyBytes)
   }
 
-  /** Sends what a neighbour with these versions lacks; of much only a part, and the next repair goes on. */
+  /**
+   * Given a neighbour's versions, sends it the presence that it lacks. The amount is bounded; the next repair sends
+   * more.
+   */
   repair(to: string, theirs: ReadonlyMap<string, number>): void {
     let sentBytes = 0
     for (const [id, { version, values, bytes }] of this.all) {

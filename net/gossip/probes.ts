@@ -1,16 +1,20 @@
 /**
- * Finds neighbours that do not answer. Each second the one that has been silent longest gets a ping; without an answer it gets three more
- * by other ways, and only then it is suspected. A member whose probes fail, or that is suspected itself, may be the slow one, and waits
- * longer (the local health of Lifeguard).
+ * The failure detector of a gossip mesh. Each second it pings the neighbour that has been silent longest. If there is
+ * no answer, it repeats the ping, also over up to three indirect routes, and only then suspects the neighbour. A member
+ * whose probes fail, or that is suspected itself, may be the slow one, so it extends its timeouts (Lifeguard's local
+ * health).
  */
 import type { MessageOf } from './messages.ts'
 import type { Routes } from './routes.ts'
 
 const periodTicks = 2
 const detoursMax = 3
-/** With many links, turns would be too far apart: whoever is silent for so long is probed out of turn. */
+/**
+ * With many links the rotation would be too slow, so a neighbour that has been silent this long gets an additional
+ * probe.
+ */
 const overdueTicks = 10
-/** A link that brings no answer for so long is given up, even if its other end answers by other ways. */
+/** A link that delivers no answer for this long is closed, even if the neighbour answers over indirect routes. */
 const brokenTicks = 30
 const slownessMax = 3
 

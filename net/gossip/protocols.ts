@@ -1,4 +1,7 @@
-/** Protocols that programs write: they talk to those neighbours that run the same one, and take time and chance from the mesh. */
+/**
+ * Defines and runs application-defined gossip protocols on a mesh. A protocol exchanges messages with the neighbours
+ * that run the same protocol, and gets its clock, timers and randomness from the mesh.
+ */
 import { NitroError, OptionRules, checkObject, fraction, timerMsMax } from '../../base/index.ts'
 import type { Clock, Random, Scheduler, Timer, Value } from '../../base/index.ts'
 import type { Neighbours } from './neighbours.ts'
@@ -11,43 +14,52 @@ const protocolRules = new OptionRules<GossipProtocol>(
   { strict: true },
 )
 
-/** A protocol that runs in one process. Messages are values of at most 1 MiB; beyond, sending throws `LimitExceeded`. */
+/**
+ * A protocol as it runs in one process. Messages are values of at most 1 MiB; sending a larger one throws
+ * `LimitExceeded`.
+ */
 export interface GossipContext<State = unknown, Message = Value> {
   /** The id of this process. */
   readonly id: string
-  /** What `start` has returned, until it is set. */
+  /** The protocol's state. Initially the value that `start` returned. */
   state: State
-  /** The members that have joined and not left. */
+  /** The members for which `joined` has been called and `left` has not. */
   readonly neighbours: readonly string[]
-  /** Sends to a neighbour. Messages arrive once and in order until it has left; those for anybody else are dropped. */
+  /**
+   * Sends to a neighbour. Messages arrive once and in order until that neighbour leaves. Messages to other members are
+   * dropped.
+   */
   send(member: string, message: Message): void
   /** Sends to all neighbours, or to all but one. */
   tell(message: Message, options?: { readonly except?: string | undefined }): void
-  /** Milliseconds on a clock of this process that never goes back. */
+  /** Milliseconds on this process's monotonic clock. */
   nowMs(): number
-  /** A number from 0 up to, but without, 1. */
+  /** Returns a random number in [0, 1). */
   random(): number
-  /** Calls `run` once after so many milliseconds, unless the mesh is closed by then. */
+  /** Calls `run` once after `delayMs` milliseconds, unless the mesh is closed by then. */
   after(delayMs: number, run: () => void): { cancel(): void }
 }
 
-/** What {@link defineGossip} takes. What a handler throws goes to the mesh's logger. */
+/** The argument of {@link defineGossip}. Errors thrown by handlers go to the mesh's logger. */
 export interface GossipProtocol<State = unknown, Message = Value> {
   readonly name: string
-  /** Processes with another version neither join nor hear anything. */
+  /** Processes that run another version do not join this one and receive none of its messages. */
   readonly version: number
-  /** Gives the first state. */
+  /** Returns the initial state. */
   start(): State
-  /** The mesh is open: the place for the first timer. */
+  /** Called when the mesh has opened. Start the first timer here. */
   opened?(mesh: GossipContext<State, Message>): void
-  /** There is a link to a member that runs this protocol. It may have missed anything. */
+  /** Called when a link opens to a member that runs this protocol. That member may have missed any earlier message. */
   joined?(mesh: GossipContext<State, Message>, member: string): void
-  /** That link has ended; the member may well live. */
+  /** Called when the link to a member has closed. The member may still be alive. */
   left?(mesh: GossipContext<State, Message>, member: string): void
   message(mesh: GossipContext<State, Message>, from: string, message: Message): void
 }
 
-/** Checks a protocol for `openMesh`. It runs in Node, in web pages and under virtual time as it is. Throws `InvalidArgument`. */
+/**
+ * Validates a protocol for `openMesh`. The protocol runs unchanged in Node, in web pages and under virtual time. Throws
+ * `InvalidArgument`.
+ */
 export function defineGossip<State, Message = Value>(
   protocol: GossipProtocol<State, Message>,
 ): GossipProtocol<State, Message> {
@@ -66,7 +78,7 @@ export function defineGossip<State, Message = Value>(
   return protocol
 }
 
-/** The name under which a protocol meets its like. */
+/** Returns the key by which members recognize that they run the same protocol. */
 export function keyOf({ name, version }: Pick<GossipProtocol, 'name' | 'version'>): string {
   return `${name}@${version}`
 }
@@ -77,7 +89,7 @@ export interface RunningParts {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly neighbours: Neighbours
-  /** Runs code of the program. */
+  /** Runs application code, which may throw. */
   readonly guard: (run: () => unknown) => void
 }
 

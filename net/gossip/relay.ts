@@ -1,10 +1,11 @@
 /**
- * A relay: whoever has a document open has a seat in its room, shows a state there, and tells the others what the log does not have yet.
- * The relay understands neither. Its guests are clients; its peers are the relays of the other members, mesh processes or tabs, which all
- * hear from it directly, so it passes nothing on from peer to peer.
+ * Relays presence and uncommitted changes between the clients that have the same document open. Each document has a
+ * room, in which a client holds a seat (presence slot). Both kinds of payload are opaque to the relay. Its peers are
+ * the relays of other cluster members, mesh processes or browser tabs. It sends to all peers directly, so it never
+ * forwards from one peer to another.
  *
- * A guest that can't have a message, for lack of rights or of room, loses its seats in that room. It enters again and gets all that is
- * shown.
+ * A client that cannot receive a message, because it lacks permission or its send buffer is full, loses its seats in
+ * that room. When it enters again, it receives the room's full presence state.
  */
 import type { Clock, Metrics, NitroError, Scheduler } from '../../base/index.ts'
 import { Boards, hidden, weightOf } from './boards.ts'
@@ -17,13 +18,13 @@ import { decode, encode } from './shapes.ts'
 export interface Rights {
   user(): string
   may(wish: 'read' | 'write', room: string): boolean
-  /** For how many users it stands; each may show and send as much as a guest alone. Default 1. */
+  /** The number of users on this connection. The presence and rate quotas are multiplied by it. Default 1. */
   shares?(): number
 }
 
-/** A guest's connection. */
+/** The connection to a relay client. */
 export interface GuestPort extends Rights {
-  /** False if too much is unsent. */
+  /** Returns false if the send buffer is full. */
   hasRoom(): boolean
   send(frame: Uint8Array): void
   close(error: NitroError): void
@@ -35,24 +36,24 @@ export interface RelayParts {
   readonly metrics: Metrics
   /** Sends to one peer, or to all. */
   spread(frame: Uint8Array, message: Show | Tell, peer: string | undefined): void
-  /** Gets each change that was for a whole room. */
+  /** Stores a change that was broadcast to a whole room. */
   keep?(room: string, frame: Uint8Array): void
-  /** What a guest that enters has missed. */
+  /** Returns the stored changes, to replay to a client that enters the room. */
   kept?(room: string): Iterable<Uint8Array>
 }
 
 interface Guest {
   readonly port: GuestPort
-  /** By room and seat: what the seat's state weighs. */
+  /** The estimated size of each presence state in bytes, by room and seat. */
   readonly seats: Map<string, Map<string, number>>
   bytes: number
-  /** Until when the guest has used up its share of sending. */
+  /** Rate limiter state: the time up to which the client has spent its sending quota. */
   busyUntilMs: number
 }
 
-/** All seats of a relay, with what they show. */
+/** Memory limit for all seats of a relay, including their presence state. */
 const seatsBytesMax = 64 * 1024 * 1024
-/** What one guest may make a relay send, and for how long ahead. */
+/** The rate of outgoing traffic that one client may cause. It may spend its quota up to `burstMs` in advance. */
 const shareBytesPerMs = 16 * 1024
 const burstMs = 2_000
 
@@ -70,7 +71,7 @@ export class Relay {
     this.parts = parts
   }
 
-  /** Takes a guest, which sends through what is returned. */
+  /** Adds a client. Returns the handle through which its frames are passed in. */
   attend(port: GuestPort): LineEnd {
     const guest: Guest = { port, seats: new Map(), bytes: 0, busyUntilMs: -Infinity }
     const damaged = damageCounter(this.parts.metrics, (error) => port.close(error))
@@ -86,7 +87,7 @@ export class Relay {
     }
   }
 
-  /** A line for guests in this process. */
+  /** Returns a connection for clients in this process. */
   line(kind: Line['kind'], rights: Rights = everything): Line {
     return {
       kind,
@@ -100,7 +101,7 @@ export class Relay {
     }
   }
 
-  /** Takes a frame of a peer; false if it is damaged. */
+  /** Handles a frame from a peer relay. Returns false if it is malformed. */
   hear(peer: string, frame: Uint8Array): boolean {
     const message = decode(roomMessage, frame)
     if (message?.type === 'reset') this.lose(peer)
@@ -110,22 +111,22 @@ export class Relay {
     return true
   }
 
-  /** A peer is gone, and its seats with it. */
+  /** Removes all seats of a peer relay. */
   lose(peer: string): void {
     for (const { room, seat } of this.boards.from((source) => source === peer)) this.post(peer, hidden(room, seat))
   }
 
-  /** What the guests of this relay show. */
+  /** Returns the presence state of this relay's own clients. */
   shows(): Show[] {
     return this.boards.from((source) => typeof source !== 'string')
   }
 
-  /** The same, as frames for a peer. */
+  /** Returns the presence state of this relay's own clients, as frames for a peer. */
   shownHere(): Uint8Array[] {
     return this.shows().map((show) => encode(roomMessage, show))
   }
 
-  /** Guests in this process get no more answers, so their timers end. */
+  /** Stops answering clients in this process, so that their timers end. */
   close(): void {
     this.isClosed = true
   }
@@ -134,11 +135,11 @@ export class Relay {
     return this.seatsBytes + this.boards.bytes > seatsBytesMax
   }
 
-  /** False for what only relays say. */
+  /** Handles a client's message. Returns false for message types that only relays may send. */
   private fromGuest(guest: Guest, message: RoomMessage): boolean {
     if (!('seat' in message)) return false
     const { room, seat } = message
-    // What was under way when the guest lost its seats counts for nothing.
+    // Ignore a repeated `enter`, and messages that were in flight when the client lost its seats.
     if ((guest.seats.get(room)?.has(seat) === true) === (message.type === 'enter')) return true
     if (message.type === 'leave') this.leave(guest, room, seat)
     else if (!this.admits(guest, message)) this.refuse(guest, room)
@@ -226,7 +227,10 @@ export class Relay {
     this.publish(guest, show)
   }
 
-  /** Peers know all guests of this relay as one source, so they hear the latest word of any of them. */
+  /**
+   * Peers see all clients of this relay as one source, so they are sent the latest state that any local client has for
+   * the seat.
+   */
   private publish(guest: Guest, show: Show): void {
     const { room, seat } = show
     this.post(guest, show)
@@ -258,7 +262,7 @@ export class Relay {
     return this.deliver(room, frame, (guest) => guest !== from || guest.seats.get(room)?.size !== 1)
   }
 
-  /** Returns for how many guests it was. */
+  /** Returns the number of clients that the frame was addressed to. */
   private deliver(room: string, frame: Uint8Array, isFor: (guest: Guest) => boolean): number {
     const guests = [...(this.rooms.get(room) ?? [])].filter(isFor)
     const unfit: Guest[] = []
@@ -266,7 +270,8 @@ export class Relay {
       if (guest.port.hasRoom() && guest.port.may('read', room)) guest.port.send(frame)
       else unfit.push(guest)
     }
-    // All at once: that one has gone is a message, too, which would find the next one, as deep as there are guests.
+    // Unlist all of them first. Each eviction is broadcast, which would otherwise evict the next client, recursing once
+    // per client.
     for (const guest of unfit) this.unlist(guest, room)
     for (const guest of unfit) this.refuse(guest, room)
     return guests.length

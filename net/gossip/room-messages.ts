@@ -1,4 +1,7 @@
-/** What is said about rooms: between a relay and its guests, and between relays. Each message is one frame. */
+/**
+ * Wire format of the messages about document rooms (presence and uncommitted changes), between a relay and its clients
+ * and between relays. Each message is one frame.
+ */
 import { meshLimits, toldBytesMax } from './limits.ts'
 import { blob, flag, oneOf, uint, words } from './shapes.ts'
 import type { Shaped } from './shapes.ts'
@@ -10,15 +13,15 @@ const seat = words(32)
 export const roomMessage = oneOf({
   enter: { room, seat },
   leave: { room, seat },
-  /** An empty state hides the seat. Only relays tell each other the `user`. */
+  /** Sets a seat's presence. An empty state hides the seat. `user` is filled in only between relays. */
   show: { room, seat, user: words(1024), state: blob(meshLimits.presenceBytes + 16) },
-  /** For the seat `to`, or for all if that is empty. A change needs the right to write. */
+  /** A message to the seat `to`, or to the whole room if `to` is empty. A change requires write permission. */
   tell: { room, seat, to: seat, isChange: flag, bytes: blob(toldBytesMax) },
-  /** The answer to a guest's first seat in a room. What others show there follows. */
+  /** Confirms a client's first seat in a room. The presence of the other seats follows. */
   entered: { room, wallMs: uint },
-  /** The guest has lost its seats in this room, and may try again later. */
+  /** The client has lost its seats in this room, and may try again later. */
   refused: { room },
-  /** What this relay has shown counts no more. */
+  /** The receiver must discard all presence that it got from the sending relay. */
   reset: {},
 })
 
@@ -26,21 +29,21 @@ export type RoomMessage = Shaped<typeof roomMessage>
 export type Show = Extract<RoomMessage, { type: 'show' }>
 export type Tell = Extract<RoomMessage, { type: 'tell' }>
 
-/** The way to a relay. It may break and come back. */
+/** A client's connection to a relay. It may drop and reconnect. */
 export interface Line {
   readonly kind: 'member' | 'mesh' | 'tabs'
-  /** The listener is never called from within a call of the line. */
+  /** The listener is never called from within a call into the connection. */
   open(listener: LineListener): LineEnd
 }
 
 export interface LineListener {
-  /** The relay is another one, or gone: it knows nothing of what was said before. */
+  /** The relay was replaced or is gone. Everything sent to it before is forgotten. */
   reset(): void
   frame(bytes: Uint8Array): void
 }
 
 export interface LineEnd {
-  /** What is sent while there is no relay is lost. */
+  /** Frames sent while no relay is connected are lost. */
   send(frame: Uint8Array): void
   close(): void
 }

@@ -1,4 +1,4 @@
-/** What it takes to be a relay without a mesh: for members of a cluster, and for tabs. */
+/** Entry point for running a document relay without a mesh, as cluster members and browser tabs do. */
 export { Backlog } from './backlog.ts'
 export { meshLimits } from './limits.ts'
 export { Relay } from './relay.ts'

@@ -1,23 +1,26 @@
-/** The ways through a mesh, by the links on its members' cards. Whoever has no way to it for long is suspected, since nobody probes it. */
+/**
+ * Computes shortest routes through a gossip mesh from the links listed in the member records. A member that stays
+ * unreachable becomes a suspect, because no reachable member probes it.
+ */
 import type { Members } from './members.ts'
 
-/** Cards of both ends of a new link may be that long under way. */
+/** The records of both ends of a new link may be in flight for this long. */
 const graceTicks = 4
 
-/** For each member that can be reached, the one before it on a shortest way. */
+/** Maps each reachable member to its predecessor on a shortest route. */
 type Tree = ReadonlyMap<string, string>
 
 export class Routes {
   private readonly members: Members
   private known: { readonly tree: Tree; readonly changes: number } | undefined
-  /** For how many ticks there has been no way to these. */
+  /** For each unreachable member, the number of ticks that it has been unreachable. */
   private cutOff = new Map<string, number>()
 
   constructor(members: Members) {
     this.members = members
   }
 
-  /** Ways end at suspects. A link counts if both ends list it. */
+  /** Breadth-first search. Routes do not pass through suspects, and a link is used only if both ends list it. */
   private treeFrom(root: string, without?: string): Tree {
     const { living, suspicions } = this.members
     const tree = new Map([[root, root]])
@@ -40,12 +43,12 @@ export class Routes {
     return this.tree.has(id)
   }
 
-  /** From this member to another, with both; empty if there is no way. */
+  /** Returns the route from this member to `id`, including both, or an empty list if there is none. */
   to(id: string): string[] {
     return climb(this.tree, id).reverse()
   }
 
-  /** Ways to a neighbour that each begin with another neighbour, the shortest first. */
+  /** Returns indirect routes to a neighbour, each through a different first hop, shortest first. */
   detours(id: string): string[][] {
     const { own } = this.members
     const tree = this.treeFrom(id, own.id)
@@ -66,7 +69,7 @@ export class Routes {
   }
 }
 
-/** From a member to the root. */
+/** Returns the path from a member to the root of the tree. */
 function climb(tree: Tree, id: string): string[] {
   if (!tree.has(id)) return []
   const way = [id]

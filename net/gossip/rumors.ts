@@ -1,7 +1,12 @@
 /**
- * Messages for all members. Each member floods a new one to the neighbours that are not known to have it; of a long one only the id, so
- * that it travels to each member once. An origin numbers its messages: they are delivered once and in that order, and a number is enough to
- * say what a member lacks. They are kept for a minute for that.
+ * Broadcasts messages to all members of a gossip mesh. Each member floods a new message to the neighbours that are not
+ * known to have it. A large message is only announced (`have`) and then fetched (`want`), so that its payload reaches
+ * each member once.
+ *
+ * Each origin numbers its messages, and they are delivered once and in that order. One number per origin therefore
+ * describes what a member lacks. Messages are retained for a minute for this repair. For example, a member that has
+ * received 0, 1 and 3 delivers 0 and 1, holds back 3, and reports `next: 2`. It delivers 3 after a neighbour has sent
+ * it 2.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Clock, Metrics } from '../../base/index.ts'
@@ -13,24 +18,29 @@ import type { Neighbours } from './neighbours.ts'
 
 const eagerBytesMax = 4096
 const keptMs = 60_000
-/** Long after everybody has dropped an origin's messages, so that none can come a second time. */
+/**
+ * An idle origin is forgotten only long after all members have dropped its messages, so that none is delivered twice.
+ */
 const rememberedMs = 10 * keptMs
-/** What was sent or asked for may be under way for so long. */
+/** How long a message or a request is assumed to be in flight. */
 const flightMs = 1_000
-/** Of one repair; the next one goes on. */
+/** The most that one repair sends. The next repair continues from there. */
 const repairBytesMax = 2 * 1024 * 1024
 
 interface Origin {
   readonly id: string
-  /** All below was delivered, or is lost. */
+  /** Every message with a lower number was delivered or is lost. */
   next: number
-  /** All from here up to `next` is kept. */
+  /** Every message from this number up to `next` is retained. */
   floor: number
-  /** By number; also those that have come too early. */
+  /** Retained messages by number, including those that arrived out of order. */
   readonly kept: Map<number, Rumor>
-  /** When long ones were asked for. */
+  /** The time at which each large message was requested. */
   readonly wanted: Map<number, number>
-  /** Who has offered those that have not come yet, and since when. */
+  /**
+   * For each announced message that has not arrived: the neighbours that announced it, and the time of the first
+   * announcement.
+   */
   readonly offers: Map<number, { readonly sinceMs: number; readonly senders: string[] }>
   latestMs: number
 }
@@ -76,7 +86,7 @@ export class Rumors {
     return this.origins.get(id)
   }
 
-  /** Refuses if messages would have to go that may not have arrived anywhere yet. */
+  /** Returns `Overloaded` if making room would evict messages that may still be in flight. */
   publish(topic: string, payload: Uint8Array): NitroError | undefined {
     const { own: origin, parts } = this
     const bornMs = parts.clock.monotonicMs()
@@ -122,7 +132,10 @@ export class Rumors {
     this.bytes += overheadBytes + rumor.payload.length
   }
 
-  /** Drops the oldest, as far as they were born by then. More than needed goes, since finding the first of a set takes time. */
+  /**
+   * Evicts the oldest messages, but none published after `bornByMs`. Evicts more than needed, because finding the first
+   * element of a set is slow.
+   */
   private makeRoom({ length }: Uint8Array, bornByMs: number): boolean {
     const { capacityBytes, metrics } = this.parts
     const mostBytes = capacityBytes - overheadBytes - length
@@ -143,7 +156,10 @@ export class Rumors {
     if (number < origin.next) origin.floor = Math.max(origin.floor, number + 1)
   }
 
-  /** Takes what is next in turn. For anything below a neighbour's floor nobody waits. */
+  /**
+   * Queues the messages that are next in sequence. Skips a gap below `floor`, the oldest number that the neighbour
+   * still has.
+   */
   private advance(origin: Origin, floor: number): void {
     for (;;) {
       const rumor = origin.kept.get(origin.next)
@@ -159,7 +175,10 @@ export class Rumors {
     }
   }
 
-  /** Passes on and delivers what is new. By the end of a turn more neighbours have shown that they have it. */
+  /**
+   * Forwards and delivers new messages. This runs at the end of the turn, when more neighbours are known to have them
+   * already.
+   */
   flush(): void {
     const { news, parts } = this
     if (news.length === 0) return
@@ -197,11 +216,11 @@ export class Rumors {
     return [...this.origins.values()]
   }
 
-  /** Sends what a neighbour lacks that expects these numbers next. */
+  /** Sends a neighbour the messages that it lacks, given the next number that it expects from each origin. */
   repair(to: string, theirs: ReadonlyMap<string, number>): void {
     let bytes = 0
     for (const { id, next, floor, kept } of this.origins.values()) {
-      // Its summary may be older than its messages that have come by other ways.
+      // Skip the neighbour's own messages: they may have overtaken its summary on another route.
       if (id === to) continue
       for (let number = Math.max(floor, theirs.get(id) ?? 0); number < next && bytes < repairBytesMax; number++) {
         const rumor = kept.get(number) as Rumor

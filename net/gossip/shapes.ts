@@ -1,4 +1,7 @@
-/** Layouts of messages as tables. One description gives the writer, the bounded reader and the type. */
+/**
+ * Combinators that declare the binary layout of gossip and room messages. One declaration yields the encoder, the
+ * bounds-checked decoder and the TypeScript type.
+ */
 import { ByteReader, ByteWriter, NitroError, isNitroError } from '../../base/index.ts'
 
 export interface Shape<T> {
@@ -19,7 +22,7 @@ export function atMost(count: number, most: number): number {
   return count
 }
 
-/** Far enough below 2^53 that counting on from any such number stays exact. */
+/** An unsigned integer, limited to well below 2^53 so that incrementing a received value stays exact. */
 export const uint: Shape<number> = {
   write: (out, value) => out.uint(value),
   read: (from) => atMost(from.uint(), 2 ** 50),
@@ -41,7 +44,7 @@ export function words(lengthMax: number): Shape<string> {
   }
 }
 
-/** What is read is a copy, so it may be kept. */
+/** A byte string. Decoding returns a copy, which the caller may retain. */
 export function blob(lengthMax: number): Shape<Uint8Array> {
   return {
     write: (out, value) => out.blob(value),
@@ -78,7 +81,7 @@ export function record<F extends Fields>(fields: F): Shape<Filled<F>> {
   }
 }
 
-/** A byte with the position of the type in this table, then its fields: new types go to the end. */
+/** A tagged union: one byte with the type's index in `kinds`, then its fields. Add new types only at the end. */
 export function oneOf<Kinds extends Record<string, Fields>>(kinds: Kinds): Shape<Tagged<Kinds>> {
   const types: readonly (keyof Kinds)[] = Object.keys(kinds)
   const shapes = Object.values(kinds).map(record)
@@ -101,7 +104,7 @@ export function encode<T>(shape: Shape<T>, value: T): Uint8Array {
   return out.take()
 }
 
-/** Undefined for damaged bytes. */
+/** Returns undefined for malformed bytes. */
 export function decode<T>(shape: Shape<T>, bytes: Uint8Array): T | undefined {
   return unlessDamaged(() => {
     const from = new ByteReader(bytes)
@@ -111,7 +114,7 @@ export function decode<T>(shape: Shape<T>, bytes: Uint8Array): T | undefined {
   })
 }
 
-/** What `read` makes of another process's bytes; undefined if it refuses them. */
+/** Runs a decoder on untrusted bytes. Returns undefined if it throws a `NitroError`. */
 export function unlessDamaged<T>(read: () => T): T | undefined {
   try {
     return read()

@@ -1,7 +1,8 @@
 /**
- * Whom to dial. Each member keeps links to three others, drawn at random, which holds a mesh together with short ways; and as many among
- * those who run each of its protocols. It dials the addresses that it was given, and those of lost members, while they lead to nobody whom
- * it reaches: that joins the parts of a mesh again.
+ * Decides which members of a gossip mesh to dial. Each member keeps links to three random others, which keeps the mesh
+ * connected and its routes short. It also keeps three among the members that run each of its protocols. To heal
+ * partitions, it redials the join addresses and the addresses of lost members for as long as they belong to no
+ * reachable member.
  */
 import { below } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
@@ -10,7 +11,10 @@ import type { Neighbours } from './neighbours.ts'
 import type { Routes } from './routes.ts'
 
 const dialedLinks = 3
-/** A member with more links, as the one that all join through, is left by those who have others. */
+/**
+ * A member with more links than this, typically the one that all join through, is disconnected by neighbours that have
+ * enough other links.
+ */
 const crowdedLinks = 12
 const pauseTicksMax = 10
 const forgottenTicks = 120
@@ -21,7 +25,7 @@ export interface TopologyParts {
   readonly neighbours: Neighbours
   readonly routes: Routes
   readonly join: readonly string[]
-  /** A guest dials only the addresses of `join`, and all of them. */
+  /** Whether to dial all addresses of `join` and no others. */
   readonly isGuest: boolean
   dial(address: string): void
   hangUp(id: string): void
@@ -29,19 +33,19 @@ export interface TopologyParts {
 
 export class Topology {
   private readonly parts: TopologyParts
-  /** Who was last met at the addresses of `join`. */
+  /** The id of the member that last answered at each address of `join`. */
   private readonly met = new Map<string, string>()
   private readonly dialing = new Set<string>()
   private readonly pauses = new Map<string, { readonly ticks: number; readonly until: number }>()
   private ticks = 0
-  /** The members' `changes` at which nothing was to be done. */
+  /** The value of `members.changes` when the links were last found to be balanced. */
   private contentAt = -1
 
   constructor(parts: TopologyParts) {
     this.parts = parts
   }
 
-  /** An attempt has ended; `id` is who answered. */
+  /** Reports the end of a dial attempt. `id` is the member that answered, or undefined if the attempt failed. */
   dialed(address: string, id: string | undefined): void {
     this.dialing.delete(address)
     if (id !== undefined && this.parts.join.includes(address)) this.met.set(address, id)
@@ -62,7 +66,7 @@ export class Topology {
     if (this.ticks % 4 === 0 && members.suspicions.size + members.graves.size > 0) this.dialSome(this.lost(), 1)
   }
 
-  /** Returns whether the links are as they should be. */
+  /** Dials and closes links as needed. Returns true if the links were already balanced. */
   private balance(): boolean {
     const { members, neighbours, routes, random } = this.parts
     const others = [...members.living.values()].filter((card) => card !== members.own)
@@ -83,7 +87,7 @@ export class Topology {
       this.dialSome(addresses, count - addresses.filter((address) => this.dialing.has(address)).length)
       isContent &&= choice.length === 0 || count <= 0
     }
-    // Not all at once, or the crowded one would be alone.
+    // Disconnect at random, so that the crowded member does not lose all of its links at once.
     for (const { id } of spare) if (below(random, 4) === 0 && routes.detours(id).length > 0) this.parts.hangUp(id)
     return isContent && spare.size === 0
   }

@@ -1,4 +1,4 @@
-/** What programs give to a mesh. */
+/** Validates the values, names and handlers that applications pass to a mesh. */
 import { NitroError, encodeValue } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { meshLimits } from './limits.ts'

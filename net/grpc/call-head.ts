@@ -1,4 +1,4 @@
-/** Reads the headers of a call. */
+/** Parses the request headers of a gRPC call: content type, method path and deadline. */
 import { timerMsMax } from '../../base/index.ts'
 import type { HeaderList } from '../http2/index.ts'
 import { RpcError } from './rpc-error.ts'

@@ -1,4 +1,4 @@
-/** The framing of gRPC messages on a stream: one byte that tells whether the message is compressed, four bytes of length, the message. */
+/** gRPC message framing: a one-byte compression flag, a four-byte big-endian length, then the message. */
 import { ByteWriter } from '../../base/index.ts'
 import { RpcError } from './rpc-error.ts'
 
@@ -14,7 +14,7 @@ export function writeMessageHead(into: Uint8Array, length: number): void {
   into[4] = length
 }
 
-/** A message with its head. */
+/** Returns the message with its five-byte prefix. */
 export function frameOf(message: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(messageHeadBytes + message.length)
   writeMessageHead(frame, message.length)

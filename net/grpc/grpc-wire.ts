@@ -1,4 +1,4 @@
-/** gRPC calls on a stream of HTTP/2: headers, messages with their length, and trailers with the status. */
+/** Maps one gRPC call onto an HTTP/2 stream: headers, length-prefixed messages, and trailers with the status. */
 import { headerBlock } from '../http2/index.ts'
 import type { HeaderBlock, Headers, Http2Stream, StreamListener } from '../http2/index.ts'
 import { Deframer, messageHeadBytes, messageOf, writeMessageHead } from './framing.ts'
@@ -12,14 +12,14 @@ const answerHeaders = [
 ] as const
 const answerHead = headerBlock(answerHeaders)
 const doneTrailers = headerBlock([['grpc-status', '0']])
-/** One buffer for the heads of all messages. Each head is copied as soon as it is written. */
+/** Scratch buffer for the prefixes of all messages. Each prefix is copied as soon as it is written. */
 const messageHead = new Uint8Array(messageHeadBytes)
 
 /** The connection of one call to its caller, over a stream of HTTP/2. */
 export class GrpcWire implements CallWire, StreamListener {
   private readonly stream: Http2Stream
   private readonly messageBytesMax: number
-  /** Made when a message first comes in pieces. */
+  /** Created when a message first arrives in several chunks. */
   private deframer: Deframer | undefined
   private handlers: WireHandlers | undefined
   private whenDrained: Waiting | undefined
@@ -48,7 +48,7 @@ export class GrpcWire implements CallWire, StreamListener {
     this.listen()
   }
 
-  /** Makes the caller wait with further messages. Those that have arrived in the same bytes still come. */
+  /** Applies backpressure to the caller. Messages in the chunk that is being read are still delivered. */
   pause(): void {
     this.isPaused = true
     this.stream.pause()
@@ -59,7 +59,7 @@ export class GrpcWire implements CallWire, StreamListener {
     this.listen()
   }
 
-  /** Sets metadata that the answer begins with. It must be called before the first message. */
+  /** Sets the initial metadata of the response. Must be called before the first message. */
   head(headers: Headers): void {
     this.moreHeaders = headers
   }
@@ -120,7 +120,9 @@ export class GrpcWire implements CallWire, StreamListener {
     this.over(metadata.length === 0 ? doneTrailers : headerBlock([['grpc-status', '0'], ...metadata]))
   }
 
-  /** Takes bytes of the caller. Only the stream calls this and the next methods. */
+  /**
+   * Receives request bytes. This method and the following ones implement `StreamListener`; only the stream calls them.
+   */
   data(bytes: Buffer): void {
     const { handlers } = this
     if (handlers === undefined || this.isOver) return

@@ -1,4 +1,4 @@
-/** gRPC over HTTP/2: a server that passes calls on. */
+/** Entry point for a generic gRPC server over HTTP/2, which hands calls to its user as raw messages. */
 export { rpcHeadOf, rpcTimeoutOf, type RpcHead } from './call-head.ts'
 export { messageBytesMax } from './framing.ts'
 export type { GrpcWire } from './grpc-wire.ts'

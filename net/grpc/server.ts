@@ -1,4 +1,7 @@
-/** The gRPC server. It takes HTTP/2 connections and gives calls. */
+/**
+ * A generic gRPC server. It serves HTTP/2 connections that were accepted elsewhere, and dispatches each call to a
+ * handler.
+ */
 import type { Duplex } from 'node:stream'
 import type { Clock, Scheduler } from '../../base/index.ts'
 import { Http2Server, headerBlock } from '../http2/index.ts'
@@ -15,7 +18,7 @@ import { messageBytesMax } from './framing.ts'
 import { GrpcWire } from './grpc-wire.ts'
 import { RpcError } from './rpc-error.ts'
 
-/** Takes a plain request. */
+/** Handles an HTTP request that is not a gRPC call. */
 export type OtherHandler = (stream: Http2Stream, peer: Duplex) => StreamListener
 
 export interface GrpcServerOptions<Head> {
@@ -23,13 +26,16 @@ export interface GrpcServerOptions<Head> {
   readonly scheduler: Scheduler
   /** Reads the headers of calls. It runs once for all calls with the same headers. May throw RpcError. */
   readonly headOf: (headers: HeaderList) => Head
-  /** Takes each call as it begins, with the connection that it came on. */
+  /** Called at the start of each call, with the connection that it arrived on. */
   readonly take: (wire: GrpcWire, head: Head, peer: Duplex) => void
-  /** Takes GET requests, which are no gRPC calls. Without it they are refused, as all other requests that are no calls. */
+  /** Handles GET requests. Without it they are rejected, like all other requests that are not gRPC calls. */
   readonly http?: RequestHandler | undefined
-  /** Takes every request that is no gRPC call, with the connection that it came on. Then `http` is not asked. */
+  /**
+   * Handles every request that is not a gRPC call, with the connection that it arrived on. Takes precedence over
+   * `http`.
+   */
   readonly other?: OtherHandler | undefined
-  /** The longest message of a caller. */
+  /** The largest request message, in bytes. */
   readonly messageBytesMax?: number
   /** Limits of each connection. Absent limits have their defaults. */
   readonly limits?: Partial<Http2Limits>
@@ -75,7 +81,10 @@ export class GrpcServer<Head> {
     this.server.drain()
   }
 
-  /** Breaks all connections, so that callers go to another server. If only the streams ended, callers would take that for an answer. */
+  /**
+   * Destroys all connections, so that callers fail over to another server. If only the streams ended, callers would
+   * treat that as a response.
+   */
   close(): void {
     this.server.close()
   }

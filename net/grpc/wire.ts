@@ -1,4 +1,7 @@
-/** The connection between a caller and the code that answers its call: gRPC on a stream of HTTP/2, or an equivalent such as JSON. */
+/**
+ * The transport interface of one RPC, as its handler sees it. Implemented by gRPC over HTTP/2, and by equivalents such
+ * as JSON over HTTP.
+ */
 import type { RpcError } from './rpc-error.ts'
 
 /** Callbacks for what a caller sends. */
@@ -22,13 +25,18 @@ export interface CallWire<In = Buffer, Out = Uint8Array> {
   closed(run: () => void): void
   /** Whether the caller has left or the call is over. */
   readonly isGone: boolean
-  /** Sends a message. If the caller does not read its messages, the server stops reading from the caller until it does. */
+  /**
+   * Sends a message. If the caller does not read its messages, the server stops reading from the caller until it does.
+   */
   send(message: Out): void
-  /** Sends the last message, and ends the call without an error. Lent bytes may change after this method returns. */
+  /**
+   * Sends the last message and ends the call successfully. With `isLent`, the message's buffer may be reused after this
+   * method returns.
+   */
   answer(message: Out, isLent?: boolean): void
   /** Ends the call, with an error if there is one. */
   finish(error: RpcError | undefined): void
-  /** Whether much is unsent. Then {@link drained} tells when to send more. */
+  /** Whether the send buffer is full. Use {@link drained} to learn when to send more. */
   readonly isFull: boolean
   /** Calls `run` once, when all messages have been sent or the call is over. */
   drained(run: () => void): void

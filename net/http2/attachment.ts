@@ -1,4 +1,4 @@
-/** Connects an HTTP/2 connection with the transport of its bytes: a socket, with or without TLS, or any duplex stream. */
+/** Binds the I/O-free HTTP/2 connection to its transport: a socket, with or without TLS, or any duplex stream. */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Scheduler } from '../../base/index.ts'
@@ -10,7 +10,7 @@ const goodbyeMs = 1_000
 export interface AttachmentOptions {
   readonly scheduler: Scheduler
   readonly connect: (wake: () => void) => Http2Connection
-  /** Called when there is something to {@link Attachment.flush}, and there was nothing before. */
+  /** Called when output becomes pending, so that {@link SocketAdapter.flush} can be scheduled. */
   readonly wake: (attachment: Attachment) => void
 }
 
@@ -31,7 +31,7 @@ export class Attachment {
       connection.drained()
       this.flush()
     })
-    // A client that has stopped sending can't enlarge windows either, so long answers could never be finished.
+    // A client that has stopped sending cannot send WINDOW_UPDATE either, so long responses could never be finished.
     transport.on('end', () => {
       connection.end()
       transport.end()
@@ -40,7 +40,7 @@ export class Attachment {
     transport.on('close', () => connection.end())
   }
 
-  /** Sends everything that waits, in one write. Does nothing while the transport still has too much of earlier writes. */
+  /** Sends all pending output in one write. Does nothing while the transport applies backpressure. */
   flush(): void {
     const { connection, transport } = this
     if (transport.destroyed || (transport.writableNeedDrain && !connection.isOver)) return
@@ -51,20 +51,20 @@ export class Attachment {
       for (const chunk of chunks) transport.write(chunk)
       transport.uncork()
     }
-    // A socket copies at once what it can send; other streams may pass the memory itself on.
+    // A socket copies the bytes that it can send immediately; other streams may keep a reference to the buffer.
     const hasLeft = transport instanceof Socket && transport.writableLength === 0
     connection.taken(hasLeft, !transport.writableNeedDrain)
     if (connection.isOver) this.end()
   }
 
-  /** Asks the client for a sign of life. Ends the connection if the client has not answered the last time. */
+  /** Pings the client, or destroys the connection if the client has been silent since the previous ping. */
   ping(): void {
     const { connection, transport } = this
     if (connection.isOver || !connection.hasAnswered) transport.destroy()
     else connection.ping()
   }
 
-  /** Lets the client open no more streams, and ends the connection after those that are open. */
+  /** Stops the client from opening streams, and closes the connection once the open streams have finished. */
   drain(): void {
     this.connection.drain()
     this.flush()

@@ -1,19 +1,21 @@
 /**
- * Tells use from abuse. Single actions of a client cost little, but some of them cost a server more than the client, or can't be limited
- * by windows: opening streams and giving them up, breaking rules so that the server ends streams, asking for signs of life, sending frames
- * without content. Each of these has a limited rate, which no well-behaved client comes near.
+ * Protects the HTTP/2 server against frame floods. Some client actions cost the server more than the client, or are not
+ * subject to flow control: opening and resetting streams, provoking stream errors, pinging, and sending empty frames.
+ * Each has a rate limit far above what a well-behaved client needs.
  */
 import type { Clock } from '../../base/index.ts'
 import { ConnectionError, errorCodes } from './frames.ts'
 import { Allowance } from './limits.ts'
 import type { Http2Limits } from './limits.ts'
 
-/** The cost of giving up a stream in the same piece of bytes that opened it: the server had no chance to answer it. */
+/**
+ * The cost of a stream that is reset in the same chunk that opened it (a rapid reset), before the server could respond.
+ */
 const hastyCost = 10
 /** An update that enlarges a window by less than this is small. */
 const smallUpdateBytes = 256
 
-/** Watches one connection. Each method throws ConnectionError when the client has done the thing too often. */
+/** The rate limits of one connection. Each method throws ConnectionError when its limit is exceeded. */
 export class Conduct {
   private readonly cancels: Allowance
   private readonly faults: Allowance
@@ -31,13 +33,13 @@ export class Conduct {
     this.smallUpdates = new Allowance(clock, limits.smallUpdates)
   }
 
-  /** The client gives a stream up. */
+  /** Counts a stream reset by the client. */
   canceled({ isBegun, isHasty }: { readonly isBegun: boolean; readonly isHasty: boolean }): void {
     if (isBegun) return
     check(this.cancels.spend(isHasty ? hastyCost : 1), 'streams are opened only to be given up')
   }
 
-  /** The client breaks a rule, and the server ends one stream because of it. */
+  /** Counts a stream error that the client caused. */
   faulty(): void {
     check(this.faults.spend(), 'too many streams had to be ended')
   }
@@ -50,12 +52,15 @@ export class Conduct {
     check(this.settings.spend(), 'the settings change too often')
   }
 
-  /** A frame has no content of use. */
+  /** Counts a frame without useful content. */
   idle(): void {
     check(this.idleFrames.spend(), 'too many frames say nothing')
   }
 
-  /** A window grows. `hasCause`: a whole frame of data was sent that allows a small update. Returns whether the update has used it. */
+  /**
+   * Counts a WINDOW_UPDATE. `hasCause` means that a full DATA frame was sent, which earns one free small update.
+   * Returns whether this update used it.
+   */
   grown(bytes: number, hasCause: boolean): boolean {
     if (bytes >= smallUpdateBytes) return false
     if (!hasCause) check(this.smallUpdates.spend(), 'windows grow by too little')

@@ -1,6 +1,6 @@
 /**
- * The server's end of one HTTP/2 connection (RFC 9113). It takes the bytes that arrive, calls the handler of requests, and says when it
- * has bytes to send. It knows no socket and sets no timer.
+ * The server side of one HTTP/2 connection (RFC 9113). It parses incoming bytes, calls the request handler, and signals
+ * when it has bytes to send. It uses no sockets or timers.
  */
 import type { Clock } from '../../base/index.ts'
 import { Conduct } from './conduct.ts'
@@ -37,9 +37,12 @@ export interface Http2ConnectionOptions {
 const pingContent = Buffer.from('nitro/h2', 'latin1')
 
 export class Http2Connection {
-  /** Whether the connection is over: after the last bytes were taken, the transport has to be ended. */
+  /** Whether the connection has ended. The transport must be closed once the remaining output has been taken. */
   isOver = false
-  /** Whether there was any sign of life since the last {@link ping}. Any counts, as a client that reads slowly may see the ping late. */
+  /**
+   * Whether the client has been active since the last {@link ping}. Any activity counts, because a slow reader may see
+   * the ping late.
+   */
   hasAnswered = true
   private readonly limits: Http2Limits
   private readonly sender: Sender
@@ -50,7 +53,7 @@ export class Http2Connection {
     this.frame(type, flag, id, bytes, at, end),
   )
   private hasSettings = false
-  /** Whether the client has said that it opens no more streams. */
+  /** Whether either side has sent GOAWAY. */
   private isLeaving = false
   private readonly headerFrames: HeaderFrames
   /** Streams with a higher id were opened by the bytes that are being read. */
@@ -81,25 +84,29 @@ export class Http2Connection {
     try {
       this.reader.push(bytes)
       this.streams.endRead()
-      // A stream that was given up may have made room.
+      // A stream reset may have freed buffer space.
       this.streams.beginWaiting()
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error
       return this.fail(error.code, error.message)
     }
-    // While the transport takes no more, no requests are answered. So the waiting output is answers to frames, such as pings.
+    // No responses are written under backpressure, so any pending output consists of replies to control frames such as
+    // pings.
     const isFlooded = !this.sender.isOpen && this.sender.output.sizeBytes > this.limits.outputBytes
     if (isFlooded) this.fail(errorCodes.enhanceYourCalm, 'answers are not read')
     else if (this.isLeaving && this.streams.size === 0) this.leave()
   }
 
-  /** Hands out the bytes to send. Not to be called while the transport takes no more, unless the connection is over. */
+  /** Returns the bytes to send. Must not be called under backpressure, unless the connection has ended. */
   take(): readonly Uint8Array[] {
     if (this.isLeaving && this.streams.size === 0) this.leave()
     return this.sender.output.take()
   }
 
-  /** To be called after each {@link take}. `hasLeft`: the bytes taken have been sent already. `isOpen`: the transport takes more. */
+  /**
+   * Must be called after each {@link take}. `hasLeft`: the bytes have been sent already. `isOpen`: the transport
+   * accepts more.
+   */
   taken(hasLeft: boolean, isOpen: boolean): void {
     this.sender.output.taken(hasLeft)
     this.sender.isOpen = isOpen
@@ -119,7 +126,7 @@ export class Http2Connection {
     this.sender.ping(pingContent, false)
   }
 
-  /** Asks the client to open no more streams. Those that are open, or on their way, are answered; then the connection is over. */
+  /** Sends GOAWAY. Streams that are open or in flight are still served; then the connection ends. */
   drain(): void {
     if (this.isOver || this.isLeaving) return
     this.isLeaving = true

@@ -1,4 +1,4 @@
-/** Cuts the bytes that arrive into frames. */
+/** Splits the incoming bytes of an HTTP/2 connection into frames, after checking the connection preface. */
 import { ConnectionError, errorCodes, frameBytesAtFirst, frameHeadBytes, preface } from './frames.ts'
 
 /** Takes a frame whose content is `bytes[at, end)`. The bytes are never changed afterwards. */

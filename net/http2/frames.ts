@@ -1,4 +1,4 @@
-/** Numbers of frames, flags, settings and errors (RFC 9113, sections 6 and 7). */
+/** HTTP/2 protocol constants: frame types, flags, settings and error codes (RFC 9113, sections 6 and 7). */
 
 /** The text with which every connection begins. */
 export const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
@@ -62,7 +62,7 @@ export function wrong(why: string): ConnectionError {
   return new ConnectionError(errorCodes.protocolError, why)
 }
 
-/** The size of a window at the start: bytes that may be sent before the other side has said anything, on a stream and on the connection. */
+/** The initial flow-control window of a stream and of the connection, in bytes. */
 export const windowBytesAtFirst = 65_535
 /** The largest size that a window may get. */
 export const windowBytesMost = 0x7fff_ffff

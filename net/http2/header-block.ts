@@ -1,6 +1,6 @@
 /**
- * Writes header blocks (RFC 7541). The blocks do not use the dynamic table, so a block that was written once can be sent on any
- * connection, again and again.
+ * The HPACK encoder for HTTP/2 response headers (RFC 7541). It does not use the dynamic table, so an encoded block can
+ * be reused on any connection.
  */
 import { staticTable } from './static-table.ts'
 

@@ -1,4 +1,7 @@
-/** Reads header blocks (RFC 7541). The client adds headers to a dynamic table as it sends them, and both sides keep the same table. */
+/**
+ * The HPACK decoder for HTTP/2 request headers (RFC 7541). The client adds headers to a dynamic table as it sends them,
+ * and the decoder maintains an identical copy.
+ */
 import { emptyBytes, latin1 } from '../../base/index.ts'
 import { ConnectionError, errorCodes } from './frames.ts'
 import { HeaderField, HeaderList } from './header-list.ts'
@@ -18,7 +21,7 @@ export class HeaderDecoder {
   private readonly tableBytesMax: number
   private readonly listBytesMax: number
   private readonly seen = new SeenBlocks()
-  /** The dynamic table. The newest header is last here, and has the first number after the static table. */
+  /** The dynamic table. The newest header is last in this array, and has the first index after the static table. */
   private readonly table: HeaderField[] = []
   private sizeBytes = 0
   private tableBytes: number
@@ -57,7 +60,7 @@ export class HeaderDecoder {
     return list
   }
 
-  /** Reads new sizes of the table, with which a block may begin. */
+  /** Reads the dynamic table size updates at the start of a block. */
   private resize(): void {
     while (this.at < this.end && ((this.bytes[this.at] as number) & 0xe0) === 0x20) {
       const size = this.number(0x1f)

@@ -1,4 +1,4 @@
-/** Joins header blocks that come in several frames, and skips padding and priorities in these frames. */
+/** Reassembles HTTP/2 header blocks from HEADERS and CONTINUATION frames, skipping padding and priority fields. */
 import { ByteWriter } from '../../base/index.ts'
 import { ConnectionError, errorCodes, flags, windowBytesMost, wrong } from './frames.ts'
 import type { Http2Limits } from './limits.ts'

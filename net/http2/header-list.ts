@@ -1,6 +1,6 @@
-/** Headers as they were received. */
+/** The decoded headers of an HTTP/2 request, with validation of their names and values. */
 
-/** The size that an entry of a table has in addition to its texts (RFC 7541, section 4.1). */
+/** The overhead of a table entry, in addition to its name and value (RFC 7541, section 4.1). */
 const overheadBytes = 32
 
 /** Names are in lower case; a colon begins the names that HTTP/2 itself defines (RFC 9113, section 8.2.1). */

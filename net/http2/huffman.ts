@@ -1,10 +1,14 @@
 /**
- * Texts of header blocks, in which each byte has a code of 5 to 30 bits (RFC 7541, appendix B). The code is canonical: it follows from the
- * lengths of all bytes' codes. Texts are read four bits at a time. All codes are longer, so one step completes at most one byte.
+ * Decodes the Huffman-coded strings in HTTP/2 header blocks, in which each byte has a code of 5 to 30 bits (RFC 7541,
+ * appendix B). The code is canonical, so it can be derived from the code lengths. The decoder reads four bits per step.
+ * All codes are longer than that, so a step completes at most one byte.
  */
 import { latin1 } from '../../base/index.ts'
 
-/** The length of each byte's code in bits, a digit in base 36. The end of a text, which is never written, has the last code of 30 bits. */
+/**
+ * The code length of each byte in bits, as one base-36 digit. The EOS symbol, which is never sent, has the last 30-bit
+ * code.
+ */
 const lengths =
   'dnsssssssoussussssssssusssssssss6aacd68baa8b8666555666666678f6ca' +
   'd67777777777777777777777878djde6f56565666577666567655677777fbeds' +
@@ -12,7 +16,7 @@ const lengths =
   'qqkjmnmpqqqrrqopjlqrrqrollqqsrrrkoklmllnmmppooqnqrqqrrrrrsrrrrrq'
 const endOfText = 256
 const endBits = 30
-/** The tree has 256 forks, which are numbered; 0 is the root. */
+/** The code tree has 256 forks (internal nodes), numbered from 0, the root. */
 const forks = 256
 
 /** Parts of an entry of {@link steps}: the next fork, the byte that was completed on the way, and whether there was one. */
@@ -24,7 +28,10 @@ const isWrong = 1 << 17
 interface Tree {
   /** Where a bit 0 and a bit 1 lead from each fork: to another fork, or to a byte, stored as `forks` + byte. */
   readonly next: Int16Array
-  /** Whether a text may end at a fork: only if the way from the root to it is at most seven bits, all of them 1. */
+  /**
+   * Whether a string may end at a fork. This is valid padding only if the path from the root has at most seven bits,
+   * all of them 1.
+   */
   readonly mayEnd: Uint8Array
 }
 

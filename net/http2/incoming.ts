@@ -1,18 +1,21 @@
-/** The request half of a stream: passes it to a listener, limits how much the client may send, and checks its announced length. */
+/**
+ * The receiving half of an HTTP/2 stream. It passes the request body to a listener, applies flow control, and checks
+ * `content-length`.
+ */
 import { ByteWriter } from '../../base/index.ts'
 import type { HeaderList } from './header-list.ts'
 import type { Http2Limits } from './limits.ts'
 import type { Sender } from './sender.ts'
 
-/** Hears what a client sends on a stream. No method is called after `gone`, or after the answer was finished. */
+/** Receives the events of one stream. No method is called after `gone`, or after the response was finished. */
 export interface StreamListener {
   /** A part of the body. It is a view into a larger buffer, which is never changed. */
   data(bytes: Buffer): void
   /** The request is complete. */
   end(trailers: HeaderList | undefined): void
-  /** The client has given the stream up, or is gone, before the answer was finished. */
+  /** The client reset the stream or disconnected before the response was finished. */
   gone(): void
-  /** There is room for more of the answer. Only called after it was asked for. */
+  /** The send buffer has drained. Called only after `whenRoom`. */
   room(): void
 }
 
@@ -20,11 +23,14 @@ export interface StreamListener {
 export interface IncomingHome {
   readonly sender: Sender
   readonly limits: Http2Limits
-  /** Bytes that the client may send on a new stream before any of them are taken. */
+  /** The initial receive window of a stream, in bytes. */
   readonly streamCredit: number
   /** Lets the client send this many more bytes on the connection. */
   giveBack(bytes: number): void
-  /** The request is complete: calls {@link Incoming.tellEnd} at the right time. */
+  /**
+   * Reports that the request is complete. The connection calls {@link IncomingRequest.notifyEnd} once it has read the
+   * current chunk.
+   */
   end(request: Incoming): void
 }
 
@@ -39,9 +45,9 @@ export class Incoming {
   private held: ByteWriter | undefined
   private trailers: HeaderList | undefined
   private hasToldEnd = false
-  /** Whether the answer was finished, so that the listener hears nothing more. */
+  /** Whether the response was finished, so that the listener is no longer called. */
   private isSilent = false
-  /** `credit`: bytes that the client may still send. `owed`: bytes that were taken and that the client has not been told of. */
+  /** `credit`: bytes that the client may still send. `owed`: consumed bytes not yet returned in a WINDOW_UPDATE. */
   private credit: number
   private owed = 0
   private contentLeft: number
@@ -53,7 +59,7 @@ export class Incoming {
     this.contentLeft = contentBytes
   }
 
-  /** Sets the listener, which hears everything from the beginning. */
+  /** Sets the listener, which also receives the data buffered so far. */
   begin(listener: StreamListener): void {
     this.listener = listener
     if (!this.isPaused) this.resume()
@@ -72,12 +78,12 @@ export class Incoming {
     if (this.hasEnded) this.home.end(this)
   }
 
-  /** The listener hears nothing more. */
+  /** Stops calling the listener. */
   silence(): void {
     this.isSilent = true
   }
 
-  /** The stream is over. */
+  /** Ends the request and releases its buffered data. */
   close(): void {
     const { held } = this
     this.hasEnded = true
@@ -86,7 +92,7 @@ export class Incoming {
     if (held !== undefined) this.home.giveBack(held.length)
   }
 
-  /** The client has learned that its window is smaller than it had to assume at first. */
+  /** Reduces the window after the client has acknowledged a setting below the protocol's initial window. */
   shrink(bytes: number): void {
     this.credit -= bytes
   }
@@ -122,7 +128,7 @@ export class Incoming {
     return true
   }
 
-  /** This many bytes were taken, so the client may send as many again. */
+  /** Records consumed bytes, and returns them to the client's window in batches. */
   taken(bytes: number): void {
     const { home } = this
     home.giveBack(bytes)
@@ -134,7 +140,10 @@ export class Incoming {
     this.owed = 0
   }
 
-  /** Tells the listener that the request is complete, once, as soon as it may hear that. */
+  /**
+   * Reports the end of the request to the listener, once, after all data has been delivered and the stream is not
+   * paused.
+   */
   tellEnd(): void {
     const { listener } = this
     if (listener === undefined || this.hasToldEnd || this.held !== undefined || this.isPaused || this.isSilent) return

@@ -1,4 +1,6 @@
-/** The limits of one connection. A connection that exceeds a limit is ended, unless the limit's comment says something else. */
+/**
+ * Resource and rate limits of one HTTP/2 connection. Exceeding a limit closes the connection, unless noted otherwise.
+ */
 import type { Clock } from '../../base/index.ts'
 
 /** A rate: `burst` at once, and then `perSecond`. */
@@ -9,35 +11,38 @@ export interface Rate {
 
 /** The limits of each connection. */
 export interface Http2Limits {
-  /** Streams that are open at once. Further streams are refused, but the connection goes on. */
+  /** Concurrent streams. Further streams are refused, but the connection stays open. */
   readonly streams: number
   /** Size of a request's headers, with 32 bytes added for each; above it, the answer is status 431. Also the limit for a block's bytes. */
   readonly headerListBytes: number
   /** Number of frames that continue a header block. */
   readonly continuations: number
-  /** Bytes that a client may send on a stream before the receiver takes them, at least 1. */
+  /** The receive window of a stream in bytes, at least 1. */
   readonly streamWindowBytes: number
-  /** The same for the connection, at least 65,535. */
+  /** The receive window of the connection in bytes, at least 65,535. */
   readonly connectionWindowBytes: number
-  /** Bytes of answers that wait for the client on one stream. Above it the stream says that it is full. */
+  /** Unsent response bytes per stream. From this amount on, the stream reports `isFull`. */
   readonly streamUnsentBytes: number
   /**
-   * The same for the whole connection, where each stream counts for at most `streamUnsentBytes`, however long its answer is. Above it a
-   * stream is full as soon as anything waits on it, and new requests wait.
+   * Unsent response bytes per connection, where each stream counts for at most `streamUnsentBytes`. From this amount
+   * on, every stream with unsent data reports `isFull`, and new requests wait.
    */
   readonly unsentBytes: number
-  /** Bytes written in one turn; answers beyond it wait. Also the limit for answers to frames (pings) while the client reads nothing. */
+  /**
+   * Bytes written per turn; further responses wait. Also limits replies to control frames (pings) while the client is
+   * not reading.
+   */
   readonly outputBytes: number
   /**
-   * Streams that the client gives up. A stream whose answer has begun costs nothing, a stream that waited for its answer costs 1. A stream
-   * that is given up in the same piece of bytes that opened it costs 10, because the server had no chance to answer it.
+   * Streams that the client resets. A reset costs nothing once the response has begun, and 1 before that. It costs 10
+   * if it arrives in the same chunk that opened the stream, because the server had no chance to respond.
    */
   readonly cancels: Rate
   /** Streams that the server ends because the client broke a rule on them. */
   readonly faults: Rate
   readonly pings: Rate
   readonly settings: Rate
-  /** Frames without use: without content, of unknown kinds, or with priorities. */
+  /** Useless frames: empty ones, unknown types and PRIORITY. */
   readonly idleFrames: Rate
   /** Updates that enlarge a window by less than 256 bytes. Each whole frame of data that was sent to the client allows one more. */
   readonly smallUpdates: Rate
@@ -60,7 +65,7 @@ export const defaultHttp2Limits: Http2Limits = {
   smallUpdates: { burst: 10_000, perSecond: 1_000 },
 }
 
-/** Counts what is left of a rate. The clock is read only when a burst is used up. */
+/** A token bucket. The clock is read only when the tokens run out. */
 export class Allowance {
   private readonly clock: Clock
   private readonly rate: Rate
@@ -74,7 +79,7 @@ export class Allowance {
     this.sinceMs = clock.monotonicMs()
   }
 
-  /** Takes `cost` from what is left. Returns false when there is not enough left. */
+  /** Takes `cost` tokens. Returns false if there are not enough. */
   spend(cost = 1): boolean {
     if (this.left < cost) {
       const nowMs = this.clock.monotonicMs()

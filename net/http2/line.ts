@@ -1,4 +1,4 @@
-/** A queue. On average, taking an item moves at most one other item, however many there are. */
+/** A FIFO queue with amortized constant-time `shift`, for the HTTP/2 streams that wait to start or to send. */
 export class Line<T> {
   private all: T[] = []
   private next = 0

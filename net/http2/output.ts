@@ -1,10 +1,11 @@
 /**
- * Frames on their way out. They are written one after the other into large pieces of memory, so that all frames of a turn leave together.
- * Long content is copied, too: one write of one piece costs less than a write of many parts.
+ * Buffers outgoing HTTP/2 frames. They are written back to back into large pooled buffers, so that all frames of an
+ * event loop turn are sent together. Long payloads are copied too, because one contiguous write is cheaper than a write
+ * of many parts.
  */
 import { frameHeadBytes } from './frames.ts'
 
-/** The pieces of memory that all connections write to. A connection with nothing to send holds no piece. */
+/** The pool of output buffers that all connections share. A connection with nothing to send holds no buffer. */
 export class Pieces {
   private readonly firstBytes: number
   private readonly moreBytes: number
@@ -12,7 +13,10 @@ export class Pieces {
   private readonly first: Buffer[] = []
   private readonly more: Buffer[] = []
 
-  /** The first piece of a turn is small, since most connections have little to send. A piece has room for a frame's head at least. */
+  /**
+   * The first buffer of a turn is small, since most connections have little to send. Every buffer fits at least a frame
+   * header.
+   */
   constructor(firstBytes = 8 * 1024, moreBytes = 64 * 1024, keptBytesMax = 8 << 20) {
     this.firstBytes = Math.max(firstBytes, frameHeadBytes)
     this.moreBytes = Math.max(moreBytes, frameHeadBytes)
@@ -24,7 +28,7 @@ export class Pieces {
     return free.pop() ?? Buffer.allocUnsafeSlow(isFirst ? this.firstBytes : this.moreBytes)
   }
 
-  /** Takes a piece back that is not read any more. */
+  /** Returns a buffer to the pool. Nothing may read it afterwards. */
   giveBack(piece: Buffer): void {
     const free = piece.length === this.firstBytes ? this.first : this.more
     if (free.length * piece.length < this.keptBytesMax) free.push(piece)
@@ -37,7 +41,7 @@ export class Output {
   sizeBytes = 0
   private readonly pieces: Pieces
   private chunks: Uint8Array[] = []
-  /** `used`: pieces that are full. `leaving`: the pieces of the bytes taken last. */
+  /** `used`: buffers that are full. `leaving`: the buffers behind the result of the last `take`. */
   private used: Buffer[] = []
   private leaving: Buffer[] = []
   private piece: Buffer | undefined
@@ -84,7 +88,7 @@ export class Output {
     }
   }
 
-  /** Hands out everything, in order. */
+  /** Returns and clears all pending output, in order. */
   take(): readonly Uint8Array[] {
     this.cut()
     const { chunks, piece } = this
@@ -103,7 +107,7 @@ export class Output {
     this.leaving = []
   }
 
-  /** Returns a piece with room for this many bytes from `at` on. */
+  /** Returns a buffer with room for this many bytes from `at` on. */
   private room(bytes: number): Buffer {
     const { piece } = this
     if (piece !== undefined && this.at + bytes <= piece.length) return piece

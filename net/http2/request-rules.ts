@@ -1,7 +1,7 @@
-/** The rules for the headers of a request (RFC 9113, section 8). */
+/** Validates the headers and trailers of HTTP/2 requests (RFC 9113, section 8). */
 import type { HeaderList } from './header-list.ts'
 
-/** What the rules find out about a list of headers. */
+/** The result of validating a header list. */
 export interface RequestFacts {
   /** The reason why the list is not a valid request; undefined if it is. */
   readonly fault: string | undefined

@@ -1,4 +1,7 @@
-/** Remembers decoded header blocks. A client sends the same few again and again, and while the table is unchanged, they mean the same. */
+/**
+ * Caches decoded HTTP/2 header blocks. Clients repeat the same few blocks, which decode identically while the dynamic
+ * table is unchanged.
+ */
 import type { HeaderList } from './header-list.ts'
 
 interface Seen {
@@ -11,7 +14,7 @@ export class SeenBlocks {
   private readonly blocksMax: number
   private readonly blockBytesMax: number
   private blocks: Seen[] = []
-  /** Index of the oldest block, which the next block replaces when all places are taken. */
+  /** Index of the oldest block, which is replaced next when the cache is full. */
   private oldest = 0
 
   /** Keeps at most `blocksMax` blocks, none of them longer than `blockBytesMax`. */

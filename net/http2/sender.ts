@@ -1,6 +1,6 @@
 /**
- * The output of a connection: frames are sent at once if there is room. Otherwise the streams take turns, one frame each, as fast as the
- * client reads and its windows allow.
+ * Writes the frames of an HTTP/2 connection. Frames are written immediately while there is room. Otherwise the streams
+ * are served round-robin, one frame each, as fast as the client reads and flow control allows.
  */
 import { flags, frameBytesAtFirst, frameTypes, windowBytesAtFirst } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
@@ -12,7 +12,10 @@ import type { Pieces } from './output.ts'
 
 /** A stream that has something to send. */
 export interface Sending {
-  /** Sends one frame of data, and headers or the end if they are due. Returns whether more waits and only the connection holds it back. */
+  /**
+   * Sends one DATA frame, plus headers or trailers if due. Returns true if more data is pending and the stream's own
+   * window is open.
+   */
   flow(): boolean
 }
 
@@ -21,14 +24,14 @@ const emptyTable = Uint8Array.of(0x20)
 
 export class Sender {
   readonly output: Output
-  /** Bytes of data that the client still takes on the connection. */
+  /** The send window of the connection, in bytes. */
   window = windowBytesAtFirst
-  /** Bytes of data that the client takes on a new stream. */
+  /** The initial send window of a stream, in bytes. */
   streamWindow = windowBytesAtFirst
   frameBytesMax = frameBytesAtFirst
   /** Whether the transport can take more. */
   isOpen = true
-  /** Bytes of data that wait on all streams. Each stream counts for at most the number that makes it full. */
+  /** Unsent data of all streams, in bytes. Each stream counts for at most `limits.streamUnsentBytes`. */
   unsentBytes = 0
   /** Number of data frames that were not cut short by a window. Each allows the client one small window update. */
   wholeFrames = 0
@@ -103,19 +106,22 @@ export class Sender {
     this.output.copy(text)
   }
 
-  /** Asks the client for a sign of life, or answers the client's own ping. */
+  /** Sends a PING, or acknowledges the client's. */
   ping(content: Uint8Array, isAnswer: boolean): void {
     this.frame(content.length, frameTypes.ping, isAnswer ? flags.ack : 0, 0)
     this.output.copy(content)
   }
 
-  /** Puts a stream in the queue; it gets its turn when the connection allows it to send. */
+  /** Queues a stream until the connection allows it to send. */
   later(stream: Sending): void {
     const line = this.window > 0 ? this.forRoom : this.forWindow
     line.push(stream)
   }
 
-  /** Gives waiting streams their turns while there is room. To be called when the transport or the client can take more. */
+  /**
+   * Serves queued streams round-robin while there is room. Call it when the transport has drained or a window has
+   * grown.
+   */
   flow(): void {
     while (this.hasRoom) {
       const stream = this.forRoom.shift() ?? (this.window > 0 ? this.forWindow.shift() : undefined)

@@ -16,7 +16,7 @@ export interface Http2ServerOptions {
   readonly request: (stream: Http2Stream, transport: Duplex) => ReturnType<RequestHandler>
   /** Limits that differ from the defaults. */
   readonly limits?: Partial<Http2Limits>
-  /** How often each client is asked for a sign of life, which must come before the next time. Default 30,000. */
+  /** The ping interval. A client that is silent from one ping to the next is disconnected. Default 30,000. */
   readonly pingMs?: number
 }
 
@@ -56,7 +56,7 @@ export class Http2Server {
     for (const one of this.all) one.drain()
   }
 
-  /** Breaks all connections, which tells the clients to go to another server. */
+  /** Destroys all connections, so that clients fail over to another server. */
   close(): void {
     this.pinging?.cancel()
     for (const one of this.all) one.destroy()

@@ -1,4 +1,4 @@
-/** The settings that both sides send each other (RFC 9113, section 6.5). */
+/** Writes and applies HTTP/2 SETTINGS frames (RFC 9113, section 6.5). */
 import { ConnectionError, errorCodes, frameBytesAtFirst, frameTypes, settings, windowBytesMost } from './frames.ts'
 import type { Sender } from './sender.ts'
 

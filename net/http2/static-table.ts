@@ -1,4 +1,4 @@
-/** The static table: headers that have the same number on every connection (RFC 7541, appendix A). */
+/** The HPACK static table: HTTP/2 headers that have the same index on every connection (RFC 7541, appendix A). */
 import { HeaderField } from './header-list.ts'
 
 const rows = `

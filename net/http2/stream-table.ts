@@ -1,7 +1,8 @@
 /**
- * The open streams of a connection by their number. Numbers only grow, so new streams are added at the end, and others are found by binary
- * search. A `Map` has two disadvantages. Streams come and go all the time, so it would make a new hash table again and again, and each of
- * them keeps the next one alive. And a client, which chooses the numbers, could choose them so that they collide in the hash table.
+ * Looks up the open streams of an HTTP/2 connection by id. Ids only increase, so new streams are appended to an array
+ * and found by binary search. A `Map` would have two drawbacks. With constant insertion and deletion it keeps
+ * reallocating its hash table, and each old table retains its successor. And the client chooses the ids, so it could
+ * provoke hash collisions.
  */
 export interface Numbered {
   readonly id: number

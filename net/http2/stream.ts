@@ -1,4 +1,4 @@
-/** One request and its answer. */
+/** One HTTP/2 stream on the server: a request, and the flow-controlled sending of its response. */
 import { emptyBytes } from '../../base/index.ts'
 import { errorCodes, flags, frameTypes } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
@@ -10,19 +10,19 @@ import type { Sending } from './sender.ts'
 
 /** What a stream needs from its connection. */
 export interface StreamHome extends IncomingHome {
-  /** The stream is over. With `isReset`, the client may not know that yet. */
+  /** Removes a closed stream. With `isReset`, the client may not know yet that it is closed. */
   leave(stream: Http2Stream, isReset: boolean): void
 }
 
-/** A stream that a client has opened. Anything sent on a stream that is over is dropped. */
+/** A stream that a client has opened. Anything sent on a closed stream is dropped. */
 export class Http2Stream implements Sending {
   readonly id: number
   readonly headers: HeaderList
   /** Bytes of data that wait to be sent. */
   unsentBytes = 0
-  /** Whether the stream is over: nothing can be sent or heard any more. */
+  /** Whether the stream is closed, so that nothing can be sent or received. */
   isGone = false
-  /** Bytes of data that the client takes. Can be below 0 after the client has made its windows smaller. */
+  /** The send window in bytes. It can be negative after the client has reduced its initial window size. */
   window: number
   /** The request half of the stream. Only for the connection. */
   readonly request: Incoming
@@ -33,7 +33,7 @@ export class Http2Stream implements Sending {
   /** `isAnswered`: the answer was begun. `isFinished`: the answer was finished, but may still wait to be sent. */
   private isAnswered = false
   private isFinished = false
-  /** Whether the stream is in the connection's queue for a turn to send. */
+  /** Whether the stream is in the connection's send queue. */
   private isQueued = false
   private wantsMore = false
 
@@ -51,8 +51,9 @@ export class Http2Stream implements Sending {
   }
 
   /**
-   * Whether much waits to be sent on this stream, or anything at all while much waits on the connection. Then {@link whenRoom} tells when
-   * to send more. A stream whose data the client reads is never full, even if the client does not read its other streams.
+   * Whether this stream's send buffer is full, or it has any unsent data while the connection's buffer is full. Use
+   * {@link whenRoom} to learn when to send more. A stream that the client reads is never full, even if the client does
+   * not read its other streams.
    */
   get isFull(): boolean {
     const { unsentBytes, home } = this
@@ -93,7 +94,9 @@ export class Http2Stream implements Sending {
     this.queue()
   }
 
-  /** Copies the part of `bytes` that still waits, if they were sent last, so that the caller can use the memory again. */
+  /**
+   * If `bytes` were the last to be passed to `send`, copies their unsent part, so that the caller can reuse the buffer.
+   */
   keep(bytes: Uint8Array): void {
     const { unsent } = this
     const last = unsent?.at(-1)
@@ -128,7 +131,10 @@ export class Http2Stream implements Sending {
     this.request.resume()
   }
 
-  /** Only for the connection, as all methods below. The client has given up or is gone, or was told that it has broken a rule. */
+  /**
+   * Aborts the stream after a reset, a disconnect or a stream error. Only the connection calls this and the following
+   * methods.
+   */
   lose(isReset: boolean): void {
     if (this.isGone) return
     const isNews = !this.isFinished
@@ -191,7 +197,10 @@ export class Http2Stream implements Sending {
     return false
   }
 
-  /** Adds to the waiting bytes. On the connection a stream counts at most as a full one, or one long answer would hold up all others. */
+  /**
+   * Adjusts the count of unsent bytes. A stream's share of the connection's count is capped, or one long response would
+   * block all others.
+   */
   private count(bytes: number): void {
     const { limits, sender } = this.home
     const most = limits.streamUnsentBytes

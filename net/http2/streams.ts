@@ -1,4 +1,7 @@
-/** The streams of a connection: how they begin, what they share, and what is remembered of streams that are over. */
+/**
+ * Manages the streams of an HTTP/2 connection: opening them, their shared receive window, and the ids of recently reset
+ * streams.
+ */
 import type { Conduct } from './conduct.ts'
 import { ConnectionError, errorCodes, windowBytesAtFirst, windowBytesMost } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
@@ -16,7 +19,10 @@ import type { StreamHome } from './stream.ts'
 /** Takes a request, and returns the listener for the rest of it. It may answer at once. */
 export type RequestHandler = (stream: Http2Stream) => StreamListener
 
-/** Number of streams ended by the server that are remembered: frames that the client sent before it knew of the end are no mistake. */
+/**
+ * How many streams reset by the server are remembered. Frames that the client sent before it saw the reset are not
+ * errors.
+ */
 const rememberedMax = 256
 const tooManyHeaders = headerBlock([[':status', '431']])
 
@@ -33,14 +39,14 @@ export class Streams implements StreamHome {
   private readonly conduct: Conduct
   private readonly request: RequestHandler
   private readonly open = new StreamTable<Http2Stream>()
-  /** Requests that arrived while too much of earlier answers had not been read by the client. */
+  /** Requests that are deferred because the client has not read enough of the earlier responses. */
   private readonly waiting = new Line<Http2Stream>()
   /** Requests that were completed by the bytes that are being read. */
   private whole: Incoming[] = []
   private isReading = false
   private readonly ended: number[] = []
   private nextEnded = 0
-  /** `credit`: bytes that the client may still send. `owed`: bytes that were taken and that the client has not been told of. */
+  /** `credit`: bytes that the client may still send. `owed`: consumed bytes not yet returned in a WINDOW_UPDATE. */
   private credit: number
   private owed = 0
 
@@ -58,12 +64,15 @@ export class Streams implements StreamHome {
     return this.open.size
   }
 
-  /** To be called before arrived bytes are read. */
+  /** Must be called before a received chunk is parsed. */
   beginRead(): void {
     this.isReading = true
   }
 
-  /** To be called after they were read. Only then are listeners told of complete requests: the same bytes may have given them up again. */
+  /**
+   * Must be called after the chunk was parsed. Listeners learn of complete requests only now, because the same chunk
+   * may have reset them.
+   */
   endRead(): void {
     this.isReading = false
     const { whole } = this
@@ -72,7 +81,9 @@ export class Streams implements StreamHome {
     for (const request of whole) request.tellEnd()
   }
 
-  /** The open stream with this id; undefined if the stream is over. Throws ConnectionError if there never was such a stream. */
+  /**
+   * Returns the open stream with this id, or undefined if it is closed. Throws ConnectionError if it was never opened.
+   */
   get(id: number): Http2Stream | undefined {
     const stream = this.open.get(id)
     if (stream === undefined && (id > this.lastId || id % 2 === 0)) {
@@ -161,7 +172,7 @@ export class Streams implements StreamHome {
     }
   }
 
-  /** The connection is over. */
+  /** Aborts all streams because the connection has ended. */
   loseAll(): void {
     for (const stream of this.open.all()) stream.lose(false)
     this.waiting.takeAll()

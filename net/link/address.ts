@@ -1,4 +1,4 @@
-/** Addresses as text: `host:port`, with IPv6 hosts in brackets. */
+/** Parses and formats network addresses: `host:port`, with IPv6 hosts in brackets. */
 import { NitroError } from '../../base/index.ts'
 
 /** A parsed address. */
@@ -26,7 +26,7 @@ export function formatAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** Whether a host can only be reached from this machine: `localhost`, 127.0.0.0/8, also as IPv6 writes it, or ::1. */
+/** Whether a host can be reached only from this machine: `localhost`, 127.0.0.0/8 (also IPv4-mapped), or ::1. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^(?:::ffff:)?127(\.\d{1,3}){3}$/.test(host)
 }

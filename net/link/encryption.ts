@@ -1,55 +1,67 @@
-/** What a transport needs to encrypt, and what it tells of an encrypted connection. This file knows neither Node nor certificates. */
+/**
+ * The TLS configuration of a transport, and the information that it reports about an encrypted connection. Independent
+ * of Node's APIs; certificates are opaque here.
+ */
 import type { NitroError } from '../../base/index.ts'
 
-/** A private key and its certificates, PEM; those of issuers follow the holder's own. */
+/** A private key and its certificate chain in PEM, leaf first. */
 export interface Credentials {
   readonly key: string
   readonly certificates: string
 }
 
-/** What a listener shows and asks for. Whoever changes it makes a new object. */
+/** The certificate that a listener presents and the authorities that it trusts. To change them, create a new object. */
 export interface ListenerCredentials extends Credentials {
-  /** Certificates of the authorities whose certificates are asked for, PEM. */
+  /** The certificate authorities accepted for client certificates, in PEM. */
   readonly authorities: readonly string[]
   /** 48 bytes. Listeners that share them resume each other's sessions. Undefined: keys of this process. */
   readonly ticketKeys?: Uint8Array | undefined
 }
 
-/** Whether connections are plain: never, also, or only. */
+/** Whether plaintext is used: never, in addition to TLS, or exclusively. */
 export type PlainText = 'never' | 'also' | 'only'
 
-/** How a transport encrypts. Everything is asked for at each connection, because it changes while the transport is in use. */
+/**
+ * How a transport encrypts. The functions are called for each connection, because their results change while the
+ * transport is in use.
+ */
 export interface Encryption {
   /** Called once, before the first encrypted connection. */
   readonly prepare?: () => Promise<void>
-  /** What is taken from whoever connects. */
+  /** The plaintext policy for incoming connections. */
   readonly accepts: () => PlainText
-  /** What is sent to whom this end connects to. `also`: plain text only if the other end answers in plain text. */
+  /**
+   * The plaintext policy for outgoing connections. `also` falls back to plaintext only if the other end answers in
+   * plaintext.
+   */
   readonly dials: (address: string) => PlainText
-  /** For listeners. */
+  /** Returns the credentials of listeners. */
   readonly listener?: () => ListenerCredentials
-  /** What listeners show to whoever asks for this host name (SNI); undefined for the same as to others. */
+  /** Returns the credentials for a host name (SNI), or undefined to use the default ones. */
   readonly named?: ((host: string) => ListenerCredentials | undefined) | undefined
-  /** Listeners ask nobody for a certificate: browsers would let people choose one. */
+  /** If true, listeners do not request client certificates, which would make browsers show a selection dialog. */
   readonly isPublic?: boolean
-  /** Whether this end is a member: whoever it connects to lets it go first. */
+  /** Whether this end is a cluster member. Listeners give priority to the handshakes of members. */
   readonly isMember?: boolean
-  /** What dialed ends are shown; undefined for nothing. */
+  /** Returns the client certificate for outgoing connections, or undefined for none. */
   readonly own?: () => Credentials | undefined
-  /** Gets each port that is opened. */
+  /** Called for each port that is opened. */
   readonly listening?: (port: PlainPort) => void
-  /** The reason to hang up on a dialed end, before anything is sent. Default: none; then whoever dials must ask for another proof. */
+  /**
+   * Verifies the server before anything is sent, and returns an error to reject it. By default every server is
+   * accepted, and the dialer must authenticate it in another way.
+   */
   readonly judge?: (theirs: LinkSecurity) => NitroError | undefined
 }
 
-/** The plain connections of an open port. */
+/** Counts and closes the plaintext connections of an open port, and counts its TLS handshakes. */
 export interface PlainPort {
   plainConnections(): number
   endPlain(): void
   handshakes(): HandshakeCounts
 }
 
-/** Handshakes of an open port: those that are done since it was opened, and those that have not begun. */
+/** The TLS handshakes of a port: completed since it was opened, and still queued. */
 export interface HandshakeCounts {
   readonly done: number
   readonly waiting: number
@@ -57,22 +69,31 @@ export interface HandshakeCounts {
 
 /** What is known of the other end of an encrypted connection. */
 export interface LinkSecurity {
-  /** 32 bytes that only the two ends of this connection have: whoever is in between has others with each of them. */
+  /**
+   * The channel binding: 32 bytes known only to the two ends of this connection. With a man in the middle, the two ends
+   * see different values.
+   */
   readonly binding: Uint8Array
-  /** The certificates that the other end showed, DER, its own first; empty if it showed none. After a resumption only its own. */
+  /**
+   * The peer's certificate chain in DER, leaf first; empty if it presented none. After session resumption, only the
+   * leaf.
+   */
   readonly certificates: readonly Uint8Array[]
-  /** Whether one of the listener's authorities has issued them. Dates must be checked anew: a resumed session keeps its old verdict. */
+  /**
+   * Whether one of the listener's authorities issued the chain. Expiry must be checked separately, because a resumed
+   * session keeps its original result.
+   */
   readonly isIssued: boolean
 }
 
 const known = new WeakMap<object, LinkSecurity>()
 
-/** Notes what is known of a connection, so that whoever answers a request on it can ask. */
+/** Records the TLS details of a connection, so that request handlers can look them up with {@link securityOf}. */
 export function noteSecurity(connection: object, security: LinkSecurity): void {
   known.set(connection, security)
 }
 
-/** What is known of the other end of a connection that a listener has accepted; undefined if it is plain. */
+/** Returns the TLS details of an accepted connection, or undefined if it is plaintext. */
 export function securityOf(connection: object): LinkSecurity | undefined {
   return known.get(connection)
 }

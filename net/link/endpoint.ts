@@ -1,9 +1,9 @@
-/** Where clients find nodes: an address, or a URL, as that of a proxy that passes links on. */
+/** Parses and normalizes the endpoints at which clients reach nodes: `host:port`, or a URL such as that of a proxy. */
 import { NitroError } from '../../base/index.ts'
 import { formatAddress, parseAddress } from './address.ts'
 import type { Address } from './address.ts'
 
-/** The path of links. */
+/** The HTTP path at which WebSocket links are opened. */
 export const linkPath = '/v1/link'
 
 /** A parsed endpoint. */
@@ -17,14 +17,14 @@ export interface Endpoint extends Address {
 const schemes: Readonly<Record<string, 'ws' | 'wss'>> = { http: 'ws', https: 'wss', ws: 'ws', wss: 'wss' }
 const usualPorts = { ws: '80', wss: '443' } as const
 
-/** Whether an endpoint in its one spelling is a URL. */
+/** Whether a normalized endpoint is a URL. */
 export function isUrl(endpoint: string): boolean {
   return /^wss?:\/\//.test(endpoint)
 }
 
 /**
- * The one spelling of an endpoint: `host:port` as it is, and `https://state.example/` as `wss://state.example/v1/link`. Throws
- * `InvalidArgument`.
+ * Returns the canonical form of an endpoint: `host:port` is unchanged, and `https://state.example/` becomes
+ * `wss://state.example/v1/link`. Throws `InvalidArgument`.
  */
 export function normalEndpoint(text: string): string {
   const [, typed] = /^([a-z]+):\/\//i.exec(text) ?? []
@@ -42,7 +42,7 @@ export function normalEndpoint(text: string): string {
   return `${scheme}://${url.hostname}${port === '' ? '' : `:${port}`}${path}${url.search}`
 }
 
-/** Parses an endpoint in its one spelling. Throws `InvalidArgument`. */
+/** Parses a normalized endpoint. Throws `InvalidArgument`. */
 export function readEndpoint(endpoint: string): Endpoint {
   if (!isUrl(endpoint)) return { ...parseAddress(endpoint), isSecure: undefined, path: linkPath }
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined

@@ -1,37 +1,47 @@
 /**
- * Keeps foreign web pages from calling a server, above all one on the visitor's own machine. Browsers add headers that no page can take
- * away (https://fetch.spec.whatwg.org/#origin-header, https://w3c.github.io/webappsec-fetch-metadata), so they tell who sends a request;
- * the kind of body can't, because a form on a page and `curl -d` look alike.
+ * Protects servers against cross-origin requests from web pages (CSRF and DNS rebinding), above all a server on the
+ * visitor's own machine. It relies on headers that browsers add and pages cannot remove
+ * (https://fetch.spec.whatwg.org/#origin-header, https://w3c.github.io/webappsec-fetch-metadata). The content type is
+ * of no use, because an HTML form and `curl -d` send the same one.
  *
  * A request passes if all four rules hold:
- *  1. `Host` is an IP address, `localhost`, or a name that the server was given. That stops names which a stranger points at this server.
- *     Old checks of health send none, but every browser does.
- *  2. `Origin` is absent, the server's own, or a listed one.
- *  3. `Sec-Fetch-Site` is absent, `none` or `same-origin`, unless the origin is listed.
- *  4. On loopback, whoever calls itself Mozilla and names languages also sends `Sec-Fetch-Site` or `Origin`. Browsers from before
- *     2023 send neither for images and links; Chromium sends only `Origin` for WebSockets.
+ * 1. `Host` is an IP address, `localhost`, or a configured name. This blocks names that an attacker points at this
+ *    server. The header may be absent: old health checkers omit it, but no browser does.
+ * 2. `Origin` is absent, the server's own, or a listed one.
+ * 3. `Sec-Fetch-Site` is absent, `none` or `same-origin`, unless the origin is listed.
+ * 4. On loopback, a request with a Mozilla user agent and `Accept-Language` also has `Sec-Fetch-Site` or `Origin`.
+ *    Browsers from before 2023 send neither for images and links; Chromium sends only `Origin` for WebSockets.
  *
- * All of this holds for HTTP/1, HTTP/2 and requests for WebSockets, with and without a login.
+ * The rules apply to HTTP/1, HTTP/2 and WebSocket upgrades, with and without a login.
  */
 import { isLoopback } from './address.ts'
 
-/** What a server allows to web pages. */
+/** A server's policy for requests from web pages. */
 export interface PageRules {
   /** Origins of pages that may call, as `readOrigin` returns them. Their host names count as names of this server, too. */
   readonly allowOrigin: ReadonlySet<string>
-  /** Names of this server in small letters, without a port. `any` is for whoever lets in listed pages alone: their origins say enough. */
+  /**
+   * This server's host names in lower case, without a port. Use `any` if only listed origins are admitted, which makes
+   * the host check unnecessary.
+   */
   readonly hosts?: Pick<ReadonlySet<string>, 'has'> | 'any' | undefined
-  /** A proxy encrypts, and says so in `X-Forwarded-Proto`. No page can send that header without asking first. */
+  /**
+   * Whether a proxy terminates TLS and reports it in `X-Forwarded-Proto`. A page cannot send that header without a
+   * preflight.
+   */
   readonly isBehindProxy?: boolean | undefined
-  /** What the option is called where people set it, for messages; false if there is none. Default `allowOrigin`. */
+  /**
+   * The user-facing name of the option for `allowOrigin`, for error messages; false if there is none. Default
+   * `allowOrigin`.
+   */
   readonly option?: string | false | undefined
-  /** What the option for `hosts` is called, if people can set it. */
+  /** The user-facing name of the option for `hosts`, if there is one. */
   readonly hostsOption?: string | undefined
 }
 
-/** What the rules look at. Each header is undefined if it is absent. */
+/** The parts of a request that the rules inspect. */
 export interface PageRequest {
-  /** A header by its name in small letters. For HTTP/2, `host` is `:authority`. */
+  /** Returns a header by its lower-case name, or undefined if it is absent. For HTTP/2, `host` is `:authority`. */
   readonly header: (name: string) => string | undefined
   readonly isEncrypted: boolean
 }
@@ -67,7 +77,7 @@ export function judgePage(rules: PageRules, request: PageRequest): PageVerdict {
   const origin = header('origin')
   if (origin !== undefined && rules.allowOrigin.has(origin)) return { passes: true, page: origin }
   if (origin !== undefined && (name === '' || origin !== `${scheme}://${withoutUsualPort(host, isEncrypted)}`)) {
-    // Sandboxed frames, files and some redirects send `null`, so nobody can tell whose they are.
+    // Sandboxed frames, local files and some redirects send `null`, so the real origin is unknown.
     if (origin === 'null') return refuse('Origin', 'the page hides its origin', 'open it from a server of its own')
     return refuse('Origin', `it comes from a page of ${quoted(origin)}`, `to allow that page, list it in ${option}`)
   }
@@ -87,7 +97,10 @@ export function judgePage(rules: PageRules, request: PageRequest): PageVerdict {
   return refuse('Accept-Language', 'this browser does not tell which page sends a request (no Sec-Fetch-Site)', remedy)
 }
 
-/** Why a WebSocket may not be opened: it comes from a page that is not listed. Undefined if it may. Only browsers send an origin. */
+/**
+ * Returns the reason to reject a WebSocket upgrade from an unlisted origin, or undefined to allow it. Only browsers
+ * send an origin.
+ */
 export function foreignPage(allowOrigin: ReadonlySet<string>, request: PageRequest): string | undefined {
   const origin = request.header('origin')
   if (origin === undefined) return undefined
@@ -96,7 +109,7 @@ export function foreignPage(allowOrigin: ReadonlySet<string>, request: PageReque
   return verdict.page === undefined ? `${quoted(origin)} is not listed in --allow-origin` : undefined
 }
 
-/** How long a browser need not ask again, in seconds. */
+/** How long a browser may cache a preflight response, in seconds. */
 const preflightSeconds = 600
 
 /** Headers that let a listed page read an answer (https://fetch.spec.whatwg.org/#http-cors-protocol). */
@@ -104,16 +117,18 @@ export function pageHeaders(origin: string): Readonly<Record<string, string>> {
   return { 'access-control-allow-origin': origin }
 }
 
-/** Whether a request asks what a page may send. */
+/** Whether a request is a CORS preflight. */
 export function isPreflight(method: string | undefined, header: PageRequest['header']): boolean {
   return method === 'OPTIONS' && header('access-control-request-method') !== undefined
 }
 
-/** The answer to a listed page that asks what it may send; its status is 204. {@link pageHeaders} belong to it, too. */
+/**
+ * Returns the headers of the 204 response to a listed origin's preflight. {@link pageHeaders} must be added to them.
+ */
 export function preflightHeaders(header: PageRequest['header']): Readonly<Record<string, string>> {
   return {
     'access-control-allow-methods': 'GET, HEAD, POST',
-    // Metadata of calls is in headers of any name.
+    // Call metadata may use any header name.
     'access-control-allow-headers': header('access-control-request-headers') ?? '',
     'access-control-max-age': String(preflightSeconds),
   }
@@ -133,8 +148,8 @@ function isKnownHost(name: string, { hosts, allowOrigin }: PageRules): boolean {
 }
 
 /**
- * Whether a host is this machine, also as `0.0.0.0` and as IPv6 writes IPv4: systems connect these to loopback, but browsers do not count
- * them among the addresses for which they send `Sec-Fetch-Site`.
+ * Whether a host is this machine, including `0.0.0.0` and IPv4-mapped addresses. Operating systems route these to
+ * loopback, but browsers do not send `Sec-Fetch-Site` to them.
  */
 function isLocal(name: string): boolean {
   return isLoopback(name) || name === '0.0.0.0' || name === '::' || /^::ffff:(?:7f[0-9a-f]{2}:|0:0$|0\.)/.test(name)
@@ -144,7 +159,7 @@ function withoutUsualPort(host: string, isEncrypted: boolean): string {
   return host.replace(isEncrypted ? /:443$/ : /:80$/, '')
 }
 
-/** Text of a stranger for a message. */
+/** Quotes and truncates untrusted text for an error message. */
 function quoted(text: string): string {
   return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}...` : text)
 }

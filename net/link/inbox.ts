@@ -1,6 +1,6 @@
 /**
- * The receiving half of a link. It holds frames back before `start` and during `pause`. It tells the end of the link exactly once,
- * after the last frame, and never from inside a call of the owner.
+ * The receiving half of a link, shared by all transports. It buffers frames before `start` and during `pause`. It
+ * reports the close exactly once, after the last frame, and never from inside a call by the link's owner.
  */
 import { assert, type NitroError, type Scheduler } from '../../base/index.ts'
 import type { LinkHandlers } from './transport.ts'
@@ -47,7 +47,10 @@ export class Inbox {
     else this.handlers.frame(frame)
   }
 
-  /** The link is over. Held frames are delivered first, even during a pause, unless `drop`. Later calls do nothing. */
+  /**
+   * Marks the link as closed. Buffered frames are delivered first, even during a pause, unless `drop` is set. Only the
+   * first call's error is reported.
+   */
   end(error: NitroError | undefined, drop = false): void {
     if (drop) this.held = []
     if (this.ending !== undefined) return

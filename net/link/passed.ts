@@ -1,16 +1,17 @@
 /**
- * Links that a gateway passes on for web pages. It asks for them at `/v1/link?from=ADDRESS`, and the rest of the query can only take rights
- * away. A node from before this answers 404, so none takes a page for the gateway.
+ * Encodes and parses the URL with which a gateway proxies a web page's link to a node: `/v1/link?from=ADDRESS`. The
+ * rest of the query can only restrict permissions. Nodes of releases without this feature answer 404, so none mistakes
+ * a page for the gateway.
  */
 import { linkPath } from './endpoint.ts'
 
-/** What is said of a link that is passed on. */
+/** The gateway's description of a link that it proxies. */
 export interface Passed {
-  /** The IP address of the page. Anybody can say so; nodes believe their gateway alone. */
+  /** The IP address of the page. Anyone can claim one, so nodes trust it only from their gateway. */
   readonly from: string
   /** Nothing may be changed over this link. */
   readonly isReadOnly: boolean
-  /** Strangers can reach the gateway, so the link is good only while permissions are in force. */
+  /** The gateway is publicly reachable, so the link may be used only while authentication is enabled. */
   readonly isPublic: boolean
 }
 

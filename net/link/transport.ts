@@ -1,18 +1,18 @@
 /**
- * The transport port: ordered, reliable links that carry binary frames.
+ * The transport interface of the network layer: ordered, reliable links that carry binary frames.
  *
- * A link is like TCP with message boundaries: frames arrive whole, in order, at most once, until one side
- * closes or the network fails. A link does not say who is at the other end; the handshake finds that out.
+ * A link is like TCP with message boundaries: frames arrive whole, in order and at most once, until one side closes or
+ * the network fails. A link does not identify the other end; the handshake does that.
  *
- * Implementations: `memory.ts` (deterministic, with faults), `ws.ts` (WebSocket) and `web.ts` (WebSocket of web pages).
- * `test/compliance/transport.ts` is the suite that each must pass.
+ * Implementations include `memory.ts` (deterministic, with fault injection), `ws.ts` (WebSocket) and `web.ts` (browser
+ * WebSocket). Each must pass `test/compliance/transport.ts`.
  */
 import { OptionRules } from '../../base/index.ts'
 import type { NitroError } from '../../base/index.ts'
 import type { Encryption, LinkSecurity } from './encryption.ts'
 import type { Passed } from './passed.ts'
 
-/** The calls from a link to its owner. They never come while the owner is inside a call to the link. */
+/** A link's callbacks. They are never invoked from inside a call to the link. */
 export interface LinkHandlers {
   /**
    * One whole frame. The bytes may be a view into a larger read buffer: copy bytes that are kept for long. The link never
@@ -22,9 +22,9 @@ export interface LinkHandlers {
   /** Called after a refused `send`, when at most half of the buffer limit is in use again. */
   drain?(): void
   /**
-   * The link is over; called exactly once, after the last frame. The error is undefined when the link ended in order; otherwise it is the
-   * reason. If one side named the reason in `close`, both ends get the same code. At the other end that code is only a claim
-   * of the side that closed, and not a fact about the end that hears it.
+   * Called exactly once when the link has closed, after the last frame. `error` is undefined for a clean close. If one
+   * side passed an error to `close`, both ends get its code. The receiving end must treat that code as a claim by the
+   * closing side, not as a fact about itself.
    */
   close(error: NitroError | undefined): void
 }
@@ -33,11 +33,11 @@ export interface LinkHandlers {
 export interface Link {
   /** The other end's address, for logs. */
   readonly remote: string
-  /** Facts of the encryption; undefined for a plain link. */
+  /** The TLS details; undefined for a plaintext link. */
   readonly security?: LinkSecurity | undefined
-  /** The origin of the web page that has opened the link; undefined if it was no page. Pages can be nothing but clients. */
+  /** The origin of the web page that opened the link, if a page did. Pages may connect only as clients. */
   readonly page?: string | undefined
-  /** What is said of a page's link that a gateway passes on; undefined for other links. `page` is set then, too. */
+  /** Set if a gateway proxies this link for a web page. `page` is then set too. */
   readonly passed?: Passed | undefined
   /** False if the link does not notice by itself that the other end is silent, as in web pages. Default true. */
   readonly sendsPings?: boolean
@@ -54,15 +54,18 @@ export interface Link {
   /** As `sendParts`, but the bytes are copied, so the caller may change them, whatever is returned. For frames up to about 32 KiB. */
   sendCopy(parts: readonly Uint8Array[]): boolean
   /**
-   * Sends everything at once. To be called when no more is sent in this turn. Without this call, frames gather until the turn ends; on a
-   * busy thread that is only after everything else that has arrived meanwhile was handled.
+   * Sends the queued frames now. Call it after the last send of a turn. Otherwise frames are batched until the turn
+   * ends, which on a busy thread is only after all other pending input has been handled.
    */
   flush(): void
   /** Holds all later frames back until {@link flush}, which must follow in this turn. This saves the work at the turn's end. */
   hold(): void
   /** Bytes that `send` has accepted and that have not left this process. */
   readonly bufferedBytes: number
-  /** Asks for no more frames, so that the other end's buffer fills; this end may hold a few. The end of the link is still told. */
+  /**
+   * Stops delivering frames, which applies backpressure to the other end; this end may buffer a few. A close is still
+   * reported.
+   */
   pause(): void
   /** Undoes `pause`. */
   resume(): void
@@ -81,8 +84,8 @@ export interface Listener {
 /** How to listen. */
 export interface ListenOptions {
   /**
-   * Whether the address must lead to this listener alone. Otherwise workers of `node:cluster` that listen on one address share it, and
-   * get its connections in turn. Port 0 is never shared. Default: false.
+   * Whether to bind the address exclusively. Otherwise `node:cluster` workers that listen on the same address share it,
+   * and get its connections round-robin. Port 0 is never shared. Default: false.
    */
   readonly exclusive?: boolean | undefined
 }
@@ -103,7 +106,10 @@ export interface Transport {
   listen(address: string, accept: (link: Link) => void, options?: ListenOptions): Promise<Listener>
   /** Connects to `host:port`. Throws `InvalidArgument`, `Unavailable` (also on timeout) or `Cancelled`. */
   dial(address: string, options: DialOptions): Promise<Link>
-  /** The same transport for whoever encrypts this way. Undefined if the transport encrypts by itself, or not at all. */
+  /**
+   * Returns this transport with the given TLS configuration. Undefined if the transport handles encryption itself or
+   * does not support it.
+   */
   readonly encrypted?: ((encryption: Encryption) => Transport) | undefined
 }
 
@@ -121,8 +127,8 @@ export const defaultLinkLimits: LinkLimits = {
   maxBufferedBytes: 32 * 1024 * 1024,
 }
 
-/** What a transport over sockets checks before it dials. */
+/** Validates the dial options of socket transports. */
 export const dialRules = new OptionRules<DialOptions>({ timeoutMs: 'numeric', signal: 'signal' })
 
-/** What a transport over sockets checks before it listens. */
+/** Validates the listen options of socket transports. */
 export const listenRules = new OptionRules<ListenOptions>({ exclusive: 'boolean' })

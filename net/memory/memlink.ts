@@ -1,4 +1,4 @@
-/** One end of a link of the memory network, with the queue of frames on their way to the other end. */
+/** One end of a link in the simulated in-memory network, with the queue of frames in flight to the other end. */
 import { type Clock, concatBytes, NitroError, present, type Scheduler } from '../../base/index.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
 import { Inbox } from '../link/inbox.ts'
@@ -26,13 +26,13 @@ export interface MemoryLinkOptions {
   readonly route: Route
   /** What this end knows of the other; undefined for a plain link. */
   readonly security?: LinkSecurity | undefined
-  /** Draws the time that a frame takes if it is not lost. */
+  /** Picks a random transit time for a frame that is not lost. */
   readonly delayMs: (route: Route) => number
-  /** Draws whether a frame that is sent at this moment is lost. */
+  /** Decides at random whether a frame sent now is lost. */
   readonly isLost: (route: Route) => boolean
 }
 
-/** A lost frame is sent again after this time, and after twice the last time whenever it is lost again. */
+/** The retransmission timeout. It doubles each time the same frame is lost again. */
 export const retransmitMs = 200
 
 /** In flight: a frame, or the end of the link. */
@@ -57,7 +57,7 @@ export class MemoryLink implements Link {
   private lastAtMs = 0
   private refused = false
   private closed = false
-  /** Whether this end's process is gone: then it hears nothing. */
+  /** Whether this end's process has died. Its handlers are then no longer called. */
   private dead = false
 
   constructor(options: MemoryLinkOptions) {
@@ -72,7 +72,7 @@ export class MemoryLink implements Link {
     return present(this.peer, 'the other end').host
   }
 
-  /** Wires the two ends; `forget` runs when this end is over. */
+  /** Connects this end to its peer. `forget` runs when this end has closed. */
   join(peer: MemoryLink, forget: () => void): void {
     this.peer = peer
     this.forget = forget

@@ -1,6 +1,7 @@
 /**
- * Encryption in the memory network. Nothing is enciphered: a link only tells what an encrypted one would tell, so that whoever uses it
- * decides as with TLS. The binding comes from the network's random source.
+ * Simulates TLS in the in-memory network. Nothing is encrypted, but links report the same certificates and channel
+ * binding as TLS would, so the layers above make the same decisions. The binding comes from the network's random
+ * source.
  */
 import type { NitroError, Random } from '../../base/index.ts'
 import type { Encryption, LinkSecurity } from '../link/encryption.ts'
@@ -12,11 +13,11 @@ export interface LinkEnds {
   /** What the dialing end knows of the listener. */
   readonly dialed: LinkSecurity
   readonly accepted: LinkSecurity
-  /** Why the dialing end hangs up. */
+  /** Set if the dialer rejects the listener's certificate. */
   readonly refusal: NitroError | undefined
 }
 
-/** Whether a link is encrypted: if both ends can. A listener that takes no plain text refuses a plain link by itself. */
+/** A link is encrypted if both ends support it. A listener that requires TLS has to reject plaintext links itself. */
 export function isEncrypted(
   dialer: Encryption | undefined,
   listener: Encryption | undefined,
@@ -27,7 +28,7 @@ export function isEncrypted(
 
 const prepared = new WeakMap<Encryption, Promise<void>>()
 
-/** Lets both ends make what they show. */
+/** Lets each end create its credentials, once. */
 export async function prepare(ends: readonly (Encryption | undefined)[]): Promise<void> {
   for (const one of ends) {
     if (one?.prepare === undefined) continue
@@ -44,7 +45,7 @@ export function shakeHands(dialer: Encryption, listener: Encryption, random: Ran
   const certificates = read(dialer.own?.()?.certificates)
   const authorities = read(shown?.authorities.join(''))
   const issuer = certificates.at(-1)
-  // Dates are not looked at, as in a session of TLS that goes on.
+  // Expiry is not checked, as in a resumed TLS session.
   const isIssued = issuer !== undefined && authorities.some((one) => Buffer.compare(one, issuer) === 0)
   const dialed = { binding, certificates: read(shown?.certificates), isIssued: true }
   return { dialed, accepted: { binding: binding.slice(), certificates, isIssued }, refusal: dialer.judge?.(dialed) }

@@ -72,9 +72,9 @@ export class MemoryNetwork {
   private readonly ports = new Map<string, OpenPort>()
   /** Both ends of every link, in the order in which they were made. */
   private readonly links = new Set<MemoryLink>()
-  /** How often each host was killed. Whatever a host began before its last kill comes to nothing. */
+  /** How often each host was killed. A dial that began before the last kill never completes. */
   private readonly lives = new Map<string, number>()
-  /** By `from>to`: the host that is in the way. */
+  /** The intercepting host of each route, by `from>to`. */
   private readonly inTheWay = new Map<string, string>()
   private nextPort = 40_000
 
@@ -95,13 +95,13 @@ export class MemoryNetwork {
     }
   }
 
-  /** Puts a host in the way: from now on, whoever dials `to` from `from` gets there. Existing links break. */
+  /** Makes `host` a man in the middle: from now on, dials from `from` to `to` reach `host`. Existing links break. */
   intercept(from: string, to: string, host: string): void {
     this.inTheWay.set(`${from}>${to}`, host)
     this.cut(from, to)
   }
 
-  /** Takes a host out of every way that it was put in. */
+  /** Ends all interceptions by this host. */
   letPass(host: string): void {
     for (const [way, one] of this.inTheWay) if (one === host) this.inTheWay.delete(way)
   }
@@ -143,7 +143,7 @@ export class MemoryNetwork {
     for (const link of this.linksBetween(a, b)) link.wakePair()
   }
 
-  /** Heals every pair, ends loss, and takes everybody out of the way. Delays stay. */
+  /** Heals all partitions, and ends all packet loss and interception. Delays stay. */
   healAll(): void {
     this.inTheWay.clear()
     for (const route of this.routes.values()) {

@@ -1,4 +1,7 @@
-/** Two ends of a link within one process, for whoever talks to itself in the same way as to others. Nothing is delayed or lost. */
+/**
+ * A loopback link within one process, so that a component can talk to itself as it does to remote peers. Nothing is
+ * delayed or lost.
+ */
 import { ByteWriter, NitroError, OptionRules, checkOverrides, type Scheduler } from '../../base/index.ts'
 import { Inbox } from '../link/inbox.ts'
 import { defaultLinkLimits, type Link, type LinkHandlers, type LinkLimits } from '../link/transport.ts'
@@ -6,8 +9,8 @@ import { defaultLinkLimits, type Link, type LinkHandlers, type LinkLimits } from
 const pairRules = new OptionRules<PairOptions>({ scheduler: 'any', limits: 'object' })
 
 /**
- * So many deliveries may follow each other before timers and sockets get a turn. Without a bound, a loop of calls to oneself would stop
- * everything else; with a turn for each delivery, a call would cost twice as much.
+ * The number of consecutive deliveries after which the link yields to the event loop. Without a bound, a loop of local
+ * calls would starve timers and sockets; yielding after every delivery would double the cost of a call.
  */
 const deliveriesMax = 64
 
@@ -32,7 +35,10 @@ export function linkPair(options: PairOptions): readonly [Link, Link] {
   return [near, far]
 }
 
-/** One frame of its parts. A writer makes small frames in memory that they share, which is much cheaper than memory of their own. */
+/**
+ * Concatenates the parts of a frame. `ByteWriter` allocates small frames from a shared pool, which is much cheaper than
+ * separate buffers.
+ */
 function joined(parts: readonly Uint8Array[], length: number): Uint8Array {
   const writer = new ByteWriter(length)
   for (const part of parts) writer.raw(part)
@@ -68,7 +74,7 @@ class PairedLink implements Link {
   private isMoving = false
   private isRefusing = false
   private isClosed = false
-  /** How this end was closed; the peer hears it after the last frame. */
+  /** The reason for which this end was closed. It is delivered to the peer after the last frame. */
   private farewell: { readonly error: NitroError | undefined } | undefined
 
   constructor(scheduler: Scheduler, turns: Turns, limits: LinkLimits) {
@@ -118,7 +124,7 @@ class PairedLink implements Link {
     return this.sendParts(parts)
   }
 
-  /** Does nothing: frames leave as soon as whoever sends them has returned. */
+  /** Does nothing: frames are delivered as soon as the sending code has returned. */
   flush(): void {}
 
   hold(): void {}
@@ -130,7 +136,7 @@ class PairedLink implements Link {
     this.wake()
   }
 
-  /** Delivers soon what waits for the peer. */
+  /** Schedules delivery of the queued frames to the peer. */
   private wake(): void {
     if (this.isMoving || this.isStuck) return
     if (this.queue.length === 0 && this.farewell === undefined) return
@@ -138,7 +144,9 @@ class PairedLink implements Link {
     this.turns.next(this.move)
   }
 
-  /** The peer hears of the end also when it takes no frames. */
+  /**
+   * Whether frames are waiting for a paused peer. A close with no frames before it is delivered even to a paused peer.
+   */
   private get isStuck(): boolean {
     return this.peer?.inbox.closedToFrames === true && !this.peer.isClosed && this.queue.length > 0
   }

@@ -1,4 +1,4 @@
-/** Keeps one session to one address alive: dials again after every loss, with growing, random pauses. */
+/** Maintains a session to one address, and reconnects with exponential backoff and jitter whenever it is lost. */
 import {
   OptionRules,
   assert,
@@ -129,7 +129,10 @@ export class Dialer {
     else this.dialAfter(0)
   }
 
-  /** Ends for good: gives up the attempt under way and closes the session (the session's `close` and `down` are still called). */
+  /**
+   * Stops dialing, aborts the pending attempt and closes the session. The session's `close` and `down` are still
+   * called.
+   */
   stop(): void {
     this.stopped = true
     this.timer?.cancel()
@@ -159,7 +162,7 @@ export class Dialer {
       })
     } catch (thrown) {
       if (attempt.signal.aborted) return
-      // The attempt is over. If it stayed here, the next attempt would abort it, which costs more than the attempt itself.
+      // Forget the finished attempt. Otherwise the next one would abort it, which costs more than the attempt itself.
       this.attempt = undefined
       this.failed(asNitroError(thrown))
       return

@@ -38,7 +38,7 @@ export interface ConnectOptions {
   readonly timeoutMs: number
   /** Returns an error if the acceptor is not the expected one. */
   verify(theirs: Hello): NitroError | undefined
-  /** Whether the acceptor has proved that a refusal is its own. Default: every refusal is believed. */
+  /** Whether a refusal is authenticated as coming from the acceptor. By default every refusal is trusted. */
   believes?(refusal: NitroError): boolean
 }
 
@@ -92,7 +92,10 @@ export function acceptSession(link: Link, options: AcceptOptions): Promise<Sessi
   })
 }
 
-/** A refusal, or what stands for one that anybody may have sent: it must not end this side for good. */
+/**
+ * Downgrades an unauthenticated refusal to `Unavailable`. Anyone could have sent it, so it must not stop this side
+ * permanently.
+ */
 function believed(link: Link, refusal: NitroError, options: ConnectOptions): NitroError {
   if (options.believes?.(refusal) !== false) return refusal
   const message = `${link.remote} refuses without proof that it is a member: ${refusal.code}, ${refusal.message}`
@@ -170,7 +173,10 @@ function unsupported(
 
 const owners = { peer: 'a node', client: 'a node', service: 'an app', device: 'a mesh' } as const
 
-/** Apps link with apps only, and meshes with meshes: calls mean nothing to a node, nor commands to an app. */
+/**
+ * Returns an error if the two roles do not match. Apps connect only to apps, and meshes only to meshes: a node cannot
+ * serve calls, nor an app commands.
+ */
 function misfit(acceptor: Hello, dialer: Hello, address: string): NitroError | undefined {
   const owner = owners[acceptor.role]
   const wanted = owners[dialer.role]

@@ -1,21 +1,24 @@
 /**
- * The fields that follow a hello since protocol 2: each is a tag and a blob, in rising order of tags. Tags that a receiver does not know
- * are skipped, so later releases can add fields without another protocol.
+ * Encodes the optional fields that follow the handshake's hello message in protocol 2 and later. Each is a tag and a
+ * blob, in ascending tag order. A receiver skips unknown tags, so later releases can add fields without a new protocol
+ * version.
  */
 import { NitroError, emptyBytes, helloFields, helloRoles } from '../../base/index.ts'
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 
-/** What a side may add about itself. */
+/** The optional fields of a hello. */
 export interface HelloFields {
-  /** A hello without this field is one of a member or a client. */
+  /** If absent, the sender is a member or a client. */
   readonly role?: Role
-  /** A member's public keys: 32 bytes that check its signatures, then 32 bytes with which others seal for it. Empty for everybody else. */
+  /**
+   * A member's public keys: 32 bytes to verify its signatures, then 32 bytes to encrypt for it. Empty for non-members.
+   */
   readonly keys?: Uint8Array
   /** 64 bytes: the member's signature of {@link linkMessage}. Only on encrypted links: on others it would prove nothing. */
   readonly signature?: Uint8Array
-  /** 32 bytes that follow from the founding secret and {@link linkMessage}, while a cluster forms. */
+  /** 32 bytes derived from the founding secret and {@link linkMessage}. Sent while a cluster bootstraps. */
   readonly foundingProof?: Uint8Array
-  /** Numbers of the abilities of this side, rising, each below 128. */
+  /** The capability numbers of this side, ascending, each below 128. */
   readonly capabilities?: readonly number[]
 }
 
@@ -46,7 +49,7 @@ export function writeHelloFields(writer: ByteWriter, hello: HelloFields): void {
   }
 }
 
-/** Reads all fields up to the end. Throws `MalformedFrame` for a field that is too long, stands twice or is cut off. */
+/** Reads all remaining fields. Throws `MalformedFrame` for a field that is too long, repeated or truncated. */
 export function readHelloFields(reader: ByteReader): HelloFields {
   if (reader.remaining > allBytesMax) throw malformed(`fields of ${reader.remaining} bytes`)
   const fields: { -readonly [Name in keyof HelloFields]: HelloFields[Name] } = {}

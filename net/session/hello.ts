@@ -1,9 +1,10 @@
 /**
- * The handshake's two messages as bytes: hello and refusal. Normative layout: `README.md`.
+ * Encodes and decodes the two messages of the link handshake: hello and refusal. `docs/reference/protocol.md` has the
+ * normative layout.
  *
- * The first frame of each side starts with bytes that never change in any version: format 0, kind, magic, and the
- * range of protocol versions. So even a side with a much newer version is refused with a clear error instead of a decoding
- * failure. Since version 2, tagged fields follow the hello (`hello-fields.ts`). A side with version 1 skips them.
+ * Each side's first frame starts with a prefix that is the same in every version: format 0, kind, magic, and the range
+ * of protocol versions. So even a much newer peer is refused with a clear error instead of a decoding failure. From
+ * version 2 on, tagged fields follow the hello (`hello-fields.ts`). A peer with version 1 skips them.
  */
 import {
   ByteReader,
@@ -18,7 +19,10 @@ import {
 import { readHelloFields, writeHelloFields } from './hello-fields.ts'
 import type { HelloFields, Role } from './hello-fields.ts'
 
-/** The purpose of the link. In order: votes, heartbeats, reads and acks; appends and snapshots; client requests. */
+/**
+ * The purpose of the link. `control` carries votes, heartbeats, reads and acks; `bulk`, appends and snapshots;
+ * `client`, client requests.
+ */
 export type Channel = 'control' | 'bulk' | 'client'
 
 /** What each side says about itself. The fields of {@link HelloFields} travel only between sides that both speak protocol 2. */
@@ -63,7 +67,7 @@ export const frameKinds = { hello: 1, refusal: 2, goodbye: 3 } as const
 export const firstFreeKind = 16
 
 const magic = 0x4c53_544e // "NTSL" as little-endian bytes on the wire
-/** The first byte of a hello tells only whether it is a member's; the field `role` tells the rest. */
+/** The role byte of a hello distinguishes only members from non-members; the tagged field `role` refines it. */
 const firstRoles: readonly Role[] = ['peer', 'client']
 const channels: readonly Channel[] = ['control', 'bulk', 'client']
 const lengths = {

@@ -1,12 +1,13 @@
 /**
- * Proofs on encrypted links. A member signs who it is together with bytes that only the two ends of this one connection have. So nobody can
- * repeat the proof elsewhere, nor pass it on between two members.
+ * Builds the messages that cluster members sign to authenticate on an encrypted link. A member signs its identity
+ * together with the TLS channel binding, so the signature can be neither replayed on another connection nor relayed by
+ * a man in the middle.
  */
 import { ByteWriter, emptyBytes } from '../../base/index.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
 import type { Hello } from './hello.ts'
 
-/** Who is at the other end of a link, as it says itself, and what the link knows. */
+/** The other end of a link: the identity that it claims, and the link's TLS details. */
 export interface OtherEnd {
   readonly hello: Hello
   /** Undefined for a plain link. */
@@ -15,7 +16,7 @@ export interface OtherEnd {
   readonly hasDialed: boolean
 }
 
-/** What the sender of a hello signs. */
+/** Returns the bytes that the sender of a hello signs. */
 export function linkMessage({ hello, security, hasDialed }: OtherEnd): Uint8Array {
   const writer = new ByteWriter(512)
   writer.string(`nitrostate link ${hasDialed ? 'dialed' : 'accepted'}`)
@@ -28,7 +29,10 @@ export function linkMessage({ hello, security, hasDialed }: OtherEnd): Uint8Arra
   return writer.take()
 }
 
-/** What a member signs when it refuses another one, because a refusal can end a member for good. */
+/**
+ * Returns the bytes that a member signs when it refuses another. Refusals are signed because they can stop a member
+ * permanently.
+ */
 export function refusalMessage({ binding }: LinkSecurity, code: string): Uint8Array {
   const writer = new ByteWriter(128)
   writer.string('nitrostate refusal')

@@ -1,10 +1,13 @@
-/** A session: a link on which both sides have said who they are. Frames are [version u8][kind u8][payload]. */
+/**
+ * A session is a link whose handshake has completed. It carries typed messages, framed as [version u8][kind
+ * u8][payload].
+ */
 import { assert, ByteReader, ByteWriter, isNitroError, NitroError, type Scheduler } from '../../base/index.ts'
 import { firstFreeKind, frameKinds, type Hello, readError, writeError } from './hello.ts'
 import type { OtherEnd } from './proof.ts'
 import type { Link } from '../link/transport.ts'
 
-/** The calls from a session to its owner; see `LinkHandlers` for when they come. */
+/** A session's callbacks. `LinkHandlers` describes when they are invoked. */
 export interface SessionHandlers {
   /**
    * One message. The payload may be a view: copy bytes that are kept for long. A `MalformedFrame` thrown here closes the
@@ -64,7 +67,7 @@ export class Session {
     return this.link.page
   }
 
-  /** Whether the owner has to find out by itself that the other end is silent. */
+  /** Whether the link has no keepalive, so that the owner must detect a dead peer itself. */
   get needsHeartbeat(): boolean {
     return this.link.sendsPings === false
   }
@@ -167,7 +170,7 @@ export class Session {
     this.handlers?.drain?.()
   }
 
-  /** For the handshake only: the link is over. */
+  /** For the handshake only: the link has closed. */
   end(error: NitroError | undefined): void {
     this.ended = { error }
     // The owner may have closed the session before starting it. Then there may never be a start, but the listeners must be told.

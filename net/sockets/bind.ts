@@ -1,4 +1,4 @@
-/** Binds servers: to ports, and to Unix sockets, which only the user of this process may connect to. */
+/** Binds servers to TCP ports, or to Unix sockets that only this process's user may connect to. */
 import { chmodSync, linkSync, lstatSync, mkdirSync, renameSync, unlinkSync } from 'node:fs'
 import type { Stats } from 'node:fs'
 import { connect } from 'node:net'
@@ -10,10 +10,10 @@ import type { Encryption } from '../link/encryption.ts'
 import type { ListenOptions } from '../link/transport.ts'
 
 const unixPrefix = 'unix:'
-/** What macOS allows; Linux allows four bytes more. Some releases of Node would cut a longer path without a word. */
+/** The limit on macOS; Linux allows four bytes more. Some Node releases silently truncate a longer path. */
 const pathBytesMax = 103
 
-/** What a server is bound to, and a client connects to. */
+/** A TCP address or the path of a Unix socket. */
 export type Place = { readonly host: string; readonly port: number } | { readonly path: string }
 
 /** Reads `host:port` or `unix:path`. Throws `InvalidArgument`. */
@@ -29,7 +29,9 @@ export function placeOf(address: string): Place {
   throw new NitroError('InvalidArgument', `"${address}" ${why}`, { details: { address } })
 }
 
-/** Throws `InsecureAddress` for a place that others can reach, unless connections may be encrypted there or plain text is allowed. */
+/**
+ * Throws `InsecureAddress` for an address that other machines can reach, unless it accepts TLS or `insecure` is set.
+ */
 export function mustBeSafe(
   place: Place,
   address: string,
@@ -70,7 +72,7 @@ export async function bind(
   }
   // In a worker of node:cluster the primary creates the file, so it did not exist yet when `listen` looked for it.
   chmodSync(path, 0o600)
-  // Whoever has another working directory needs the whole path.
+  // Processes with another working directory need the absolute path.
   const whole = absolute(path)
   return unixPrefix + (utf8(whole).length <= pathBytesMax ? whole : path)
 }
@@ -89,7 +91,7 @@ function listen(server: Server, place: Place, address: string, exclusive: boolea
     // This listener stays: after binding, a failed accept (no file descriptors left) must not become an uncaught error.
     server.on('error', failed)
     server.listen({ ...place, exclusive }, resolve)
-    // The file is there already, and nobody has connected yet.
+    // Restrict the socket file right away, before any connection is accepted.
     if ('path' in place && server.listening) chmodSync(place.path, 0o600)
   })
 }
@@ -106,7 +108,8 @@ async function removeDead(path: string): Promise<boolean> {
   const before = statOf(path)
   if (before === undefined) return true
   if (!before.isSocket() || !(await isDead(path))) return false
-  // Another process may have replaced it meanwhile. What is moved away can be looked at, and put back.
+  // Another process may have replaced the socket meanwhile. Rename it first, so that it can be checked and, if
+  // necessary, restored.
   const aside = `${path}.${hex(systemRandom.bytes(4))}`
   try {
     renameSync(path, aside)

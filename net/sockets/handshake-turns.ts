@@ -1,27 +1,31 @@
 /**
- * Turns for the handshakes of TLS. One takes milliseconds of the thread that also has to answer heartbeats; after a failover hundreds of
- * clients come at once. So handshakes get a part of the time, and the others wait as bare sockets.
+ * Limits the CPU time spent on incoming TLS handshakes. Each takes milliseconds on the thread that must also answer
+ * heartbeats, and after a failover hundreds of clients connect at once. Handshakes therefore get a fixed share of each
+ * time window; further connections wait as raw sockets.
  */
 import type { Clock, Scheduler } from '../../base/index.ts'
 
 export interface HandshakeTurnsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
-  /** The time that is shared out. Default 50. */
+  /** The length of a window. Default 50. */
   readonly windowMs?: number
-  /** How much of it handshakes get. Default 25. */
+  /** The time per window that handshakes may use. Default 25. */
   readonly shareMs?: number
 }
 
-/** Begins a handshake. Returns false if nobody is there any more. */
+/** Starts a handshake. Returns false if the peer has disconnected meanwhile. */
 export type Begin = () => boolean
 
-/** A handshake has two halves, and only the first follows at once. */
+/** Only the first half of a handshake runs immediately and can be timed, so the measured time is doubled. */
 const halves = 2
-/** What a handshake costs at least: the clock may not have moved. */
+/** The minimum charge per handshake, since the clock may not have advanced. */
 const costMsMin = 0.5
 
-/** Members come first, since elections wait for them; then the newest, since the oldest have mostly given up. */
+/**
+ * Serves members first, because elections depend on them. Within each group the newest go first, because the oldest
+ * have mostly given up.
+ */
 export class HandshakeTurns {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly scheduler: Scheduler
@@ -41,12 +45,12 @@ export class HandshakeTurns {
     this.shareMs = shareMs
   }
 
-  /** How many wait. */
+  /** The number of queued handshakes. */
   get waiting(): number {
     return this.members.length + this.others.length
   }
 
-  /** Calls `begin` when its turn has come, perhaps at once. */
+  /** Calls `begin` as soon as the budget allows, possibly immediately. */
   take(begin: Begin, isMember: boolean): void {
     const line = isMember ? this.members : this.others
     line.push(begin)
@@ -75,7 +79,7 @@ export class HandshakeTurns {
     again()
   }
 
-  /** Node does the work of a handshake when `begin` has returned. */
+  /** Node does the work of a handshake only after `begin` has returned. */
   private afterTask(run: () => void): void {
     const { scheduler } = this
     if (scheduler.endOfTask === undefined) scheduler.endOfTurn(run)

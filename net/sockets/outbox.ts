@@ -92,7 +92,7 @@ export class Outbox {
     arena.at = first
   }
 
-  /** Writes what comes before a frame of `length` bytes. */
+  /** Writes the header of a frame of `length` bytes. */
   protected header(length: number): void {
     this.open(headerMaxBytes)
     const block = this.block

@@ -1,6 +1,7 @@
 /**
- * A connection whose requests reach Node's parser in limited pieces. The parser hands on every chunk of a body separately, which takes
- * some 3 µs each, and does so in one turn for all bytes of one read. So chunks of one byte would delay all others for a tenth of a second.
+ * Throttles how fast HTTP/1 request bytes reach Node's parser. The parser emits each chunk of a body separately, at
+ * about 3 µs each, and handles a whole socket read in one event loop turn. Without throttling, a body of one-byte
+ * chunks would block all other work for 100 ms.
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -35,7 +36,7 @@ export class Pace {
     return at
   }
 
-  /** Calls `run` in the next turn. For a connection that gets no room in this turn. */
+  /** Calls `run` in the next turn. Used by connections that find this turn's budget exhausted. */
   later(run: () => void): void {
     this.waiting.push(run)
   }
@@ -48,7 +49,10 @@ export class Pace {
   }
 }
 
-/** Whether a connection that begins with these bytes has to be paced: its first request comes in chunks, or its head in pieces. */
+/**
+ * Whether a connection that starts with these bytes must be paced: its first request has a chunked body, or its headers
+ * are incomplete.
+ */
 export function needsPace(first: Buffer): boolean {
   const end = first.indexOf('\r\n\r\n')
   return end < 0 || /\r\ntransfer-encoding:/i.test(first.toString('latin1', 0, end))

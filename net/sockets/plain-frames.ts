@@ -1,9 +1,10 @@
 /**
- * The short way for frames that need no protocol: whole binary messages whose payload lies completely in one read of the socket. They
- * are taken out before `ws` sees them, because the receiver of `ws` is a stream, which is expensive for a small frame.
- * Everything else passes to `ws` unchanged, so that only `ws` has to deal with control frames, masks, fragments and errors.
+ * A fast path for receiving WebSocket frames. Unfragmented binary messages that fit in one socket read are extracted
+ * before the `ws` library sees them, because its stream-based receiver is expensive for small frames. Everything else
+ * passes to `ws` unchanged, so only `ws` handles control frames, masks, fragments and errors.
  *
- * Order is kept because both sides get whole frames: before a frame is taken out, the bytes passed to `ws` end at the end of a frame.
+ * Order is preserved because both paths get whole frames: a frame is extracted only when the bytes passed to `ws` end
+ * at a frame boundary.
  */
 import type { Socket } from 'node:net'
 
@@ -25,7 +26,8 @@ export interface PlainFramesOptions {
 }
 
 /**
- * Stands between a socket and the `data` listeners that `ws` has added to it. Must be made before the socket has delivered any data.
+ * Sits between a socket and the `data` listeners that `ws` has added to it. Must be created before the socket delivers
+ * any data.
  */
 export class PlainFrames {
   private readonly socket: Socket
@@ -47,7 +49,10 @@ export class PlainFrames {
     socket.prependListener('close', this.end)
   }
 
-  /** When a paused socket closes, `ws` itself reads the bytes left in it, past every listener. It needs the frame's beginning, too. */
+  /**
+   * When a paused socket closes, `ws` reads its remaining bytes directly, bypassing the listeners. It then needs the
+   * partial header too.
+   */
   private readonly end = (): void => {
     this.socket.off('data', this.read)
     if (this.held !== undefined) this.pass(this.held)

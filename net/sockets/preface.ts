@@ -1,6 +1,6 @@
 /**
- * Tells by the first bytes of a connection which protocol it speaks: an HTTP/2 client begins with a fixed text (RFC 9113, section 3.4), and
- * TLS with the type of a record (RFC 8446, section 5.1).
+ * Detects from its first bytes whether a connection speaks TLS, HTTP/2 or HTTP/1. An HTTP/2 client starts with a fixed
+ * preface (RFC 9113, section 3.4), and TLS with a record type (RFC 8446, section 5.1).
  */
 import type { Socket } from 'node:net'
 import type { Scheduler } from '../../base/index.ts'
@@ -12,7 +12,7 @@ const telling = preface.subarray(0, 'PRI * HTTP/2.0'.length)
 /** The first byte of TLS. No request line begins with it. */
 const handshakeRecord = 0x16
 
-/** The functions that take the connection, and the time that it may stay silent. */
+/** One handler per protocol, and the timeout for the first bytes. */
 export interface TellApartOptions {
   readonly scheduler: Scheduler
   readonly timeoutMs: number

@@ -1,4 +1,7 @@
-/** What all links over sockets have in common: few large writes, bounds on what waits, and signs of life. */
+/**
+ * The base class of links over Node sockets (WebSocket and raw TCP). It batches writes, bounds the send buffer and
+ * sends keepalive pings.
+ */
 import type { Socket } from 'node:net'
 import { emptyBytes, NitroError, type Scheduler, type Timer } from '../../base/index.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
@@ -46,7 +49,7 @@ export abstract class SocketLink implements Link {
   protected abstract isOpen(): boolean
   protected abstract read(isOn: boolean): void
   protected abstract ping(): void
-  /** Tells the other side of the end, after everything that was written, and ends the connection. */
+  /** Closes gracefully: sends the close reason after all written frames, then ends the connection. */
   protected abstract part(error: NitroError | undefined): void
   /** Ends the connection at once. */
   protected abstract break(): void
@@ -133,7 +136,7 @@ export abstract class SocketLink implements Link {
     const chunks = this.outbox.take()
     if (!this.isOpen()) return
     const socket = this.socket
-    // TLS encrypts what it is given at once, unless other bytes are still on their way.
+    // TLS encrypts, and thereby copies, its input immediately, unless earlier writes are still pending.
     const isCopied = this.security !== undefined && socket.writableLength === 0
     const last = chunks.length - 1
     if (last > 0) socket.cork()
@@ -145,7 +148,10 @@ export abstract class SocketLink implements Link {
     if (isCopied || socket.writableLength === 0) this.outbox.written()
   }
 
-  /** A frame was refused: from then on each write reports its end. An empty write reports the end of those already in the socket. */
+  /**
+   * After a frame was refused, every write gets a completion callback to detect drain. An empty write does so for the
+   * bytes already in the socket.
+   */
   private refuse(): void {
     if (this.refused) return
     this.refused = true
@@ -164,7 +170,8 @@ export abstract class SocketLink implements Link {
       this.bytesReadBefore = this.socket.bytesRead
       this.missed = 0
     } else {
-      // While paused, nothing is read, so silence proves nothing. Pings are still sent, so that the other side hears of this one.
+      // While paused, nothing is read, so silence proves nothing. Pings are still sent, so that the peer does not time
+      // out.
       if (!this.inbox.closedToFrames) this.missed++
       if (this.missed >= missedMax) {
         this.fail(new NitroError('ConnectionClosed', `no sign of life for ${this.keepaliveMs * missedMax} ms`))

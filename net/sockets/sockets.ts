@@ -1,4 +1,7 @@
-/** All kinds of addresses at once: `host:port` and `unix:path` take links and requests, `tcp:host:port` takes links alone. */
+/**
+ * A transport that selects the protocol by address. `host:port` and `unix:path` serve WebSocket links and HTTP
+ * requests; `tcp:host:port` serves only raw TCP links.
+ */
 import type { Transport } from '../link/transport.ts'
 import { tcpPrefix, tcpTransport } from './tcp.ts'
 import { wsTransport, type WsTransportOptions } from './ws.ts'

@@ -1,4 +1,7 @@
-/** A link over a socket alone: four bytes before each frame say what it is, in their two lowest bits, and how long. Little endian. */
+/**
+ * A link over a raw TCP socket, without WebSocket framing. Each frame is preceded by a 32-bit little-endian word: the
+ * kind in the lowest two bits, the length in the rest.
+ */
 import type { Socket } from 'node:net'
 import { NitroError, text } from '../../base/index.ts'
 import { type Arena, Outbox } from './outbox.ts'
@@ -9,12 +12,12 @@ import type { WsLinkOptions } from './wslink-options.ts'
 /** `close` has the reason as text, or nothing after an orderly end. `ping` and `pong` are empty. */
 export const wordKinds = { frame: 0, ping: 1, pong: 2, close: 3 } as const
 export const wordBytes = 4
-/** No reason is longer. */
+/** The maximum length of a close reason. */
 export const reasonBytesMax = 1024
-/** How long the other side may take nothing of what was sent before the end. */
+/** When closing, the socket is destroyed if the peer reads nothing for this long. */
 const partingMs = 1_000
 
-/** The bytes of something that is not a frame. */
+/** Encodes a ping, pong or close. */
 export function controlWord(kind: number, content = ''): Buffer {
   const bytes = Buffer.from(content)
   const word = Buffer.alloc(wordBytes)
@@ -39,7 +42,7 @@ export class TcpLink extends SocketLink {
   /** Pieces of a frame that is not complete. */
   private pieces: Buffer[] = []
   private pieceBytes = 0
-  /** So many bytes are needed before anything can be read. */
+  /** The number of buffered bytes needed before parsing can continue. */
   private needed = wordBytes
 
   constructor(socket: Socket, options: Omit<WsLinkOptions, 'masked'>) {
@@ -73,7 +76,7 @@ export class TcpLink extends SocketLink {
     this.socket.destroy()
   }
 
-  /** Whoever takes what was sent gets it all. */
+  /** Keeps the closing socket open for as long as the peer keeps reading the pending data. */
   private awaitEnd(): void {
     const left = this.socket.writableLength
     const timer = this.scheduler.after(partingMs, () => {

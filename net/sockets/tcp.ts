@@ -1,4 +1,7 @@
-/** Links over sockets alone: `tcp:host:port`. Whoever connects begins with a ping; the answer says that the port is one of these. */
+/**
+ * The raw TCP transport, for `tcp:host:port` addresses. The dialer starts with a ping; the pong confirms that the port
+ * speaks this protocol.
+ */
 import { connect, createServer } from 'node:net'
 import type { Socket } from 'node:net'
 import { messageOf, NitroError, type Scheduler, systemClock, text } from '../../base/index.ts'
@@ -18,7 +21,7 @@ import { linkSettings, loadTls, type WsTransportOptions } from './ws.ts'
 export const tcpPrefix = 'tcp:'
 const closeTimeoutMs = 1_000
 
-/** Makes the transport. It takes no requests, so those of the options that are about them mean nothing here. */
+/** Creates the transport. It serves no HTTP requests, so it ignores the options that concern them. */
 export function tcpTransport(options: WsTransportOptions): Transport {
   const settings = linkSettings(options)
   return {
@@ -117,7 +120,7 @@ async function listen(
   }
 }
 
-/** Connects, and waits until the other end has said what it is. */
+/** Connects, and waits for the pong that confirms the protocol. */
 function dial(
   address: string,
   { timeoutMs, signal }: DialOptions,
@@ -167,7 +170,8 @@ function firstWord(socket: Socket, scheduler: Scheduler, timeoutMs: number, take
     if (bytes === null || bytes.length < wordBytes) return
     timer.cancel()
     socket.off('readable', look)
-    // One tick after this the stream sees who reads it, and would make it flow for them, paused or not. So they come later.
+    // On the next tick the stream starts flowing if it has `data` listeners, even if it was paused. So they must be
+    // added after that tick.
     scheduler.endOfTurn(() => {
       socket.off('error', destroy).off('close', closed)
       if (!socket.destroyed) take(bytes.readUInt32LE())
@@ -176,13 +180,13 @@ function firstWord(socket: Socket, scheduler: Scheduler, timeoutMs: number, take
   socket.on('readable', look).on('error', destroy).on('close', closed)
 }
 
-/** Hangs up on a connection that is no link, and says why. */
+/** Sends a close reason on a connection that has not become a link, and closes it. */
 function refuse(socket: Socket, error: NitroError): void {
   socket.on('error', () => undefined)
   socket.end(controlWord(wordKinds.close, `${error.code}: ${error.message}`), () => socket.destroy())
 }
 
-/** Why the other end of a dialed connection makes no link. */
+/** Returns the error for a server that answered the first ping with something other than a pong. */
 function refusal(address: string, socket: Socket, word: number): NitroError {
   const length = word >>> 2
   const said =

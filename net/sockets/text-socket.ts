@@ -1,4 +1,4 @@
-/** WebSockets for programs other than nodes and their clients: plain texts in both directions, without our own framing. */
+/** The interface of plain text WebSockets, which serve third-party clients that do not speak the link protocol. */
 import type { IncomingMessage } from 'node:http'
 
 /** The calls from a {@link TextSocket} to its owner. */
@@ -6,7 +6,7 @@ export interface TextSocketHandlers {
   readonly message: (message: Buffer) => void
   /** There is room again: `unsentBytes` has gone down after it had grown. */
   readonly drain: () => void
-  /** The WebSocket is over; called once, whichever side ended it. */
+  /** Called once when the WebSocket has closed, whichever side closed it. */
   readonly close: () => void
 }
 

@@ -1,4 +1,7 @@
-/** TLS under links, requests and HTTP/2. It is loaded only by transports that encrypt. */
+/**
+ * The server and client sides of TLS 1.3, for links, HTTP/1 and HTTP/2. Loaded on demand, only by transports that
+ * encrypt.
+ */
 import type { Socket } from 'node:net'
 import { connect, createSecureContext, createServer } from 'node:tls'
 import type { SecureContext, SecureContextOptions, Server, TLSSocket } from 'node:tls'
@@ -10,26 +13,35 @@ import type { Credentials, Encryption, LinkSecurity, ListenerCredentials } from 
 import { HandshakeTurns } from './handshake-turns.ts'
 import type { DialOptions } from '../link/transport.ts'
 
-/** RFC 8446: the versions before it show certificates to everybody on the way. */
+/** Versions before TLS 1.3 (RFC 8446) send certificates unencrypted. */
 const minVersion = 'TLSv1.3'
-/** No hello is longer, and whoever connects says nothing else before it has an answer. */
+/** An upper bound for a ClientHello. A client sends nothing else until the server has answered. */
 const helloBytesMax = 64 * 1024
 const bindingLabel = 'EXPORTER-nitrostate'
 const bindingBytes = 32
 /** Equal on all listeners, or they would not resume each other's sessions. */
 const sessionIdContext = 'nitrostate'
-/** How long a session can go on. Clients resume when their node has ended, which may be long after their handshake. */
+/**
+ * How long a TLS session can be resumed, in seconds. Clients resume when their node goes down, which may be long after
+ * their handshake.
+ */
 const sessionTimeout = 24 * 3_600
-/** What members offer beside HTTP/1.1. It is readable in the first packet, so a listener can let them go first. */
+/**
+ * The ALPN name that members offer in addition to HTTP/1.1. It is visible in the first packet, so a listener can
+ * prioritize them.
+ */
 const memberProtocol = 'nitrostate-member'
-/** Behind the heads of record and message, the version, and the random bytes of a hello (RFC 8446, 4.1.2). */
+/**
+ * The offset of the session id in a ClientHello: after the record header, message header, version and random (RFC 8446,
+ * 4.1.2).
+ */
 const sessionIdAt = 5 + 4 + 2 + 32
-/** What TLS says of bytes that are not TLS. */
+/** OpenSSL's errors for a peer that answers in plaintext. */
 const plainAnswer = /wrong version number|packet length too long/i
-/** Without a list, Node takes the authorities of the web, and reads them for each context. They have no say here. */
+/** Without a list, Node loads the public root CAs for each context. They must not be trusted here. */
 const noAuthorities = { ca: [] }
 
-/** What a connection tells once its handshake is done. */
+/** Collects the TLS details of a connection whose handshake has completed. */
 function facts(socket: TLSSocket): LinkSecurity {
   const certificates: Uint8Array[] = []
   // The last certificate of a chain names itself as its issuer.
@@ -46,8 +58,9 @@ function facts(socket: TLSSocket): LinkSecurity {
 }
 
 /**
- * Whether a hello is that of Chromium or Safari, which begin their ciphers with one that does not exist (RFC 8701). Chromium gives a
- * WebSocket up if it is asked for a certificate, and may ask its user for one otherwise.
+ * Whether a ClientHello comes from Chromium or Safari, whose cipher lists start with a GREASE value (RFC 8701).
+ * Browsers must not be asked for a client certificate: Chromium then aborts a WebSocket, and may prompt the user on
+ * other requests.
  */
 export function isOfBrowser(hello: Buffer): boolean {
   const cipherAt = sessionIdAt + 1 + (hello[sessionIdAt] ?? 0) + 2
@@ -64,10 +77,13 @@ export interface TlsListenerOptions {
   readonly secured: (socket: TLSSocket) => void
 }
 
-/** The server side. It does not listen itself: it gets connections whose first byte says TLS, with that byte still in them. */
+/**
+ * The server side. It does not listen itself, but is given connections that were detected as TLS, with their first
+ * bytes still readable.
+ */
 export class TlsListener {
   private readonly options: TlsListenerOptions
-  /** By whether they ask for a certificate, each with what it shows. */
+  /** The TLS servers and their current credentials, keyed by whether they request a client certificate. */
   private readonly servers = new Map<boolean, { readonly server: Server; shown?: ListenerCredentials }>()
   private readonly turns: HandshakeTurns
   private readonly contexts = new WeakMap<ListenerCredentials, SecureContext>()
@@ -89,7 +105,8 @@ export class TlsListener {
       sessionIdContext,
       ...noAuthorities,
       handshakeTimeout: options.timeoutMs,
-      // Clients of gRPC offer `h2` alone or beside names of their own; curl and browsers offer HTTP/1.1 too, which knows all our routes.
+      // Prefer HTTP/1.1, on which all our routes are served, and which curl and browsers offer. gRPC clients offer `h2`
+      // without it.
       ALPNCallback: ({ protocols }) => ['http/1.1', 'h2'].find((one) => protocols.includes(one)),
       SNICallback: named === undefined ? undefined : (host, done) => done(null, this.contextOf(named(host))),
     })
@@ -98,7 +115,7 @@ export class TlsListener {
       noteSecurity(socket, facts(socket))
       options.secured(socket)
     })
-    // Whoever it was gave up, speaks no TLS 1.3, or has not said enough in time: Node leaves the connection open then.
+    // The peer gave up, lacks TLS 1.3 or timed out. Node would leave the connection open.
     return server.on('tlsClientError', (_error, socket) => socket.destroy())
   }
 
@@ -107,12 +124,12 @@ export class TlsListener {
     return this.turns.waiting
   }
 
-  /** Begins a handshake when its turn has come. */
+  /** Queues a connection for its handshake. */
   take(socket: Socket, first: Buffer): void {
     const held: Buffer[] = []
     let heldBytes = 0
     const destroy = (): void => void socket.destroy()
-    // Reading goes on meanwhile, or nobody would notice that the other end has left.
+    // Keep reading while queued, to notice if the peer disconnects.
     const read = (): void => {
       const bytes = socket.read() as Buffer | null
       if (bytes === null) return
@@ -132,7 +149,7 @@ export class TlsListener {
     }, first.includes(memberProtocol))
   }
 
-  /** The server, with the credentials of this moment. */
+  /** Returns the server, updated to the current credentials. */
   private serverFor(requestCert: boolean): Server {
     const kept = this.servers.get(requestCert) ?? { server: this.makeServer(requestCert) }
     this.servers.set(requestCert, kept)
@@ -147,7 +164,9 @@ export class TlsListener {
     return kept.server
   }
 
-  /** The context of credentials that only some are shown. Tickets are always those of the server itself. */
+  /**
+   * Returns the context for credentials that were selected by SNI. Session tickets always use the server's own keys.
+   */
   private contextOf(shown: ListenerCredentials | undefined): SecureContext | undefined {
     if (shown === undefined) return undefined
     let context = this.contexts.get(shown)
@@ -160,11 +179,11 @@ export class TlsListener {
 }
 
 function contextOptions({ key, certificates: cert, authorities }: ListenerCredentials): SecureContextOptions {
-  // An empty list is given too: without one, everybody with a certificate of a public authority would count as certified.
+  // Pass the list even if it is empty. Otherwise any certificate from a public CA would be accepted.
   return { key, cert, ca: [...authorities], minVersion, sessionIdContext, sessionTimeout }
 }
 
-/** A session that can go on, with what the other end showed when it began. */
+/** A resumable TLS session, with the certificates that the server presented in the full handshake. */
 interface Resumable {
   readonly ticket: Buffer
   readonly own: Credentials | undefined
@@ -178,8 +197,9 @@ export interface Secured {
 }
 
 /**
- * Keys are agreed on so that no quantum computer opens a recording later. Node's own list does that, too, but makes keys of two kinds for
- * each connection, which is two fifths of the cost of a handshake. Releases of Node without this algorithm have a shorter list.
+ * Post-quantum key exchange protects recorded traffic. Node's default list has it too, but generates two key shares per
+ * connection, which is 40% of the cost of a handshake. Node releases without this algorithm fall back to their default
+ * list.
  */
 const agreement = { ecdhCurve: 'X25519MLKEM768:X25519:P-256' }
 
@@ -194,7 +214,7 @@ function contextFor(own: Credentials | undefined): SecureContext {
 
 const dialers = new WeakMap<Encryption, TlsDialer>()
 
-/** The dialing side. It remembers the last session, so that later handshakes are short. */
+/** The client side. It caches the last TLS session, so that later handshakes can resume it. */
 export class TlsDialer {
   private readonly encryption: Encryption
   private context: { readonly own: Credentials | undefined; readonly made: SecureContext } | undefined
@@ -204,7 +224,7 @@ export class TlsDialer {
     this.encryption = encryption
   }
 
-  /** The dialer for an encryption. All who share the encryption share its sessions, too. */
+  /** Returns the dialer of an `Encryption` object. Transports that share the object also share TLS sessions. */
   static of(encryption: Encryption): TlsDialer {
     let dialer = dialers.get(encryption)
     if (dialer === undefined) {
@@ -254,7 +274,7 @@ export class TlsDialer {
       socket.on('session', (ticket) => (this.session = { ticket, own, certificates }))
       socket.once('secureConnect', () => {
         const seen = facts(socket)
-        // The other end shows no certificates when a session goes on; those of its beginning count.
+        // The server sends no certificates on resumption, so use those of the original handshake.
         certificates = socket.isSessionReused() ? (resumable?.certificates ?? []) : seen.certificates
         const security = { ...seen, certificates }
         const wrong = this.encryption.judge?.(security)

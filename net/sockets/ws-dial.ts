@@ -1,4 +1,4 @@
-/** Asking for links over WebSocket. */
+/** Opens outgoing links over WebSocket in Node. */
 import type { Socket } from 'node:net'
 import { type ClientOptions, WebSocket } from 'ws'
 import { messageOf, NitroError, present } from '../../base/index.ts'
@@ -9,7 +9,7 @@ import type { DialOptions, Link } from '../link/transport.ts'
 import { closeTimeoutMs, plainRefused, type LinkSettings } from './wslink-options.ts'
 import { WsLink } from './wslink.ts'
 
-/** Asks for a link: at the node that listens at `address`, or, with `over`, at the other end of the socket that it gives. */
+/** Opens a link to `address`. With `over`, uses the socket that it returns instead of connecting. */
 export function dial(
   address: string,
   options: DialOptions,
@@ -86,6 +86,6 @@ function zeroMask(key: Buffer): void {
 
 function urlOf(address: string, isConnected: boolean): string {
   if (!isUrl(address)) return `ws://${'path' in placeOf(address) ? 'localhost' : address}${linkPath}`
-  // What a connection that is there already does to bytes, it does by itself.
+  // An existing socket already does its own encryption, so `ws` must not add TLS.
   return isConnected && readEndpoint(address).isSecure === true ? `ws${address.slice('wss'.length)}` : address
 }

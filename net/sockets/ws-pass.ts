@@ -1,6 +1,6 @@
 /**
- * Passes a page's WebSocket on to a node. Only bytes are copied: no frame is put together, so a link costs the buffers of its two sockets
- * whatever is sent, and whoever reads slowly holds up the other end.
+ * Proxies a web page's WebSocket to a node, for the gateway. It copies bytes without parsing frames, so a link costs
+ * only the buffers of its two sockets, and a slow reader applies backpressure to the other end.
  */
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -27,16 +27,19 @@ export interface PassOnOptions extends DialOptions {
 }
 
 const headBytesMax = 4_096
-/** Of RFC 6455, section 1.3. */
+/** The GUID from RFC 6455, section 1.3. */
 const acceptSalt = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
 
-/** The key of a request for a WebSocket; undefined if the request is not as RFC 6455 wants it. */
+/** Returns the `Sec-WebSocket-Key` of an upgrade request, or undefined if the request violates RFC 6455. */
 export function webSocketKey({ method, headers }: IncomingMessage): string | undefined {
   const { 'sec-websocket-key': key = '', 'sec-websocket-version': version } = headers
   return method === 'GET' && version === '13' && /^[A-Za-z0-9+/]{22}==$/.test(key) ? key : undefined
 }
 
-/** Resolves with a socket on which a node has agreed to a link. Throws `Unavailable`, `Cancelled`, or what `judge` returns. */
+/**
+ * Resolves with a socket on which the node has accepted the WebSocket upgrade. Throws `Unavailable`, `Cancelled`, or
+ * the error from `Encryption.judge`.
+ */
 export async function askForLink(address: string, options: PassOnOptions): Promise<Socket> {
   const { encryption, scheduler } = options
   const plain = encryption?.dials(address) ?? 'only'
@@ -92,7 +95,10 @@ function whyRefused(status: number): string {
   return Number.isNaN(status) ? 'it is no node' : `it answers with status ${status}`
 }
 
-/** Agrees to the page's WebSocket, and copies bytes both ways. `head` came behind its request. When one socket ends, so does the other. */
+/**
+ * Accepts the page's upgrade and pipes bytes both ways. `head` holds the bytes that followed its request. When one
+ * socket closes, so does the other.
+ */
 export function joinLink(page: Socket, node: Socket, key: string, head: Buffer): void {
   page.write(switching(key))
   if (head.length > 0) node.write(head)
@@ -105,12 +111,15 @@ export function joinLink(page: Socket, node: Socket, key: string, head: Buffer):
   }
 }
 
-/** Agrees to the page's WebSocket only to end it with a reason: browsers hide from pages why one did not open. */
+/**
+ * Accepts the page's upgrade only to close it with a reason, because browsers do not let pages see why an upgrade
+ * failed.
+ */
 export function refuseLink(page: Socket, key: string, error: NitroError, scheduler: Scheduler): void {
   const reason = Buffer.from(reasonOf(error))
   const close = Buffer.of(0x88, 2 + reason.length, ownCloseCode >> 8, ownCloseCode & 0xff)
   page.write(Buffer.concat([Buffer.from(switching(key)), close, reason]))
-  // To close a socket with unread bytes resets it, and the reason might get lost.
+  // Closing a socket with unread bytes resets it, which could discard the reason.
   const timer = scheduler.after(closeTimeoutMs, () => page.destroy())
   page.once('close', () => timer.cancel())
   page.once('data', () => page.end()).on('end', () => page.end())

@@ -1,4 +1,4 @@
-/** The HTTP/1 side of a port: how long connections may take, and the answer to a request that can't be read. */
+/** The HTTP/1 server behind a WebSocket transport's port: its timeouts, and its responses to malformed requests. */
 import { STATUS_CODES, createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -17,7 +17,10 @@ export interface RequestServerOptions {
 /** Proxies keep idle connections for a minute and more, and send requests on them. So the proxy has to be the first to close one. */
 const idleMs = 120_000
 
-/** What people are told whose request Node's parser does not take. Others get no reason, since they are no browsers and no `curl`. */
+/**
+ * Explanations for the parse errors that users of browsers and `curl` can run into. Other parse errors get an empty
+ * body.
+ */
 const unreadable: ReadonlyMap<string | undefined, readonly [status: number, why: string]> = new Map([
   ['HPE_HEADER_OVERFLOW', [431, 'the path and the headers are too long\n']],
   [

@@ -1,4 +1,4 @@
-/** Makes a {@link TextSocket} of a WebSocket of the `ws` library. */
+/** Adapts a WebSocket of the `ws` library to the {@link TextSocket} interface. */
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { TextSocket } from './text-socket.ts'

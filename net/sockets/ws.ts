@@ -59,13 +59,16 @@ const transportRules = new OptionRules<WsTransportOptions>({
 /** Takes over a connection that speaks HTTP/2, from its first byte. When the listener closes, the connection ends in any case. */
 export type Http2Handler = (socket: Socket) => void
 
-/** Gets a request for a WebSocket, and must refuse foreign pages. It keeps the connection, or calls `next` for `webSocket`. */
+/**
+ * Handles a WebSocket upgrade, and must check its origin. It either keeps the connection or calls `next` to pass it to
+ * `webSocket`.
+ */
 export type UpgradeHandler = (request: IncomingMessage, socket: Socket, head: Buffer, next: () => void) => void
 
 /** A port that is listened on. */
 export interface OpenPort {
   connections(): number
-  /** Gives the port up. Connections that are there go on until the listener closes. */
+  /** Releases the port. Existing connections stay open until the listener closes. */
   stopAccepting(): void
 }
 
@@ -82,13 +85,16 @@ export interface WsTransportOptions {
   readonly http?: HttpHandler | undefined
   /** Takes WebSockets that are not links. Without it they are refused. */
   readonly webSocket?: TextSocketHandler | undefined
-  /** Comes before `webSocket`. With it there are no links, and `allowOrigins` does not count. */
+  /** Runs before `webSocket`. If it is set, the port serves no links and `allowOrigins` is ignored. */
   readonly upgrade?: UpgradeHandler | undefined
   /** Gets each port that is opened. */
   readonly opened?: ((port: OpenPort) => void) | undefined
   /** Origins of web pages that may open these WebSockets. Default: none. */
   readonly allowOrigins?: ReadonlySet<string> | undefined
-  /** Whether these pages may open links, and gateways pass links on. Whoever accepts one must look at `Link.page` and `Link.passed`. */
+  /**
+   * Whether these pages may open links, and gateways may proxy links. The code that accepts a link must then check
+   * `Link.page` and `Link.passed`.
+   */
   readonly linksPages?: boolean | undefined
   /** Takes connections that begin as HTTP/2. Without it they are closed. */
   readonly http2?: Http2Handler | undefined
@@ -107,7 +113,7 @@ export interface WsTransportOptions {
 /** All links of a process write to the same memory, because it is then mostly still in the processor's cache. */
 const arena = new Arena()
 
-/** Makes the settings of options, with defaults for those that are not given. */
+/** Returns the link settings for these options, with defaults filled in. */
 export function linkSettings(options: WsTransportOptions): LinkSettings {
   return {
     limits: {
@@ -248,7 +254,7 @@ async function listen(
   }
 }
 
-/** The functions that take the connections made by requests to upgrade. */
+/** The handlers for upgraded connections. */
 export interface UpgradeTakers {
   readonly link: (link: Link, socket: Socket) => void
   readonly webSocket?: TextSocketHandler | undefined
@@ -266,7 +272,7 @@ function paced(socket: Socket, pace: Pace): PacedSocket {
   return one
 }
 
-/** Loads what encrypts, with the first encrypted connection. */
+/** Loads the TLS module and prepares the credentials. Called for the first encrypted connection. */
 export async function loadTls(encryption: Encryption): Promise<typeof import('./tls.ts')> {
   const [loaded] = await Promise.all([import('./tls.ts'), encryption.prepare?.()])
   return loaded

@@ -1,11 +1,14 @@
-/** In a file of its own, so that the published types do not refer to those of `ws`, which are not installed with them. */
+/**
+ * Options and constants of links over Node sockets. They have their own file so that the published types do not depend
+ * on those of `ws`, which are not installed with the package.
+ */
 import type { Scheduler } from '../../base/index.ts'
 import type { Arena } from './outbox.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
 import type { Passed } from '../link/passed.ts'
 import type { LinkLimits } from '../link/transport.ts'
 
-/** The answer to a plain request where only TLS is taken: 426, Upgrade Required. */
+/** The status for a plaintext request to a port that requires TLS: 426 Upgrade Required. */
 export const plainRefused = 426
 
 /** Time for the closing handshake before the socket is destroyed. */

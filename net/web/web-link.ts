@@ -1,6 +1,6 @@
 /**
- * A link over the WebSocket of the platform, as browsers have it. It can neither send pings nor stop reading. So its owner looks for signs
- * of life by itself, and a link whose owner reads nothing for long ends before it fills the memory.
+ * A link over the browser's WebSocket API, which can neither send pings nor stop reading. The link's owner must
+ * therefore run its own heartbeat, and a link that stays paused is closed when its receive buffer reaches the limit.
  */
 import { concatBytes, NitroError } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
@@ -8,17 +8,17 @@ import { closeError, ownCloseCode, reasonOf, tooLarge } from '../link/endings.ts
 import { Inbox } from '../link/inbox.ts'
 import type { Link, LinkHandlers, LinkLimits } from '../link/transport.ts'
 
-/** What is used of its events. */
+/** The fields of WebSocket events that the link uses. */
 export interface WebSocketEvent {
   readonly type: string
-  /** Of messages. */
+  /** Set on `message` events. */
   readonly data?: unknown
-  /** Of the end. */
+  /** Set on `close` events. */
   readonly code?: number
   readonly reason?: string
 }
 
-/** What is used of a WebSocket (https://websockets.spec.whatwg.org/#the-websocket-interface). */
+/** The part of the WebSocket API that the link uses (https://websockets.spec.whatwg.org/#the-websocket-interface). */
 export interface WebSocketPort {
   binaryType: string
   readonly readyState: number
@@ -31,7 +31,7 @@ export interface WebSocketPort {
 }
 
 const openState = 1
-/** How often a full buffer is looked at, since no event tells that it empties. */
+/** The interval for polling a full send buffer, since there is no drain event. */
 const lookAgainMs = 10
 
 export interface WebLinkOptions {
@@ -48,7 +48,7 @@ export class WebLink implements Link {
   private readonly scheduler: Scheduler
   private readonly inbox: Inbox
   private closed = false
-  /** Bytes that came while nobody wanted them. */
+  /** Bytes received while the link was paused or not started. */
   private heldBytes = 0
   private looking: Timer | undefined
 
@@ -104,7 +104,7 @@ export class WebLink implements Link {
     return this.sendParts(parts)
   }
 
-  /** The platform sends by itself. */
+  /** Does nothing: the browser decides when to send. */
   flush(): void {}
   hold(): void {}
 

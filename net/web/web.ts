@@ -1,4 +1,4 @@
-/** The transport of web pages: links over the platform's own WebSocket. Pages can dial, and nobody can dial a page. */
+/** The transport for web pages: links over the browser's WebSocket API. It can dial but cannot listen. */
 import { NitroError, OptionRules, messageOf } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import { formatAddress, isLoopback } from '../link/address.ts'
@@ -60,7 +60,7 @@ export function webTransport(options: WebTransportOptions): Transport {
 
 function urlOf(address: string, isSecurePage: boolean): string {
   const { host, port, path, isSecure } = readEndpoint(address)
-  // Browsers trust whatever runs on their own machine, so a secure page reaches it in plain text, too.
+  // Browsers treat loopback as secure, so an HTTPS page may reach it in plaintext.
   const scheme = (isSecure ?? (isSecurePage && !isLoopback(host))) ? 'wss' : 'ws'
   return `${scheme}://${formatAddress(host, port)}${path}`
 }
@@ -81,7 +81,8 @@ function linked(
     try {
       socket = open()
     } catch (error) {
-      // A secure page may not open plain connections, and a policy of the page may name all servers that it reaches.
+      // The constructor throws for mixed content, and for servers that the page's Content Security Policy does not
+      // allow.
       return reject(unavailable(messageOf(error), error))
     }
     socket.binaryType = 'arraybuffer'
@@ -100,11 +101,11 @@ function linked(
     const abort = (): void => give(cancelled())
     const timer = scheduler.after(timeoutMs, () => give(unavailable(`no answer within ${timeoutMs} ms`)))
     signal?.addEventListener('abort', abort, { once: true })
-    // An error is always followed by the end, and says nothing.
+    // An `error` event carries no details and is always followed by `close`.
     socket.addEventListener('error', () => undefined)
     socket.addEventListener('close', () => give(unavailable(hints)))
     socket.addEventListener('open', () => {
-      // Whoever gave up may hear of it late.
+      // The event may arrive after a timeout or cancellation.
       if (isSettled) return
       settle()
       resolve(link(socket))
