@@ -1,4 +1,7 @@
-/** The Admin interface over calls. The answers of nodes are checked, since a client may be older or newer than the node. */
+/**
+ * Implements `client.admin` (status, membership, snapshots) as control calls to a node. Responses are validated, since
+ * a client may be older or newer than the node.
+ */
 import { NitroError } from '../../base/index.ts'
 import { addMemberRules } from '../api/codec.ts'
 import type {
@@ -16,7 +19,7 @@ import type { UpdatePorts } from '../store/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { Calls } from './calls.ts'
 
-/** What the requests of an operator go through. */
+/** The dependencies of {@link createAdmin}. */
 export interface AdminParts extends UpdatePorts {
   readonly calls: Calls
   readonly engine: Engine

@@ -1,4 +1,7 @@
-/** The Auth interface over calls. Passwords are sent to the node, which turns them into credentials. */
+/**
+ * Implements `client.auth` (users, roles, permissions) as control calls. Passwords are sent to the node, which hashes
+ * them.
+ */
 import { Fields, NitroError, utf8 } from '../../base/index.ts'
 import { checkPermission, userAddRules } from '../api/codec.ts'
 import type { Access, Auth, AuthRole, AuthStatus, AuthUser, Permission, RequestOptions, Shown } from '../api/index.ts'
@@ -70,7 +73,7 @@ export function createAuth(calls: UserCalls): Auth {
   }
 }
 
-/** What a node needs of something that somebody has shown. */
+/** Converts presented credentials (a string, a certificate or a TLS socket) to call parameters. */
 function shownParams(shown: Shown): CallParams {
   if (typeof shown === 'string') return { shown }
   const certificate = shown instanceof Uint8Array ? shown : shown.getPeerX509Certificate()?.raw

@@ -1,6 +1,6 @@
 /**
- * Calls to the control interface of a node. A call that was certainly not executed is repeated until its deadline. A call whose
- * outcome is in doubt is repeated only if it changes nothing.
+ * Sends and retries a client's calls to the control interface of a node. A call that was certainly not executed is
+ * retried until its deadline. A call with an unknown outcome is retried only if it is read-only.
  */
 import { emptyBytes } from '../../base/index.ts'
 import type { Executed, NitroError } from '../../base/index.ts'

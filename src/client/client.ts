@@ -54,11 +54,14 @@ import { createTrust } from './trust.ts'
 export interface Client<List extends readonly Program[] = readonly []> {
   readonly store: Store
   readonly leases: Leases
-  /** Ordered events that stay for a while. */
+  /** Streams: ordered logs of events with limited retention. */
   readonly streams: EventStreams
   /** Random values that no member can predict or steer. */
   readonly draws: Draws
-  /** Opens a session: a lease that is kept alive until the session is closed. The session tells when it can't keep the lease alive. */
+  /**
+   * Opens a session: a lease that is kept alive until the session is closed. The session reports when it cannot keep
+   * the lease alive.
+   */
   readonly session: OpenSession
   /** Locks, elections, semaphores, barriers and the like. */
   readonly sync: Sync
@@ -72,7 +75,10 @@ export interface Client<List extends readonly Program[] = readonly []> {
   readonly engine: Engine
   /** The client's identity, for its own servers and connections; undefined if it has none. */
   readonly identity: ClientIdentity | undefined
-  /** The token of its present login, to hand on to services; undefined without a login, for an identity alone, and for the owner. */
+  /**
+   * The token of the current login, for passing to services. Undefined without a login, with only an identity, and for
+   * the node's owner.
+   */
   readonly token?: string | undefined
   /** The address of the node that the client is connected to; empty while it is disconnected. */
   readonly endpoint: string
@@ -127,10 +133,10 @@ export async function callOnce(
   }
 }
 
-/** The longest time for which a renewal is planned ahead: timers can't hold months, and clocks are set anew. */
+/** The longest timer for a certificate renewal. Timers cannot span months, and the wall clock may be adjusted. */
 const renewalStepMs = 3_600_000
 const renewalPauseMs = 1_000
-/** What holders of certificates are told while their node does not know the present users yet. */
+/** The errors that certificate holders get while their node has not caught up with a change of users. */
 const certifiedErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'UserEmpty'])
 
 export class RemoteClient<List extends readonly Program[]> implements Client<List> {
@@ -191,7 +197,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.watches = new WatchSession({
       ...settings.ports,
       channel,
-      // A certificate outlives changes of its user. If it was revoked, the next attempt says so.
+      // A certificate stays valid when its user changes. If it was revoked, the next attempt reports that.
       isPassing: ({ code }) => certifiedErrors.has(code) && credentials !== undefined && 'identity' in credentials,
     })
     this.calls = new Calls(channel, common)
@@ -265,7 +271,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     return this.connector.current?.address ?? ''
   }
 
-  /** A device begins without waiting for anybody. */
+  /** Starts without waiting for a connection, as a client with local `storage` does. */
   begin(): void {
     void this.connector.dial()
     this.documents.start()
@@ -299,7 +305,10 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.documents.retryNow()
   }
 
-  /** Keeps the identity fresh. A failed renewal is tried again; the old certificate counts as long again as it has already. */
+  /**
+   * Schedules the renewal of the certificate, and retries on failure. Renewal starts halfway through the validity
+   * period, which leaves time for retries.
+   */
   private renewLater(): void {
     const { identity, ports, logger } = this.settings
     this.renewal?.cancel()
@@ -362,7 +371,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.network.tell()
     await Promise.all([this.sync.withdraw(), this.documents.close()])
     this.login?.close()
-    // A command line may live for no longer than this: its renewal must not be lost.
+    // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.
     if (this.renewing !== undefined)
       await Promise.race([this.renewing, pause(this.settings.ports.scheduler, renewalPauseMs)])
     this.streaming.abort(new NitroError('Closed', 'the client was closed'))

@@ -1,7 +1,8 @@
 /**
- * One connection to one node. The requests of one turn are sent in one frame, and the answers in one frame are handed out together.
+ * A client's connection to one node. The requests of one event loop turn are batched into one frame, and the responses
+ * in a frame are delivered together.
  *
- * Every accepted request gets exactly one answer: its result, or `ConnectionClosed` when the connection ends first.
+ * Every accepted request gets exactly one answer: its result, or `ConnectionClosed` if the connection ends first.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
@@ -28,7 +29,7 @@ const copiedBytesMax = 32 * 1024
 /** How long a connection that was replaced waits for its last answers. */
 const retireMs = 10_000
 
-/** Whoever does not care for an answer. */
+/** An owner that ignores the answer. */
 const nobody: CommandOwner = { completed: () => undefined, failed: () => undefined }
 
 export interface ConnectionEvents {
@@ -66,7 +67,7 @@ export class Connection {
   /** The connection accepts no more requests, and closes when the last request is answered. */
   private retiring = false
   private retireTimer: Timer | undefined
-  /** Gets what comes about rooms, and nothing when the connection ends. */
+  /** Receives room frames. Called without a frame when the connection ends. */
   gossip: ((frame?: Uint8Array) => void) | undefined
   private heartbeat: Heartbeat | undefined
 
@@ -88,7 +89,7 @@ export class Connection {
     })
     if (!this.session.needsHeartbeat) return
     this.heartbeat = new Heartbeat(this.scheduler, {
-      // It costs the node nothing, and everybody may ask for it.
+      // This call is cheap for the node and needs no login.
       ask: () => this.call('auth.challenge', {}, nobody, 0),
       silent: (ms) => this.close(new NitroError('ConnectionClosed', `no sign of life for ${ms} ms`)),
     })
@@ -199,7 +200,7 @@ export class Connection {
     else this.send({ kind, payload: batch.take() })
   }
 
-  /** Sends a frame, in its turn if others wait for room. */
+  /** Sends a frame, or queues it behind the frames that are waiting for buffer space. */
   send(frame: Frame): void {
     if (this.blocked.length > 0 || !this.session.send(frame.kind, frame.payload)) this.blocked.push(frame)
   }
@@ -243,7 +244,7 @@ export class Connection {
     else owner.completedIn(ownTag, bytes, start, end)
   }
 
-  /** Closes the connection as soon as no request is under way. New requests must go to another connection. */
+  /** Closes the connection as soon as no request is in flight. New requests must go to another connection. */
   retire(): void {
     if (this.retiring) return
     this.retiring = true

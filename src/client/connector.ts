@@ -1,7 +1,7 @@
 /**
- * Keeps a client connected to one node at a time. The connector dials, and dials again after a loss. It moves to the leader when a node
- * tells the leader's address, and it leaves a node that knows no leader for a node that knows one. All nodes of one client belong to
- * one cluster; a node of another cluster is refused (`WrongCluster`).
+ * Keeps a client connected to one node at a time. It reconnects after a loss, moves to the leader when a node reports
+ * the leader's address, and leaves a leaderless node for one that has a leader. A client is pinned to one cluster: a
+ * node of another cluster is refused with `WrongCluster`.
  */
 import { Backoff, NitroError, emptyBytes, equalBytes, isNitroError, messageOf } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
@@ -24,8 +24,8 @@ const pauseMaxMs = 1_000
 const hintPauseMs = 5_000
 
 /**
- * Encrypted clients go to a new leader at some moment of this time, since it can't shake hands with all of them at once. The member where
- * they are passes their requests on meanwhile.
+ * TLS clients move to a new leader at a random time within this window, because the leader cannot handle all handshakes
+ * at once. Their current node forwards their requests meanwhile.
  */
 const spreadMs = 5_000
 
@@ -51,7 +51,7 @@ export class Connector {
   private readonly settings: ClientSettings
   private readonly events: ConnectorEvents
   private readonly startId: Uint8Array
-  /** Whether the addresses that nodes tell of each other may lead nowhere from here. */
+  /** Whether an endpoint is a URL, in which case the addresses that nodes advertise may be unreachable from here. */
   private readonly isBehindProxy: boolean
   private readonly stopping = new AbortController()
   /** Why each endpoint did not answer when it was last dialed. */
@@ -66,7 +66,7 @@ export class Connector {
   private readonly awaited = new Map<Connection, () => void>()
   /** A move to a leader that is planned. */
   private planned: { readonly leader: string; readonly timer: Timer } | undefined
-  /** Whether this client has been at a leader: the first one is gone to at once. */
+  /** Whether this client has ever been connected to a leader. The first move to a leader is not delayed. */
   private hasArrived = false
   private leaderless: Timer | undefined
   private leaderlessRounds = 0
@@ -99,7 +99,7 @@ export class Connector {
 
   private describeUnavailable(): NitroError {
     const { endpoints } = this.settings
-    // No member will ever take this certificate or device again, so requests and watches end instead of waiting.
+    // No member will accept this certificate or device again, so requests and watches fail instead of waiting.
     const revoked = [...this.reasons.values()].find((one) => one.code === 'CertificateRevoked' || isForgotten(one))
     if (revoked !== undefined) return revoked
     // As long as some endpoint is merely down, the client's own cluster may come back there.
@@ -267,14 +267,14 @@ export class Connector {
 
   private followHint(from: Connection, hint: LeaderHint): void {
     if (from !== this.current) {
-      // The first hint comes before everything else, even before the user is logged in.
+      // The first hint arrives before anything else, even before the login has completed.
       this.hintsBefore.set(from, hint)
       this.awaited.get(from)?.()
       return
     }
     const { followLeader, endpoints } = this.settings
     this.leaderless?.cancel()
-    // The cluster has formed since this connection began, and only a new handshake tells its id.
+    // The cluster has formed since this connection was opened, and only a new handshake reveals its id.
     if (hint.leader !== '' && from.session.remote.clusterId.length === 0) return this.reconnect(from)
     if (hint.leader !== '') this.leaderlessRounds = 0
     else if (followLeader && !hint.leaving && endpoints.length > 1) this.leaveLater(from)
@@ -304,7 +304,10 @@ export class Connector {
     this.leaderless = scheduler.after(boundMs * (0.75 + random.u32() / 2 ** 33), () => void this.leave(from))
   }
 
-  /** Moves to a node that knows a leader, if there is one. Requests that are under way on the old node are repeated on the new node. */
+  /**
+   * Moves to a node that knows a leader, if there is one. Requests in flight on the old node are retried on the new
+   * one.
+   */
   private async leave(from: Connection): Promise<void> {
     const elsewhere = this.preferred().filter((address) => address !== from.address)
     const dialed = await dialAny(this.plan(elsewhere))
@@ -312,7 +315,7 @@ export class Connector {
     const leader = connection && (await this.leaderBy(connection))
     // The current node may have heard of a leader meanwhile.
     const wanted = this.current === from && this.leaderlessRounds > 0 && !this.stopping.signal.aborted
-    // A node that hangs up right after its hint is no node to move to.
+    // Do not move to a node that disconnected right after its hint.
     const isThere = connection !== undefined && this.connections.has(connection)
     if (wanted && isThere && leader !== undefined && leader !== '') {
       this.adopt(connection)
@@ -323,7 +326,10 @@ export class Connector {
     if (wanted) this.leaveLater(from)
   }
 
-  /** The leader's address that a node tells: empty if the node knows no leader, undefined if it sends no hint. */
+  /**
+   * Waits for a node's leader hint. Returns the address, an empty string if the node knows no leader, or undefined if
+   * no hint arrives.
+   */
   private leaderBy(connection: Connection): Promise<string | undefined> {
     return new Promise((resolve) => {
       const end = (): void => {

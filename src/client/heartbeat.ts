@@ -1,12 +1,15 @@
-/** Finds out that a node is silent where the link does not: web pages can't send pings, and their browser waits for minutes. */
+/**
+ * An application-level heartbeat with which browser clients detect a dead node. Web pages cannot send WebSocket pings,
+ * and the browser's own timeout takes minutes.
+ */
 import type { Scheduler, Timer } from '../../base/index.ts'
 
-/** A silent node is given up after three of these intervals, just before the usual deadline of a request. */
+/** A silent node is disconnected after three of these intervals, just before the default request deadline. */
 const everyMs = 3_000
 const missedMax = 3
 
 export interface HeartbeatEvents {
-  /** Asks for an answer, whatever it is. */
+  /** Sends a request to the node. Any response will do. */
   ask(): void
   /** The node has not answered for this long. */
   silent(ms: number): void

@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-/** The client library in Node. */
+/** Entry point of the client library in Node. */
 export { connect } from './node-client.ts'
 export type { Client } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'

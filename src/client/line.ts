@@ -1,4 +1,7 @@
-/** The way of a client's documents to the relay of its node. Nodes of older releases have none. */
+/**
+ * Carries the presence and uncommitted changes of a client's documents to the relay on its current node. Nodes of older
+ * releases have no relay.
+ */
 import { capabilities } from '../../base/index.ts'
 import type { Line, LineEnd, LineListener } from '../../net/gossip/codec.ts'
 import { frameKinds } from '../wire/index.ts'
@@ -14,7 +17,7 @@ export class ClientLine implements Line {
     return { send: (payload) => this.connection?.send({ kind: frameKinds.gossip, payload }), close: () => undefined }
   }
 
-  /** This is the client's connection from now on. */
+  /** Switches to the client's new connection. */
   use(connection: Connection): void {
     const isRelay = connection.session.remote.capabilities?.includes(capabilities.rooms) === true
     this.set(isRelay ? connection : undefined)

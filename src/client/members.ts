@@ -1,6 +1,6 @@
 /**
- * Clients with an identity learn the members. Their addresses come from an invite or a file, which may be from the time
- * when the cluster had one member, and nobody gives them new ones.
+ * Keeps the endpoints of a client with an identity up to date by polling the cluster's member list. Its initial
+ * endpoints come from an invite or a file, which may date from when the cluster had only one member.
  */
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -10,13 +10,14 @@ import { endpointsMax } from './options.ts'
 import type { ClientSettings } from './options.ts'
 import type { Platform } from './platform.ts'
 
-/** The pause between two questions doubles. Most commands of the command line have ended before the first. */
+/** The polling interval doubles each time. Most CLI commands finish before the first poll. */
 const pauseMinMs = 500
 const pauseMaxMs = 30_000
 
 /**
- * The given addresses and those of the members. If neither a `known` one nor the one `inUse` is a member's, they lead
- * through a tunnel or to a name, and those of the members may lead nowhere from here: then the known ones stay.
+ * Returns the `given` addresses plus those of the members. If no member's address is `known` or `inUse`, the client
+ * connects through a tunnel or an alias, and the members' addresses may be unreachable from here. In that case it
+ * returns `known`.
  */
 export function withMembers(
   given: readonly string[],

@@ -1,4 +1,7 @@
-/** What documents ask about the network: whether there is any sense in waiting for it. */
+/**
+ * Reports the client's connectivity to its documents, so that they can decide whether to wait for the cluster or work
+ * offline.
+ */
 import type { Network } from '../documents/index.ts'
 
 export class ClientNetwork implements Network {
@@ -10,7 +13,7 @@ export class ClientNetwork implements Network {
     this.isUp = isUp
   }
 
-  /** An endpoint has answered, or none did, or nobody is asked any more. */
+  /** Marks connectivity as known: an endpoint has answered, all have failed, or the client is closing. */
   tell(): void {
     this.isKnown = true
     const { waiting } = this

@@ -1,4 +1,4 @@
-/** Clients in Node. */
+/** Configures the client for Node: the WebSocket transport, document storage in a folder, and BFT agreement. */
 import type { Program } from '../../execution/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import { loadedDocuments } from '../store/index.ts'

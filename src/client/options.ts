@@ -1,4 +1,4 @@
-/** The options of a client, checked once. */
+/** The options of `connect`, with their validation and defaults. */
 import {
   NitroError,
   OptionRules,
@@ -30,9 +30,12 @@ export interface ClientPorts {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly transport: Transport
-  /** For a duration by the cluster's clock, how long it surely lasts by the local clock. Default: for clocks wrong by at most 1 %. */
+  /**
+   * Converts a duration on the cluster's clock to a safe lower bound on the local clock. The default allows for a clock
+   * drift of 1%.
+   */
   readonly holderMs: HolderMs
-  /** Opens the place where a device keeps documents, for {@link ConnectOptions.storage}. */
+  /** Opens the local document storage for {@link ConnectOptions.storage}. */
   readonly openStorage?: OpenStorage | undefined
 }
 
@@ -45,39 +48,41 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
   readonly endpoints: readonly string[]
   /** Programs of `defineProgram`, for typed calls. The client uses only their names; the programs run on the nodes. */
   readonly programs?: List | undefined
-  /** The user to log in as, with `password`. Default: no login, which is enough as long as permissions are not in force. */
+  /** The user to log in as, with `password`. Default: no login, which is enough while authentication is disabled. */
   readonly user?: string | undefined
   readonly password?: string | undefined
   /** A token of a user, in place of user and password. */
   readonly token?: string | undefined
   /**
-   * Act as the owner of the cluster, in place of a user. `ownerOf(dataDir)` gives this proof to whoever can read a member's data directory.
-   * It counts only on the member's machine.
+   * Act as the owner of the cluster instead of as a user. Anyone who can read a member's data directory can get this
+   * proof from `ownerOf(dataDir)`. It is valid only on that member's machine.
    */
   readonly owner?: OwnerProof | undefined
   /**
-   * Log in as a device, by a key that never leaves it. In web pages it is kept in IndexedDB beside the database of this name, in Node in
-   * the folder of this name. The first time `invite` is needed, too. Logins are renewed by themselves. A device that was not used for 30
-   * days is forgotten: then `AuthFailed` says so, and another invite lets the same device in again.
+   * Log in as a device, with a key that never leaves it. In web pages the key is stored in IndexedDB next to the
+   * database of this name; in Node, in the folder of this name. The first login also needs `invite`. Logins are renewed
+   * automatically. A device that is unused for 30 days is removed: logins then fail with `AuthFailed`, and a new invite
+   * enrols the same device again.
    */
   readonly device?: string | DeviceKeys | undefined
   /** With `device`: an invite for a person, as `nitrostate invite --user ada` prints it. */
   readonly invite?: string | undefined
   /**
-   * The identity that an invite has given: it encrypts, proves who the client is, and is renewed by itself. A user or token that is
-   * given beside it comes first.
+   * An identity obtained from an invite. It encrypts connections, authenticates the client, and is renewed
+   * automatically. If a user or token is also given, that takes precedence.
    */
   readonly identity?: Identity | undefined
   /**
-   * For the gateway alone, whose identity is that of the service `nitro/gateway`: act for this user, who is at this IP address. Nobody can
-   * act for root.
+   * Only for the gateway (the service identity `nitro/gateway`): act on behalf of this user at this IP address. Acting
+   * as root is not allowed.
    */
   readonly as?: { readonly user: string; readonly address?: string | undefined } | undefined
   /** Encrypts the connections of a client without an identity. */
   readonly encryption?: Encryption | undefined
   /**
-   * Makes this a device: documents are kept here, open without a network, and take changes that the log gets later. It is a folder in
-   * Node and the name of a database in browsers. `connect` then returns at once, whether or not an endpoint answers.
+   * Enables offline use: documents are stored here, open without a network, and accept changes that are sent to the log
+   * later. It is a folder in Node and a database name in browsers. `connect` then returns immediately, whether or not
+   * an endpoint answers.
    */
   readonly storage?: string | undefined
   /**
@@ -94,15 +99,16 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
   /** Whether `connect` gives up as soon as each endpoint has failed once. Default false. */
   readonly failFast?: boolean | undefined
   /**
-   * Whether to move to the leader when a node tells its address, and to leave a node that has known no leader for some seconds.
-   * Default true, but false for an owner. With false, the client stays with the node that it is connected to, and that node answers.
-   * Whoever is given a URL never moves to a leader's own address, since a proxy may be the only way in.
+   * Whether to move to the leader when a node reports its address, and to leave a node that has had no leader for a few
+   * seconds. Default true, but false for an owner. With false, the client stays with its current node, and that node
+   * answers. A client with a URL among its endpoints never moves to the leader's own address, since the proxy may be
+   * the only way in.
    */
   readonly followLeader?: boolean | undefined
   /**
-   * Believe no single member of a BFT cluster: an answer counts when so many members have given the same one that one of them must be
-   * honest. `endpoints` must have one address of each member. This holds for commands and linearizable reads; watches, `committed` reads
-   * and `admin` believe one member. Not in web pages. Default false.
+   * Do not trust any single member of a BFT cluster: accept an answer only when enough members have returned it that
+   * one of them must be honest. `endpoints` must list one address for each member. Applies to commands and linearizable
+   * reads; watches, `committed` reads and `admin` trust one member. Not available in web pages. Default false.
    */
   readonly agree?: boolean | undefined
   /** Gets log messages about lost connections and refusals. Default: no logging. */
@@ -122,13 +128,13 @@ export interface ClientSettings {
   readonly failFast: boolean
   readonly followLeader: boolean
   readonly agree: boolean
-  /** What the hello tells a node about this client. */
+  /** The capabilities that the client announces in its hello. */
   readonly capabilities: readonly number[]
   readonly logger: Logger
   readonly signal: AbortSignal | undefined
   readonly credentials: Credentials | undefined
   readonly identity: Identity | undefined
-  /** Opens the place where this device keeps documents. */
+  /** Opens the local document storage. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
   readonly mesh: Line | undefined
   readonly ports: ClientPorts
@@ -229,7 +235,10 @@ function transportOf(
   return platform.transport({ scheduler, keepaliveMs: clientKeepaliveMs, encryption })
 }
 
-/** An owner does not know whether its cluster is encrypted. Plain text is enough within a machine; the member proves itself by its keys. */
+/**
+ * An owner does not know whether its cluster uses TLS. Plaintext is acceptable on loopback; the member is authenticated
+ * by its keys.
+ */
 const ownerEncryption: Encryption = {
   accepts: () => 'never',
   dials: (address) => (isLoopback(parseAddress(address).host) ? 'also' : 'never'),

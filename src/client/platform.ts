@@ -1,4 +1,6 @@
-/** What differs between the places where clients run: `node-client.ts` and `web-client.ts` each have one. */
+/**
+ * The interface for the parts of the client that differ between Node (`node-client.ts`) and browsers (`web-client.ts`).
+ */
 import type { DeviceKeys, Scheduler } from '../../base/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
 import type { DocumentStorage } from '../documents/index.ts'
@@ -9,16 +11,19 @@ import type { ClientSettings } from './options.ts'
 
 export type OpenStorage = (name: string) => Promise<DocumentStorage>
 
-/** What a client takes from the place where it runs, unless its options bring something else. */
+/** The runtime's defaults for a client. The client's options may override them. */
 export interface Platform {
   transport(options: PlatformTransportOptions): Transport
-  /** Opens the place of this name where a device keeps documents. Undefined: there is none here. */
+  /** Opens the local document storage of this name. Undefined if the runtime has none. */
   readonly openStorage?: OpenStorage | undefined
-  /** The key of the device, beside what else it keeps under this name. Undefined where nothing can be kept. */
+  /** Returns the device key stored under this name. Undefined if the runtime cannot store keys. */
   readonly deviceKeys?: (name: string) => DeviceKeys
   readonly loadDocuments: LoadDocuments
   readonly cronOf: SyncPorts['cronOf']
-  /** Asks several members at once. Undefined in web pages: whoever has sent a page can make it believe anything. */
+  /**
+   * Implements the option `agree`. Undefined in web pages, where the server that delivered the page must be trusted
+   * anyway.
+   */
   readonly agree?: (settings: ClientSettings) => Agreement
 }
 
@@ -26,6 +31,6 @@ export interface PlatformTransportOptions {
   readonly scheduler: Scheduler
   /** A node that is silent for three of these intervals is given up. */
   readonly keepaliveMs: number
-  /** Undefined: connections are as their addresses say. */
+  /** If undefined, each address determines whether TLS is used. */
   readonly encryption: Encryption | undefined
 }

@@ -1,5 +1,6 @@
 /**
- * A streamed answer, on a session of its own. So a slow reader holds back no other request, and closing the session cancels the stream.
+ * Reads a streamed response from a node, such as a snapshot download. Each stream has its own session, so a slow reader
+ * blocks no other request, and closing the session cancels the stream.
  */
 import { assert, NitroError } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
@@ -112,7 +113,7 @@ class Inbox {
     return piece
   }
 
-  /** Makes the node wait or go on. While the node waits, its silence does not count. */
+  /** Applies or releases backpressure. The idle timeout is suspended while paused. */
   private pause(paused: boolean): void {
     this.paused = paused
     if (paused) {

@@ -1,4 +1,4 @@
-/** The Trust interface over calls. */
+/** Implements `client.trust` (invites, revocation, TLS enforcement) as control calls to a node. */
 import { Fields, durationOf } from '../../base/index.ts'
 import { inviteRules } from '../api/codec.ts'
 import type { InviteInfo, RequestOptions, Trust, TrustedMember, TrustStatus } from '../api/index.ts'

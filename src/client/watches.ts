@@ -1,4 +1,4 @@
-/** The watches of one connection: their ids and the sinks that receive their events. */
+/** Tracks the watches on one client connection, and routes the node's watch messages to their sinks by id. */
 import type { NitroError } from '../../base/index.ts'
 import { readWatchTells, WatchAskWriter, WatchChunk } from '../wire/index.ts'
 import type { WatchPort, WatchSink, WatchTells, WireWatchRequest } from '../wire/index.ts'
@@ -50,7 +50,7 @@ export class ConnectionWatches implements WatchTells {
     readWatchTells(payload, this)
   }
 
-  /** For {@link readWatchTells}. */
+  /** Called by {@link readWatchUpdates}. */
   opened(id: number, revision: number): void {
     const sink = this.sinks.get(id)
     if (sink === undefined) return
@@ -58,32 +58,32 @@ export class ConnectionWatches implements WatchTells {
     sink.opened(revision)
   }
 
-  /** For {@link readWatchTells}. */
+  /** Called by {@link readWatchUpdates}. */
   events(ids: readonly number[], more: boolean, through: number, events: Uint8Array): void {
     // The frame's memory belongs to the link, so events that may wait for a slow reader are copied.
     const chunk = new WatchChunk(new Uint8Array(events), more, through)
     for (const id of ids) this.sinks.get(id)?.chunk(chunk)
   }
 
-  /** For {@link readWatchTells}. */
+  /** Called by {@link readWatchUpdates}. */
   progress(id: number, revision: number): void {
     this.sinks.get(id)?.progress(revision, true)
   }
 
-  /** For {@link readWatchTells}. */
+  /** Called by {@link readWatchUpdates}. */
   progressAll(revision: number, except: readonly number[]): void {
     const behind = new Set(except)
     for (const id of this.openIds) if (!behind.has(id)) this.sinks.get(id)?.progress(revision, false)
   }
 
-  /** For {@link readWatchTells}. */
+  /** Called by {@link readWatchUpdates}. */
   ended(id: number, error: NitroError): void {
     const sink = this.sinks.get(id)
     this.forget(id)
     sink?.ended(error)
   }
 
-  /** The connection has ended or is being retired: each watch goes on over another connection. */
+  /** Ends all watches because the connection is closed or retiring. Each resumes on another connection. */
   endAll(error: NitroError): void {
     const sinks = [...this.sinks.values()]
     this.sinks.clear()

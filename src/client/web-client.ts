@@ -1,4 +1,4 @@
-/** Clients in web pages. */
+/** Configures the client for web pages: the browser's WebSocket, and IndexedDB for documents and device keys. */
 import { NitroError } from '../../base/index.ts'
 import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -9,7 +9,7 @@ import type { Client } from './client.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
 
-/** Encryption and its certificates are the browser's, so nothing of Node's is needed. */
+/** The browser handles TLS and certificates, so no Node module is needed. */
 const webPlatform: Platform = {
   transport: ({ scheduler, encryption }) => {
     if (encryption === undefined) return webTransport({ scheduler })
@@ -34,7 +34,7 @@ export function connect<const List extends readonly Program[] = readonly []>(
   return connectOn(webPlatform, options)
 }
 
-/** The key is looked for once; after a failure again. */
+/** Loads the key once and caches it. A failed load is retried on the next call. */
 function deviceKeys(name: string): DeviceKeys {
   let found: Promise<DeviceKey> | undefined
   const look = async (): Promise<DeviceKey> => (await import('../documents/database/index.ts')).keyOfDevice(name)

@@ -1,4 +1,4 @@
-/** The client library in web pages: what `index.ts` lists, without what needs Node. */
+/** Entry point of the client library in web pages: the exports of `index.ts` that do not need Node. */
 export { connect } from './web-client.ts'
 export type { Client } from './client.ts'
 export { type ErrorCode, isNitroError, NitroError } from '../../base/index.ts'

@@ -1,9 +1,11 @@
 /**
- * Answers that a lying member can't make up, for `connect({ agree: true })`.
+ * Implements `connect({ agree: true })`: the client accepts only answers that a Byzantine member cannot have forged.
  *
- * At most f members lie, so what f + 1 of them say is right. Each command goes to so many members under one session and number: the
- * machine executes it once and gives the same answer to all. Reads of keys go the same way, as transactions, since other members may read
- * at other moments. All other reads are compared, and made again while what they read changes.
+ * At most f members are faulty, so an answer given by f + 1 of them is correct; with four members, two must match. Each
+ * command is sent to f + 1 members with the same session and sequence number, so the state machine executes it once and
+ * returns the same result to all. Key reads are sent the same way, as transactions, because members would otherwise
+ * read at different revisions. Other reads are compared, and retried if the answers differ because the data is
+ * changing.
  */
 import { ByteReader, ByteWriter, NitroError, capabilities, equalBytes, isNitroError } from '../../../base/index.ts'
 import { checkCommand, decodeRangeArgs, encodeRangeArgs, encodeTxnArgs } from '../../../execution/codec.ts'
@@ -18,18 +20,18 @@ import type { ClientSettings } from '../options.ts'
 import { Poll } from './poll.ts'
 import type { Question } from './poll.ts'
 
-/** Fewer can't bear a liar. */
+/** A smaller cluster cannot tolerate a Byzantine member. */
 const membersMin = 4
 
 export class Agreement implements CommandChannel, QueryChannel {
   private readonly settings: ClientSettings
   private readonly commands: CommandSession
   private readonly queries: QueryRetrier
-  /** How many members have to say the same. */
+  /** The number of matching answers required: f + 1. */
   private readonly needed: number
-  /** Those that lately answered as others did come first. */
+  /** Members that were recently silent or disagreed come last. */
   private members: readonly Connector[]
-  /** One more member can be asked. */
+  /** Called when another member has connected. */
   private up: () => void = () => undefined
 
   /** Begins to connect to all members. Throws `InvalidArgument`. */
@@ -115,7 +117,10 @@ export class Agreement implements CommandChannel, QueryChannel {
     new Poll({ ...question, members, needed, doubt, scheduler: settings.ports.scheduler }).begin()
   }
 
-  /** An engine that believes only what enough members say, but for watches and `committed` reads: those are left to `single`. */
+  /**
+   * Returns an engine that requires matching answers. Watches and `committed` reads are the exception: they go to
+   * `single`.
+   */
   over(single: Engine): Required<StoreEngine> {
     const { commands, queries } = this
     const explained = (error: unknown): never => {
@@ -175,7 +180,10 @@ function readingOnly(range: Uint8Array): Uint8Array {
   })
 }
 
-/** The answer of the range that such a transaction has read: it stands as a blob behind revision, success, count and kind. */
+/**
+ * Extracts the range result from the result of such a transaction. It is the blob after revision, success, count and
+ * kind.
+ */
 function rangeIn(payload: Uint8Array): Uint8Array {
   const reader = new ByteReader(payload)
   reader.uint()
@@ -183,7 +191,7 @@ function rangeIn(payload: Uint8Array): Uint8Array {
   return reader.blob()
 }
 
-/** The answer of a range of one key, as that of a get. */
+/** Converts the result of a single-key range to the result of a get. */
 function getOfRange(payload: Uint8Array): Uint8Array {
   const reader = new ByteReader(payload)
   const revision = reader.uint()

@@ -1,4 +1,7 @@
-/** Whether members have given the same answer, as results (`execution/format/result.ts`). */
+/**
+ * Decides whether two members of a BFT cluster have returned the same result (`execution/format/result.ts`), ignoring
+ * the fields in which honest members may differ.
+ */
 import { equalBytes, isNitroError } from '../../../base/index.ts'
 import {
   decodeCellResult,
@@ -11,12 +14,14 @@ import {
 
 export type Comparison = (one: Uint8Array, other: Uint8Array) => boolean
 
-/** By how much the clocks of honest members may differ in what they say of the remaining time of a lease or lock. */
+/** How much honest members may differ on the remaining time of a lease or lock. */
 const clocksApartMs = 2_000
 
 type Decode = (payload: Uint8Array) => object
 
-/** Queries whose answers tell a remaining time or the newest revision of the store, which depend on the moment. */
+/**
+ * Queries whose results contain a remaining time or the store's latest revision, which depend on when they are read.
+ */
 const momentary: Readonly<Record<string, Decode>> = {
   'kv history': decodeHistoryResult,
   'lease timeToLive': decodeTimeToLiveResult,
@@ -35,14 +40,17 @@ export function comparisonFor(program: string, method: string): Comparison {
     try {
       return areAlike(factsOf(one), factsOf(other))
     } catch (error) {
-      // A liar may answer what nobody can read.
+      // A Byzantine member may return undecodable bytes.
       if (isNitroError(error)) return false
       throw error
     }
   }
 }
 
-/** For whoever opens or closes a session: each member tells whether another copy of the command came first. */
+/**
+ * The comparison for opening and closing a session. Any two successes match, because each member reports whether
+ * another copy of the command came first.
+ */
 export function areBothRight(one: Uint8Array, other: Uint8Array): boolean {
   return equalBytes(one, other) || (one[0] === okStatus && other[0] === okStatus)
 }

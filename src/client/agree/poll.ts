@@ -1,4 +1,7 @@
-/** One question to several members, until enough of them have given the same answer. */
+/**
+ * Sends one client request to several members of a BFT cluster, asking further members until enough of them have
+ * returned the same answer.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler, Timer } from '../../../base/index.ts'
 import { decodeResult } from '../../../execution/codec.ts'
@@ -12,14 +15,14 @@ export type Member = Pick<Connector, 'current' | 'unavailable'>
 
 export interface Question {
   readonly ask: (member: Connection, owner: CommandOwner, tag: number) => void
-  /** Whether two members have given the same answer. Must not throw, as a liar may answer anything. */
+  /** Whether two answers match. Must not throw, since a Byzantine member may return anything. */
   readonly isSame: Comparison
-  /** How many have to give the same answer. */
+  /** The number of matching answers required. */
   readonly needed: number
-  /** Whom to ask, in this order. */
+  /** The members to ask, in this order. */
   readonly members: readonly Member[]
   readonly scheduler: Scheduler
-  /** A member was silent, or said something else than the others: it should be asked last. */
+  /** Called for a member that was silent or disagreed with the others, so that it is asked last in future. */
   readonly doubt: (member: Member) => void
   readonly done: CommandOwner
   readonly tag: number
@@ -34,7 +37,10 @@ interface Answer {
 const silentMs = 1_000
 
 export class Poll implements CommandOwner {
-  /** Undefined when the poll is over: a silent member may keep the poll for long, and should not keep the command, too. */
+  /**
+   * Cleared when the poll ends. A silent member's connection may retain the poll for a long time, and should not retain
+   * the command too.
+   */
   private question: Question | undefined
   private readonly left: Member[]
   private asked = 0
@@ -54,7 +60,7 @@ export class Poll implements CommandOwner {
     this.watchTime(silentMs)
   }
 
-  /** Asks as many members as could still be enough. */
+  /** Asks further members until the pending answers could complete a quorum. */
   private goOn(): void {
     for (let { question } = this; question !== undefined; { question } = this) {
       const most = Math.max(0, ...this.answers.map(({ from }) => from.length))
@@ -134,7 +140,7 @@ export class Poll implements CommandOwner {
   }
 }
 
-/** Whether an error says that a copy of a command has done nothing, while another copy may do it. */
+/** Whether the error means only that this copy of a command had no effect, while another copy may still execute. */
 function leavesOpen({ code, retryable }: NitroError): boolean {
   return retryable || code === 'SessionEvicted' || code === 'LimitExceeded'
 }

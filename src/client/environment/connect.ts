@@ -1,4 +1,7 @@
-/** `connect` as programs of Node use it: with an identity file or an invite, which may also come from the environment. */
+/**
+ * The `connect` function of the package's main entry point in Node. It resolves identity files, invites and endpoints
+ * from the options or from environment variables, then connects a client.
+ */
 import { NitroError, OptionRules, checkList, checkObject, systemClock } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../index.ts'
@@ -21,18 +24,21 @@ const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' |
   trust: 'string',
 })
 
-/** Options of `connect` for whoever has an identity, which knows the endpoints. */
+/** Options of `connect` with an identity or an invite. Both contain endpoints, so `endpoints` is optional. */
 export interface EntryOptions<List extends readonly Program[] = readonly Program[]> extends Omit<
   ConnectOptions<List>,
   'endpoints' | 'identity' | 'encryption'
 > {
-  /** Default: those of the identity; if none is given here, first those of NITROSTATE_ENDPOINTS. */
+  /**
+   * Default: the identity's endpoints. If neither `identity` nor `invite` is passed, NITROSTATE_ENDPOINTS takes
+   * precedence over them.
+   */
   readonly endpoints?: readonly string[] | undefined
   /** An identity, or the path of its file. Default: the file that NITROSTATE_IDENTITY names. */
   readonly identity?: Identity | string | undefined
   /**
-   * An invite for a service or a person. It gives an identity for as long as the process runs; with `device`, it lets the device in.
-   * Default: NITROSTATE_INVITE.
+   * An invite for a service or a person. It yields an identity that lasts as long as the process; with `device`, it
+   * enrols the device. Default: NITROSTATE_INVITE.
    */
   readonly invite?: string | undefined
   /**
@@ -72,7 +78,7 @@ export async function connect<const List extends readonly Program[] = readonly [
     })
   }
   const isAsked = given !== undefined || invite !== undefined
-  // Whoever names endpoints means what it says; the environment is for those who name nothing.
+  // With explicit endpoints, the environment is ignored.
   if (!isAsked && rest.endpoints !== undefined) return connectWith<List>(options as ConnectOptions<List>)
   const moved = isAsked ? undefined : endpointsOfEnvironment()
   const identity = await identityFrom(given, invite, moved)
@@ -82,7 +88,7 @@ export async function connect<const List extends readonly Program[] = readonly [
   return connectWith<List>(options as ConnectOptions<List>)
 }
 
-/** A runner sets them for its services, and people for a cluster that has moved. */
+/** Reads NITROSTATE_ENDPOINTS. The runner sets it for its services, and operators set it when a cluster has moved. */
 function endpointsOfEnvironment(): readonly string[] | undefined {
   const list = (process.env['NITROSTATE_ENDPOINTS'] ?? '').split(',').map((one) => one.trim())
   const endpoints = list.filter((one) => one !== '')
@@ -111,7 +117,7 @@ async function identityFrom(
   return identityOf(await enter({ ...parts, endpoints: moved ?? parts.endpoints }, nodeCertificates))
 }
 
-/** The identity in a file, to which its renewals are written. Throws `InvalidArgument`. */
+/** Loads an identity from a file, and writes its renewals back to that file. Throws `InvalidArgument`. */
 export async function identityAt(file: string): Promise<Identity> {
   const content = await readIdentityFile(file)
   if (content !== undefined) return identityOf(content, (next) => writeIdentityFile(file, next))

@@ -1,4 +1,4 @@
-/** Identity files for the services that a process starts. */
+/** Provisions identity files (key and certificate) for the services that a process starts. */
 import { isNitroError } from '../../../base/index.ts'
 import type { ErrorCode } from '../../../base/index.ts'
 import type { Auth, RequestOptions, Trust } from '../../api/index.ts'
@@ -6,20 +6,21 @@ import { enter } from '../index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
 import type { IdentityFile } from '../../identity/index.ts'
 
-/** Whoever may invite the service: root, the owner, or the runner. */
+/** A client or node that may invite the service: root, the owner, or the runner. */
 export interface Inviter {
   readonly trust: Pick<Trust, 'invite'>
   readonly auth: Pick<Auth, 'who'>
 }
 
-/** The invite is used at once, and by nobody else. */
+/** The invite is redeemed immediately, so a short lifetime is enough. */
 const inviteMs = 60_000
 const voidCodes: ReadonlySet<ErrorCode> = new Set(['CertificateInvalid', 'CertificateRevoked', 'UserNotFound'])
 
 /**
- * Sees to it that the file at `path` is a good identity of a service, `NAMESPACE/NAME`. If it is missing, damaged, ended or void, the
- * service is invited, which also gives it its roles; `nitro/runner` and `nitro/gateway` need no others. A file that is there stays
- * while the cluster does not answer. Throws what `trust.invite` and `connect` throw.
+ * Ensures that the file at `path` holds a valid identity for the service `NAMESPACE/NAME`. If it is missing, damaged,
+ * expired or revoked, the service is invited, which also grants it its roles; `nitro/runner` and `nitro/gateway` need
+ * no others. An existing file is kept while the cluster is unreachable. Throws the errors of `trust.invite` and
+ * `connect`.
  */
 export async function keepIdentity(
   by: Inviter,

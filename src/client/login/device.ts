@@ -1,6 +1,7 @@
 /**
- * Logins of devices. A device has a key of its own: it hands in an invite once, and from then on logs in by signing what a node gives it.
- * A device that was not used for 30 days is forgotten, and needs another invite for the same key.
+ * The client side of device login. A device has its own key pair. It enrols once with an invite, and afterwards logs in
+ * by signing a challenge from the node. A device that is unused for 30 days is removed, and needs a new invite for the
+ * same key.
  */
 import { Fields, NitroError, isNitroError, utf8 } from '../../../base/index.ts'
 import type { DeviceKeys } from '../../../base/index.ts'
@@ -8,11 +9,11 @@ import type { CallParams, CallValue } from '../../wire/index.ts'
 
 export interface DeviceCredentials {
   readonly keys: DeviceKeys
-  /** For a person. Undefined for a device that is known already. */
+  /** An invite for a person. Undefined if the device is already enrolled. */
   readonly invite: string | undefined
 }
 
-/** A login, and for how long it counts. */
+/** A login token and its lifetime. */
 export interface DeviceToken {
   readonly token: string
   readonly ttlMs: number
@@ -49,7 +50,10 @@ export class DeviceLogin {
   }
 }
 
-/** Whether a device has to be let in anew. No later attempt helps, so whoever waits for a connection is told at once. */
+/**
+ * Whether the device must be enrolled again. Retrying cannot help, so requests that wait for a connection fail
+ * immediately.
+ */
 export function isForgotten(error: NitroError): boolean {
   return error.code === 'AuthFailed' && error.details['device'] === 'unknown'
 }

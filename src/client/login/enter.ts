@@ -1,4 +1,7 @@
-/** How somebody comes in by an invite: makes a key, shows the invite to the cluster that has made it, and gets an identity. */
+/**
+ * Redeems an invite: generates a key pair, presents the invite to the cluster that issued it, and receives an identity
+ * (a certificate).
+ */
 import type { Certificates } from '../../../base/index.ts'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { callOnce } from '../client.ts'
@@ -17,7 +20,7 @@ export interface InviteParts {
 
 const attempts = 3
 
-/** Uses an invite. Throws `InviteInvalid`, and what `connect` throws. */
+/** Redeems an invite. Throws `InviteInvalid`, and the errors of `connect`. */
 export async function enter(
   { endpoints, trust, number, secret }: InviteParts,
   certificates: Certificates,
@@ -37,7 +40,8 @@ export async function enter(
     try {
       return contentOf(await callOnce(nodePlatform, options, 'trust.enter', { number, secret, publicKey }), key)
     } catch (error) {
-      // The invite may have been used before the member went away. For the same key it counts again, for another one it would not.
+      // The invite may have been consumed before the connection was lost. It can be redeemed again, but only with the
+      // same key.
       if (attempt === attempts || !isNitroError(error, 'ConnectionClosed')) throw error
     }
   }

@@ -1,6 +1,7 @@
 /**
- * The identity of a client: a key, its certificate and the authority that issued it. It encrypts the client's connections, proves who the
- * client is, and refuses whoever is no member of the cluster. Halfway through its time it gets a new certificate, with a new key.
+ * A client's TLS identity: a private key, its certificate and the cluster's certificate authority. It is used to
+ * encrypt connections, to authenticate the client, and to verify that the server is a cluster member. Halfway through
+ * its validity period, the certificate is renewed with a new key.
  */
 import { Fields, NitroError, certificateLeadMs, isMemberOf } from '../../../base/index.ts'
 import type { CertificateFacts, Certificates, Certified } from '../../../base/index.ts'
@@ -8,7 +9,7 @@ import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Credentials, Encryption, LinkSecurity, PlainText } from '../../../net/index.ts'
 import type { CallValue } from '../../wire/index.ts'
 
-/** What an identity consists of, as it is kept. */
+/** The stored form of an identity. */
 export interface IdentityContent extends Certified {
   /** The certificate of the cluster's authority, DER. */
   readonly authority: Uint8Array
@@ -19,7 +20,7 @@ export interface IdentityContent extends Certified {
 export interface IdentityPorts {
   readonly certificates: Certificates
   readonly wallMs: () => number
-  /** Keeps another content, so that the next process begins with it. */
+  /** Persists a renewed identity, so that the next process starts with it. */
   readonly save?: ((content: IdentityContent) => Promise<void>) | undefined
 }
 
@@ -29,7 +30,7 @@ export class Identity {
   private readonly ports: IdentityPorts
   private shown: Credentials | undefined
   private renewing: Promise<void> | undefined
-  /** When a member last gave a certificate, by this machine's clock, and for how long no other one is asked for. */
+  /** When a member last issued a certificate, by the local clock, and how long to wait before requesting another. */
   private rest = { fromMs: -Infinity, forMs: 0 }
   private readonly listeners = new Set<() => void>()
 
@@ -58,7 +59,7 @@ export class Identity {
     return Math.max(0, dueMs, restMs)
   }
 
-  /** Key and certificates as other programs take them, PEM. */
+  /** The key and the certificate chain in PEM. */
   get credentials(): Credentials {
     if (this.shown === undefined) {
       const { certificates: to } = this.ports
@@ -83,8 +84,8 @@ export class Identity {
   }
 
   /**
-   * Why a certificate does not prove at this time that somebody is this user; undefined if it does. A name that ends with a slash stands
-   * for all services of a namespace.
+   * Verifies that a certificate is currently valid and belongs to `user`. Returns the error, or undefined on success. A
+   * name that ends with a slash matches all services of that namespace.
    */
   judge(user: string, certificate: Uint8Array): NitroError | undefined {
     const found = this.userOf(certificate)
@@ -99,7 +100,7 @@ export class Identity {
     )
   }
 
-  /** Calls `run` after each renewal; returns a function that ends this. */
+  /** Calls `run` after each renewal. Returns a function that unsubscribes. */
   onRenewed(run: () => void): () => void {
     this.listeners.add(run)
     return () => this.listeners.delete(run)
@@ -113,12 +114,15 @@ export class Identity {
     judge: (theirs) => judgeMember(theirs, this.content.authority, this.ports),
   }
 
-  /** A cluster on this machine that the identity is not for may be plain. */
+  /**
+   * Allows a plaintext fallback only for loopback addresses that are not among the identity's endpoints, such as
+   * another local cluster.
+   */
   private plainFor(address: string): PlainText {
     return isLoopback(parseAddress(address).host) && !this.content.endpoints.includes(address) ? 'also' : 'never'
   }
 
-  /** Gets a new certificate through `call`, once for all who ask at the same time. */
+  /** Gets a new certificate through `call`. Concurrent callers share one renewal. */
   renew(call: (publicKey: Uint8Array) => Promise<CallValue>): Promise<void> {
     this.renewing ??= this.renewed(call).finally(() => (this.renewing = undefined))
     return this.renewing
@@ -137,21 +141,21 @@ export class Identity {
       throw new NitroError('CertificateInvalid', message)
     }
     await save?.(content)
-    // A clock that is far ahead takes every new certificate for an old one, and must not ask for the next one at once.
+    // If the local clock is far ahead, every new certificate looks due for renewal. The cooldown prevents a tight loop.
     this.rest = { fromMs, forMs: spanMs / 4 }
     this.take(content)
   }
 
   /**
-   * A member whose clock is wrong issues certificates that nobody else takes, so a good one is kept. In its last quarter any new one is
-   * taken, because this machine's clock may be the wrong one.
+   * Whether to keep the current certificate. A member with a wrong clock issues certificates that others reject, so a
+   * valid one is preferred. In its last quarter any new one is accepted, because the local clock may be the wrong one.
    */
   private isBetterThan(next: CertificateFacts, nowMs: number): boolean {
     const { facts } = this
     return !isValid(next, nowMs) && isValid(facts, nowMs) && facts.endMs - nowMs > timeOf(facts) / 4
   }
 
-  /** Uses another content from now on. */
+  /** Replaces the key and certificate, and notifies the listeners. */
   protected take(content: IdentityContent): void {
     this.content = content
     this.shown = undefined
@@ -163,7 +167,7 @@ function isValid({ startMs, endMs }: CertificateFacts, atMs: number): boolean {
   return startMs <= atMs && atMs <= endMs
 }
 
-/** For how long a certificate counts after it was issued. */
+/** Returns the lifetime of a certificate, measured from when it was issued. */
 function timeOf({ startMs, endMs }: CertificateFacts): number {
   return endMs - startMs - certificateLeadMs
 }
@@ -175,7 +179,7 @@ export function contentOf(answer: CallValue, key: Uint8Array): IdentityContent {
   return { key, certificate: own('certificate'), authority: own('authority'), endpoints: fields.texts('endpoints') }
 }
 
-/** Whether the other end is a member: the cluster's authority says so, and the date is good. */
+/** Returns an error unless the peer has a currently valid member certificate from the cluster's authority. */
 function judgeMember(
   { certificates: [own] }: LinkSecurity,
   authority: Uint8Array,
@@ -189,7 +193,7 @@ function judgeMember(
   return new NitroError('CertificateInvalid', "the member's certificate is not valid at this time; compare the clocks")
 }
 
-/** The encryption of a client that somebody has told the id of the authority. Throws `InvalidArgument`. */
+/** Returns the TLS configuration for a client that pins the authority with this id. Throws `InvalidArgument`. */
 export function encryptionByName(trust: string, certificates: Certificates): Encryption {
   if (/^[0-9a-f]{32}$/.test(trust)) return encryptionFor(trust, certificates)
   const message = `"${trust}" is no id of an authority: "nitrostate trust status" shows it, 32 digits and letters a to f`

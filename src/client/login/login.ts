@@ -1,4 +1,7 @@
-/** The login of a client. It logs in on each connection before any request is sent, and again when that login is out of date. */
+/**
+ * Authenticates a client by password, token, certificate, device key or owner proof. It logs in on each connection
+ * before any request is sent, and again when the login has become stale.
+ */
 import { NitroError, capabilities, isNitroError, timerMsMax } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Caller } from '../../../execution/codec.ts'
@@ -14,13 +17,13 @@ export type Credentials =
   | { readonly user: string; readonly password: string }
   | { readonly token: string }
   | { readonly owner: OwnerProof }
-  /** The gateway's certificate lets it name somebody else. */
+  /** The gateway's certificate allows it to act on behalf of another user. */
   | { readonly as: { readonly user: string; readonly address?: string | undefined } }
   | { readonly device: DeviceCredentials }
   /** The client's certificate says who it is. */
   | { readonly identity: true }
 
-/** Errors against which a new login may help. A request that is answered with one of them was not executed. */
+/** Errors that a new login may resolve. A request that fails with one of them was not executed. */
 export const loginErrors: ReadonlySet<string> = new Set(['AuthOldRevision', 'InvalidAuthToken', 'UserEmpty'])
 /** Errors that another node would answer too, and that a later attempt would get again. */
 const finalErrors: ReadonlySet<string> = new Set([
@@ -32,7 +35,7 @@ const finalErrors: ReadonlySet<string> = new Set([
   'InviteInvalid',
 ])
 const attempts = 10
-/** When the login of a device is renewed again if it could not be. */
+/** The delay before a failed renewal of a device's token is retried. */
 const replaceAgainMs = 60_000
 
 /** Whether a login failed because of its credentials. */
@@ -41,7 +44,7 @@ export function isRefusedLogin(error: NitroError): boolean {
 }
 
 export class ClientLogin {
-  /** The principal from the last login; undefined before the first login, and while permissions are not in force. */
+  /** The principal from the last login. Undefined before the first login, and while authentication is disabled. */
   principal: Caller | undefined
   /** The token that replaces the password after the first login. */
   token: string | undefined
@@ -81,7 +84,7 @@ export class ClientLogin {
     try {
       this.token = await this.newToken(connection, this.credentials)
     } catch (error) {
-      // Permissions are not in force, so no login is needed and nothing is checked.
+      // Authentication is disabled, so no login is needed.
       if (!isNitroError(error, 'AuthNotEnabled')) throw error
       this.principal = undefined
       return
@@ -101,14 +104,17 @@ export class ClientLogin {
     return token
   }
 
-  /** Gets another login before the old one ends: a device that does not log in for long is forgotten, however busy it is. */
+  /**
+   * Schedules a new login before the token expires. A device that does not log in for a long time is removed, even if
+   * it is active.
+   */
   private replaceLater(delayMs: number): void {
     this.renewal?.cancel()
     if (this.isClosed) return
     this.renewal = this.settings.ports.scheduler.after(Math.min(delayMs, timerMsMax), () => {
       this.token = undefined
       this.replaceLater(replaceAgainMs)
-      // What a refusal means, the next request tells whoever makes it.
+      // If this fails, the next request reports the error to its caller.
       this.renew(this.latest).catch(() => undefined)
     })
   }
@@ -140,7 +146,7 @@ export class ClientLogin {
         if (clock.monotonicMs() >= untilMs) throw error
         if (error.code === 'AuthOldRevision')
           this.reached = Math.max(this.reached, Number(error.details['authRevision']) || 0)
-        // Permissions are in force. A node that lags behind must find that out before it says who the client is.
+        // Authentication is enabled. A lagging node must catch up to that before it answers the login.
         if (error.code === 'UserEmpty') this.reached = Math.max(this.reached, 1)
         await this.renew(current())
         try {
@@ -163,12 +169,12 @@ export class ClientLogin {
     }
   }
 
-  /** The owner's token is that of a member, which is for nodes alone. */
+  /** The token that may be passed to services. The owner's token is a member token, which only nodes may see. */
   get usersToken(): string | undefined {
     return 'owner' in this.credentials ? undefined : this.token
   }
 
-  /** Gets a new token if it would soon be over: the owner's is meant for one call. */
+  /** Gets a fresh token for the owner, whose tokens are short-lived and meant for one call. */
   async refresh(connection: Connection): Promise<void> {
     if ('owner' in this.credentials) await this.on(connection)
   }
@@ -192,11 +198,11 @@ export class ClientLogin {
     await this.show(connection, undefined, { as: user, address })
     const { principal } = this
     if (principal === undefined || (principal !== 'owner' && principal.user === user)) return
-    // A node that does not know this login takes the client for itself, which may do other things than the user.
+    // A node that does not support `as` logs in the gateway itself, whose permissions differ from the user's.
     throw new NitroError('PermissionDenied', `${connection.address} does not let the gateway act for ${user}`)
   }
 
-  /** Without a token the node takes the user of the certificate. */
+  /** Logs in with a token or, without one, as the user of the client certificate. */
   private async show(connection: Connection, token: string | undefined, more: CallParams = {}): Promise<void> {
     const { user, authRevision } = Object(
       await this.call(connection, 'auth.login', { token, atLeast: this.reached, ...more }),

@@ -1,8 +1,14 @@
-/** Options for `node:tls` and `node:https`, with which services prove themselves to each other by their identities. */
+/**
+ * Builds options for `node:tls` and `node:https`, so that services can authenticate each other with their cluster
+ * identities (mutual TLS).
+ */
 import type { NitroError } from '../../../base/index.ts'
 import type { Identity } from './identity.ts'
 
-/** Options of a server: whoever connects must show a good certificate of the cluster. `auth.who(socket)` says whose it is. */
+/**
+ * Server options that require a valid client certificate from the cluster's authority. `auth.who(socket)` returns its
+ * user.
+ */
 export interface ServerTls {
   readonly key: string
   readonly cert: string
@@ -10,7 +16,7 @@ export interface ServerTls {
   readonly requestCert: true
   readonly rejectUnauthorized: true
   readonly minVersion: 'TLSv1.3'
-  /** Seconds for which a session may go on without another look at the certificate. */
+  /** Seconds for which a TLS session may be resumed without checking the certificate again. */
   readonly sessionTimeout: number
 }
 
@@ -32,13 +38,13 @@ export interface ClientIdentity {
   /** For `connect` and `request`: accepts only the service, or user, of this name at the other end. */
   client(user: string): ClientTls
   /**
-   * Why a certificate, DER, does not prove that somebody is this service, or user: `CertificateInvalid`. Undefined if it does. A name that
-   * ends with a slash, as in `shop/`, stands for all services of a namespace.
+   * Verifies that a DER certificate belongs to this service or user. Returns `CertificateInvalid`, or undefined on
+   * success. A name that ends with a slash, such as `shop/`, matches all services of that namespace.
    */
   judge(user: string, certificate: Uint8Array): NitroError | undefined
   /**
-   * Calls `run` with each new certificate; returns a function that ends this. A server that runs for days takes it over:
-   * `identity.renewed(() => server.setSecureContext(identity.server()))`.
+   * Calls `run` after each renewal, and returns a function that unsubscribes. A long-running server should switch to
+   * the new certificate: `identity.renewed(() => server.setSecureContext(identity.server()))`.
    */
   renewed(run: () => void): () => void
 }

@@ -1,4 +1,7 @@
-/** Takes the requests of many logins to the connection in use. Those of a login that it does not know yet are held back. */
+/**
+ * Multiplexes the requests of many logins onto the gateway's one connection to a node. Requests of a login that is not
+ * yet registered on the current connection are held back.
+ */
 import { ByteWriter, NitroError } from '../../../base/index.ts'
 import { CommandHeader, callerOf, decodeCommandHeader } from '../../../execution/codec.ts'
 import type { Principal } from '../../../execution/codec.ts'
@@ -20,7 +23,10 @@ export interface Sharer extends Principal {
 
 type SharedPorts = RequestsOptions & { readonly defaultTimeoutMs: number; readonly loginsMax: number }
 
-/** Answers may have a MiB each. A node drops the connection's cursors at 4 MiB unsent, and reads nothing from it at 16. */
+/**
+ * A response may be 1 MiB. A node drops the connection's watch cursors at 4 MiB of unsent data, and stops reading from
+ * it at 16 MiB.
+ */
 const readsAtOnce = { least: 2, most: 12 }
 const largeBytes = 128 << 10
 const newcomersAtOnce = 32
@@ -33,9 +39,9 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   readonly watches: WatchSession
   readonly connector: Connector
   readonly ports: SharedPorts
-  /** First logins, which any stranger can cause. */
+  /** Limits concurrent first logins, which any unauthenticated user can trigger. */
   readonly newcomers = new LineUp(newcomersAtOnce)
-  /** The logins that a node has taken. */
+  /** The logins that a node has accepted. */
   readonly taken = new Set<Sharer>()
   private readonly reads = new LineUp(readsAtOnce.least)
   private readonly commands: CommandSession
@@ -63,7 +69,7 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     return this.commands.command(...request, by)
   }
 
-  /** An aborted query keeps its place until its answer has come. */
+  /** An aborted query occupies its concurrency slot until its response has arrived. */
   read(by: Sharer, program: string, method: string, args: Uint8Array, options: ReadOptions = {}): Promise<Uint8Array> {
     const { reads } = this
     const { signal, ...others } = options
@@ -76,7 +82,7 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     })
   }
 
-  /** A login is about to end, or to be another user's. */
+  /** Unregisters a login that is about to end or to change its user. */
   forget(login: Sharer): void {
     const others = this.writers.get(login.user)?.filter((one) => one !== login)
     if (others === undefined) return
@@ -108,7 +114,9 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     else current.call(method, params, done, tag)
   }
 
-  /** Makes a call that is about the present connection alone, after all requests so far. */
+  /**
+   * Sends a call on the current connection, after all earlier requests. It is not retried, and its reply is ignored.
+   */
   tell(method: string, params: CallParams): void {
     this.connector.current?.flush()
     this.call(method, params, nobody, 0)
@@ -123,7 +131,8 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   }
 
   private wayOf(login: Sharer | undefined): Connection | NitroError {
-    // An error that is tried again would keep a number of the session open, and all others would wait for it.
+    // The error must not be retryable, or the command would keep its sequence number open and block the session's other
+    // commands.
     if (login === undefined || login.endedWith !== undefined)
       return new NitroError('InvalidAuthToken', 'the login has ended', { executed: 'no' })
     const { current } = this.connector
@@ -134,7 +143,7 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   private actFor(login: Sharer): Connection | NitroError {
     const way = this.wayOf(login)
     if (!(way instanceof Connection) || this.acting.get(way) === login.number) return way
-    // What was gathered so far is for the login before.
+    // The requests batched so far belong to the previous login.
     way.flush()
     const writer = new ByteWriter(8)
     writer.uint(login.number)

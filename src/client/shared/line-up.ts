@@ -1,4 +1,7 @@
-/** Lets a few costly requests onto a shared connection at a time, so that edits do not wait behind all of them. Users take turns. */
+/**
+ * Limits how many expensive requests are in flight on a shared connection, so that document edits do not queue behind
+ * all of them. Waiting users are served round-robin.
+ */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 
 const waitingMax = 10_000
@@ -9,18 +12,18 @@ interface Waiter {
 }
 
 export class LineUp {
-  /** How many may be under way. */
+  /** The maximum number of requests in flight. */
   width: number
   private running = 0
   private waiting = 0
-  /** Whose turn is next stands first. */
+  /** Waiting requests by user. The user to be served next comes first. */
   private readonly byUser = new Map<string, Waiter[]>()
 
   constructor(width: number) {
     this.width = width
   }
 
-  /** Throws what `request` throws, `Overloaded`, and the `Timeout` of a request before it. */
+  /** Throws the error of `request`, `Overloaded`, or the `Timeout` of an earlier request. */
   async run<T>(user: string, request: () => Promise<T>): Promise<T> {
     if (this.waiting >= waitingMax) throw new NitroError('Overloaded', `${waitingMax} requests wait already`)
     await new Promise<void>((resolve, reject) => {
@@ -33,7 +36,7 @@ export class LineUp {
     try {
       return await request()
     } catch (error) {
-      // The others would find out one after the other that the cluster does not answer.
+      // Fail the waiting requests too. Otherwise they would time out one after another.
       if (isNitroError(error, 'Timeout')) this.refuseAll(error)
       throw error
     } finally {

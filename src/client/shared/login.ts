@@ -1,4 +1,7 @@
-/** One user's part of a shared client: an engine whose requests are that user's. */
+/**
+ * One user's login on a shared client (the gateway's connection). It is an engine whose requests run with that user's
+ * permissions.
+ */
 import { Fields, NitroError, asNitroError, isNitroError } from '../../../base/index.ts'
 import type { Engine, ReadOptions, RequestOptions, UpdateLog } from '../../api/index.ts'
 import { EngineUpdates } from '../../store/updates.ts'
@@ -6,7 +9,7 @@ import type { Connection } from '../connection.ts'
 import { loginErrors } from '../login/login.ts'
 import type { SharedChannel, Sharer } from './channel.ts'
 
-/** A token, or for the gateway the name of a user. Without either the login is nobody's. */
+/** A token or, for the gateway, a user name. Without either, the login is anonymous. */
 export type Proof = { readonly token?: string | undefined } | { readonly as: string }
 
 const attempts = 10
@@ -21,7 +24,7 @@ export class SharedLogin implements Sharer, Engine {
   private readonly proof: Proof
   private readonly ended: (error: NitroError) => void
   private showing: Promise<void> | undefined
-  /** A node that lags behind must not take the login at an older auth revision than this. */
+  /** A lagging node must not accept the login at an auth revision older than this. */
   private reached = 0
 
   constructor(channel: SharedChannel, number: number, proof: Proof, ended: (error: NitroError) => void) {
@@ -31,13 +34,13 @@ export class SharedLogin implements Sharer, Engine {
     this.ended = ended
   }
 
-  /** Has the node check the login anew. If that throws, the login has ended. */
+  /** Asks the node to validate the login again. If that fails, the login is closed. */
   show(): Promise<void> {
     if (this.showing !== undefined) return this.showing
     const entered = this.shownOn === undefined ? this.channel.newcomers.run('', () => this.enter()) : this.enter()
     this.showing = entered.catch((error: unknown) => {
       this.close(isNitroError(error, 'UnknownMethod') ? tooOld() : error)
-      // An attempt may have followed the end.
+      // An `auth.enter` attempt may have been sent after the login was closed.
       this.channel.tell('auth.leave', { login: this.number })
       throw this.endedWith
     })
@@ -73,7 +76,7 @@ export class SharedLogin implements Sharer, Engine {
     return this.request('read', () => this.channel.read(this, program, method, args, options))
   }
 
-  /** Its owner has to close it when the login ends. */
+  /** The caller must close the watch when the login ends. */
   watch(...[request, listener]: Parameters<Engine['watch']>): ReturnType<Engine['watch']> {
     return this.channel.watches.watch({ caller: this, ...request }, listener)
   }
@@ -83,7 +86,7 @@ export class SharedLogin implements Sharer, Engine {
     return new EngineUpdates(this, key)
   }
 
-  /** After each change of users or roles, the login has to be shown again. */
+  /** Runs a request. If it is rejected because users or roles have changed, validates the login again and retries. */
   private async request(kind: 'read' | 'change', run: () => Promise<Uint8Array>): Promise<Uint8Array> {
     const { clock, defaultTimeoutMs } = this.channel.ports
     let untilMs: number | undefined

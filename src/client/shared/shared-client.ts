@@ -1,6 +1,6 @@
 /**
- * A client for many users at once, as a gateway needs it. They share one connection and one session, and the node checks each request by
- * the login that it is for. Nothing runs with the rights of the client's own identity.
+ * A client that acts for many users at once, as a gateway does. They share one connection and one session, and the node
+ * authorizes each request against its own login. Nothing runs with the permissions of the client's own identity.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { OpenPresence } from '../../api/index.ts'
@@ -19,9 +19,9 @@ import type { Proof } from './login.ts'
 export type { SharedLogin } from './login.ts'
 
 export interface SharedOptions extends Pick<ConnectOptions, 'identity' | 'name' | 'timeoutMs' | 'logger' | 'ports'> {
-  /** Is asked at each round of dialing. */
+  /** Called for each round of dialing. */
   readonly endpoints: () => readonly string[]
-  /** Further ones get `Overloaded`. Default 2,000. */
+  /** The maximum number of logins. Further ones fail with `Overloaded`. Default 2,000. */
   readonly loginsMax?: number
 }
 
@@ -49,7 +49,7 @@ export class SharedClient {
     void this.connector.dial()
   }
 
-  /** `ended` is called once: when the login is refused, can't be shown in time, or is closed. */
+  /** `ended` is called once: when the login is refused, cannot be validated in time, or is closed. */
   logIn(proof: Proof, ended: (error: NitroError) => void): SharedLogin {
     const number = ++this.lastNumber
     const login = new SharedLogin(this.channel, number, proof, (error) => {
@@ -61,12 +61,15 @@ export class SharedClient {
     return login
   }
 
-  /** It has a seat while any of the users may read the key. Whom it shows what is up to the caller. */
+  /**
+   * Opens a document's presence. It keeps its seat while any of the users may read the key. The caller must decide
+   * which users may see it.
+   */
   presence(key: string): Promise<OpenPresence> {
     return this.documents.presence(key)
   }
 
-  /** Ends the logins that have expired, which no node does by itself, and all if no node answers. Never rejects. */
+  /** Closes expired logins, which nodes do not do on their own. Closes all logins if no node answers. Never rejects. */
   async review(): Promise<void> {
     const logins = [...this.logins.values()]
     if (logins.length === 0) return
@@ -79,7 +82,7 @@ export class SharedClient {
   }
 
   private async up(connection: Connection): Promise<void> {
-    // From its first call of this kind on, the node gives the connection no rights of its own.
+    // After the first call of this kind, the node no longer grants the connection its own identity's permissions.
     this.channel.tell('auth.lapsed', {})
     this.channel.calls.retryNow()
     const known = [...this.logins.values()].filter((login) => login.shownOn !== undefined)
@@ -101,5 +104,5 @@ function needsLogin(): never {
   throw new NitroError('UserEmpty', 'a shared client makes requests only for its logins')
 }
 
-/** Presence asks nothing of the log. */
+/** Presence never uses the log. */
 const noEngine = { command: needsLogin, query: needsLogin, watch: needsLogin }
