@@ -1,4 +1,4 @@
-/** Checking a beacon of the public network drand (https://drand.love/docs/specification). */
+/** Verifies beacons of drand, the public randomness network (https://drand.love/docs/specification). */
 import { bls12_381 as bls } from '@noble/curves/bls12-381.js'
 import { numberToBytesBE } from '@noble/curves/utils.js'
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -6,7 +6,7 @@ import { concatBytes, equalBytes } from '../../base/index.ts'
 import { bytesOf, readPoint } from './encoding.ts'
 import { isShortSignature } from './verify.ts'
 
-/** A chain of drand, as its address `/info` gives it. Of two names for one field, either will do. */
+/** A drand chain, as returned by its `/info` endpoint. Where a field has two names, either is accepted. */
 export interface BeaconChain {
   /** In hexadecimal. */
   readonly public_key?: string | undefined
@@ -31,7 +31,7 @@ const chainedSuite = 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_NUL_'
 const roundBytes = 8
 
 /**
- * Whether a beacon is that of its round on a chain of drand. Another scheme, or whatever is malformed, gives false; it
+ * Whether a beacon is valid for its round on a drand chain. Returns false for unknown schemes and malformed input;
  * never throws.
  */
 export function verifyBeacon(chain: BeaconChain, beacon: Beacon): boolean {

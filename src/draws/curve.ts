@@ -1,8 +1,9 @@
 /**
- * BLS12-381 as the sharing needs it: points and scalars as bytes, hashing, and the pairing.
+ * BLS12-381 operations for the threshold signatures behind draws (the random beacon): encoding of points and scalars,
+ * hashing to the curve, and pairing.
  *
- * `@noble/curves` checks that a point is in its group whenever it hashes, writes or pairs one, which takes longer than
- * much of the work. Here that is checked once, where bytes become a point. All arithmetic is the package's.
+ * `@noble/curves` repeats its subgroup check whenever it hashes, encodes or pairs a point, which often costs more than
+ * the operation itself. Here the check runs once, when bytes are decoded. All arithmetic is the package's.
  */
 import { mulAddUnsafe } from '@noble/curves/abstract/curve.js'
 import { hash_to_field, isogenyMap, mapToCurveSimpleSWU } from '@noble/curves/abstract/hash-to-curve.js'
@@ -11,7 +12,7 @@ import { bytesToNumberBE } from '@noble/curves/utils.js'
 import { concatBytes, present } from '../../base/index.ts'
 import { isogenous, isogeny } from './isogeny.ts'
 
-/** Signatures, their parts and hashed names. */
+/** The group of signatures, partial signatures and hashed names. */
 export const G1 = bls.G1.Point
 export type G1 = typeof G1.BASE
 /** Keys and commitments. */
@@ -25,7 +26,10 @@ export const { Fr } = bls.fields
 /** What `clearCofactor` multiplies a point of G1's curve by (RFC 9380, section 8.8.1). */
 export const cofactorCleared = 0xd201000000010001n
 
-/** A copy, since the package makes tables for its own at the first use: they take longer than a few dealings. */
+/**
+ * A copy of the generator. The package precomputes tables for its own on first use, which takes longer than a few
+ * dealings.
+ */
 const generator = G2.fromAffine(G2.BASE.toAffine())
 
 /** The public key of a secret that is not 0, in constant time. */
@@ -43,7 +47,7 @@ export function readScalar(bytes: Uint8Array): bigint | undefined {
 /** Bytes of both coordinates of a point on G1's curve. */
 export const coordinatesBytes = 2 * Fp.BYTES
 
-/** Both coordinates: to read them takes no square root. */
+/** Encodes a point uncompressed, so that decoding needs no square root. */
 export function writeCoordinates(point: G1): Uint8Array {
   const { x, y } = point.toAffine()
   return concatBytes([Fp.toBytes(x), Fp.toBytes(y)])
@@ -74,7 +78,9 @@ const toIsogenous = mapToCurveSimpleSWU(Fp, isogenous)
 const fromIsogenous = isogenyMap(Fp, isogeny)
 const hashing = bls.G1.defaults
 
-/** `hash_to_curve` of RFC 9380 in the suite BLS12381G1_XMD:SHA-256_SSWU_RO_, with this tag of a domain. */
+/**
+ * `hash_to_curve` of RFC 9380 in the suite BLS12381G1_XMD:SHA-256_SSWU_RO_, with `tag` as the domain separation tag.
+ */
 export function hashToG1(message: Uint8Array, tag: string): G1 {
   let sum = G1.ZERO
   for (const [element] of hash_to_field(message, 2, { ...hashing, DST: tag })) {
@@ -90,8 +96,8 @@ export function hashToScalar(message: Uint8Array, tag: string): bigint {
 }
 
 /**
- * The sum of the points, each times its weight. Its time shows the weights, and is short if they or their negatives are
- * small.
+ * Multi-scalar multiplication. Not constant-time, so the weights must not be secret. Fast if the weights or their
+ * negatives are small.
  */
 export function weighted<Point extends G1 | G2>(points: readonly Point[], weights: readonly bigint[]): Point {
   const isNegative = weights.map((weight) => weight > Fr.neg(weight))

@@ -1,8 +1,8 @@
 /**
- * Making a shared key, and dealing it again.
+ * Distributed key generation and resharing for the threshold key of draws (the random beacon).
  *
- * A new key is the sum of the dealers' polynomials (Pedersen, 1991). To deal a key again, each dealer shares its own
- * share, and the sum is weighted so that the secret stays (Desmedt and Jajodia, 1997).
+ * A new key is the sum of the dealers' polynomials (Pedersen, 1991). To reshare a key, each dealer deals its own share,
+ * and the sum is weighted so that the secret stays the same (Desmedt and Jajodia, 1997).
  */
 import { assert, concatBytes, present, sharedKeyBytes, utf8 } from '../../base/index.ts'
 import type { DealTask, Dealing, JoinTask, Joined, JudgeTask } from '../../base/index.ts'
@@ -13,7 +13,10 @@ import { isPlace, keyAt, valueAt, weightsAt } from './polynomial.ts'
 import type { Commitments } from './polynomial.ts'
 
 const coefficientTag = 'NITROSTATE-V01-COEFFICIENT'
-/** Not the tag of draws: a dealer that deals again signs with its share, and that must be no part of any draw. */
+/**
+ * Must differ from the tag of draws: when resharing, a dealer signs with its share, and that must never be usable as a
+ * partial signature of a draw.
+ */
 const proofTag = 'NITROSTATE-V01-DEALING-with-BLS12381G1_XMD:SHA-256_SSWU_RO_'
 
 const seedBytes = 32
@@ -21,7 +24,7 @@ const seedBytes = 32
 export function deal({ seed, share, threshold, count, context }: DealTask): Dealing {
   assert(seed.length === seedBytes, 'a seed has 32 bytes')
   assert(isPlace(threshold) && isPlace(count) && threshold <= count, 'a threshold is from 1 to the count')
-  // The whole task goes in, so that two dealings from one seed tell nothing about each other.
+  // Hash the whole task, so that two dealings from one seed reveal nothing about each other.
   const secret = concatBytes([seed, share ?? new Uint8Array(Fr.BYTES), context])
   const coefficients = Array.from({ length: threshold }, (_, power) =>
     power === 0 && share !== undefined
@@ -36,7 +39,7 @@ export function deal({ seed, share, threshold, count, context }: DealTask): Deal
   }
 }
 
-/** What a dealer signs with the secret that it deals. */
+/** The message that a dealer signs to prove that it knows the secret that it deals. */
 function claimOf(commitments: Uint8Array, context: Uint8Array): G1 {
   return hashToG1(concatBytes([utf8(`${context.length} `), context, commitments]), proofTag)
 }

@@ -1,4 +1,7 @@
-/** What those who sign and those who verify agree on: the suite, and the bytes of a point. */
+/**
+ * The BLS cipher suite of draws (the random beacon) and the strict decoding of curve points, shared by signers and
+ * verifiers.
+ */
 import { isBytes } from '@noble/curves/utils.js'
 import { equalBytes, fromHex } from '../../base/index.ts'
 
@@ -10,8 +13,8 @@ interface Group<Point> {
 }
 
 /**
- * The point of these bytes if it is in the group, which the identity is, too. A point has one form only: with a second
- * one, a signature would have two hashes, and a name two values.
+ * Decodes a point of the group, which includes the identity; returns undefined otherwise. Only the canonical encoding
+ * is accepted. A second encoding would give one signature two hashes, and so one name two values.
  */
 export function readPoint<Point extends { toBytes(): Uint8Array }>(
   group: Group<Point>,
@@ -26,8 +29,8 @@ export function readPoint<Point extends { toBytes(): Uint8Array }>(
 }
 
 /**
- * Bytes as they are, or those of hexadecimal text; undefined for anything else. Text from a file may have white space
- * around it, which for `trim` includes a byte order mark.
+ * Accepts bytes or hexadecimal text, and returns undefined for anything else. Text from a file may be surrounded by
+ * white space, which for `trim` includes a byte order mark.
  */
 export function bytesOf(given: unknown): Uint8Array | undefined {
   if (typeof given === 'string') return fromHex(given.trim())

@@ -1,6 +1,6 @@
 /**
- * The port over the real curve, in the caller's thread, which waits for milliseconds at each step. A node runs it in
- * `worker.ts`.
+ * Implements the `Sharing` port (threshold BLS for draws) on the calling thread, which each step blocks for
+ * milliseconds. A node therefore runs it in `worker.ts`.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'

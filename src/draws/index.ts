@@ -1,5 +1,6 @@
 /**
- * `nitrostate/draws`: checks draws and beacons offline, in Node and in browsers. It needs the package `@noble/curves`.
+ * Entry point `nitrostate/draws`: verifies draws (the cluster's random beacon) and drand beacons offline, in Node and
+ * in browsers. It needs the package `@noble/curves`.
  */
 export { verifyBeacon } from './beacon.ts'
 export type { Beacon, BeaconChain } from './beacon.ts'

@@ -1,7 +1,4 @@
-/**
- * The constants of RFC 9380 for hashing to G1 of BLS12-381. The package of the curve has them, too, but does not give
- * them out.
- */
+/** The constants of RFC 9380 for hashing to G1 of BLS12-381. `@noble/curves` has them too, but does not export them. */
 
 /** Section 8.8.1: the curve y² = x³ + Ax + B that is mapped to first, and the Z of that map. */
 export const isogenous = {

@@ -1,4 +1,11 @@
-/** Polynomials over the scalars, and the commitments to them (Feldman, 1987). Lowest powers come first. */
+/**
+ * Polynomial arithmetic for verifiable secret sharing (Feldman, 1987): evaluation, Lagrange coefficients and
+ * commitments. Coefficients are ordered lowest power first. A holder's `place` is the x at which its share is
+ * evaluated.
+ *
+ * For example, f(x) = 5 + 2x shares the secret 5 with threshold 2. Places 1 and 2 hold 7 and 9, and their Lagrange
+ * coefficients are 2 and -1, so 2 · 7 - 9 recovers 5.
+ */
 import { assert, sharedKeyBytes } from '../../base/index.ts'
 import { Fr, G2 } from './curve.ts'
 import { readPoint } from './encoding.ts'
@@ -13,7 +20,7 @@ export function keyAt(commitments: readonly G2[], place: number): G2 {
   return commitments.reduceRight((sum, commitment) => sum.multiplyUnsafe(BigInt(place)).add(commitment))
 }
 
-/** At 0 lies the secret, so that is no place. */
+/** Places start at 1, because the value at 0 is the secret. */
 export function isPlace(place: number): boolean {
   return Number.isSafeInteger(place) && place >= 1
 }
@@ -31,10 +38,10 @@ export function productOf(factors: readonly number[]): bigint {
   return factors.reduce((product, factor) => Fr.mul(product, Fr.create(BigInt(factor))), 1n)
 }
 
-/** Enough for the dealings of 31 holders, which are read to be judged and again to be joined. */
+/** Enough for the dealings of 31 holders, which are decoded once for verification and again for combining. */
 const commitmentsKept = 512
 
-/** Reads commitments. Each takes a square root and a check of its group, so the last ones are kept. */
+/** Decodes commitments. Each needs a square root and a subgroup check, so recent ones are cached. */
 export class Commitments {
   private readonly points = new Recent(commitmentsKept, (bytes) => readPoint(G2, bytes))
 

@@ -1,7 +1,4 @@
-/**
- * Results that are dear to compute, by the bytes that they were computed from. The one that was used longest ago goes
- * first.
- */
+/** An LRU cache for the expensive curve computations of draws, keyed by their input bytes. */
 import { latin1 } from '../../base/index.ts'
 
 export class Recent<Value> {

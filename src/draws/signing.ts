@@ -1,13 +1,15 @@
 /**
- * Signing with shares (Boldyreva, 2003), arranged so that combining costs little.
+ * Threshold BLS signing for draws (Boldyreva, 2003), arranged so that combining is cheap.
  *
- * A part is the hashed name times `share / (count! · h)`, where h is what clearing the cofactor multiplies by. The
- * combiner takes each part times `count!` and Lagrange's weight, which is a small whole number, and clears the cofactor
- * of the sum. That gives the signature, and puts it in the group whatever the parts were: what a liar adds from outside
- * the group vanishes, so no part needs a check of its own.
+ * A part (partial signature) is the hashed name times `share / (count! · h)`, where h is the factor applied by cofactor
+ * clearing. The combiner multiplies each part by `count!` times its Lagrange coefficient, a product that is a small
+ * integer, and clears the cofactor of the sum. For example, with 4 holders and parts from places 1 and 3, the
+ * coefficients 3/2 and -1/2 become 36 and -12. The result is the signature, and it is in the group whatever the parts
+ * were. Any component outside the group that a Byzantine member adds vanishes, so parts need no subgroup check.
  *
- * One pairing verifies all signatures of a task, as a sum with random weights (Bellare, Garay and Rabin, 1998). False
- * ones pass with a chance of 2^-64. If the sum is false, then so is the same sum of some place's parts.
+ * One pairing check verifies all signatures of a task, as a random linear combination (Bellare, Garay and Rabin, 1998).
+ * Invalid signatures pass with probability 2^-64. If the check fails, the same combination of each holder's parts
+ * identifies the faulty holders.
  */
 import { normalizeZ } from '@noble/curves/abstract/curve.js'
 import { bytesToNumberBE, randomBytes } from '@noble/curves/utils.js'
@@ -33,7 +35,10 @@ import { keyAt, productOf, weightsAt } from './polynomial.ts'
 import type { Commitments } from './polynomial.ts'
 import { Recent } from './recent.ts'
 
-/** A member that is asked makes its parts and soon combines them. Some tasks may come between. */
+/**
+ * Hashed names are cached, because a member computes its parts and combines them soon after, possibly with other tasks
+ * in between.
+ */
 const namesKept = 512
 const keysKept = 2
 const weightBytes = 8

@@ -1,5 +1,6 @@
 /**
- * Checking a draw. This takes the plain ways of `@noble/curves`, and none of the short cuts by which draws are made.
+ * Verifies a draw (a value of the cluster's random beacon), and derives a fair number from it. It uses the standard
+ * functions of `@noble/curves`, and none of the optimizations with which draws are produced.
  */
 import { bls12_381 as bls } from '@noble/curves/bls12-381.js'
 import { bytesToNumberBE } from '@noble/curves/utils.js'
@@ -18,8 +19,8 @@ export interface ShownDraw {
 const valueBytes = 32
 
 /**
- * Whether this is the one draw of a name under a key (192 hexadecimal digits). Take the key from a source that you
- * trust, not from the proof. Whatever is malformed gives false; it never throws.
+ * Whether `draw` is the unique draw for this name and key (192 hexadecimal digits). Take the key from a source that you
+ * trust, not from the proof. Returns false for malformed input; never throws.
  */
 export function verifyDraw(key: string, name: string | Uint8Array, draw: ShownDraw): boolean {
   const message = typeof name === 'string' ? utf8(name) : bytesOf(name)

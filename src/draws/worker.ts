@@ -1,6 +1,6 @@
 /**
- * The thread that computes with shares: it says that it is there, and then answers one task after the other. A task
- * that throws ends it.
+ * The worker thread that does a node's threshold cryptography for draws. It posts `ready`, then answers tasks in order.
+ * A task that throws terminates the thread.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -9,31 +9,38 @@ import { dirname, join } from 'node:path'
 import { parentPort } from 'node:worker_threads'
 import type { Sharing } from '../../base/index.ts'
 
-/** A thread that is this much nicer gets a tenth of a core that another wants, too. */
+/** At this nice level, the thread gets about a tenth of a contended core. */
 const niceness = 10
 
-/** Puts go before draws. Only on Linux is a priority that of one thread; elsewhere the whole process would get it. */
+/**
+ * Lowers this thread's priority, so that draws do not slow down writes. Only Linux has per-thread priorities; elsewhere
+ * the whole process would be affected.
+ */
 function giveWay(): void {
   if (platform() !== 'linux') return
   try {
     setPriority(Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW))
   } catch {
-    // A sandbox may forbid it. Draws are right all the same.
+    // A sandbox may forbid this. Draws still work.
   }
 }
 
-/** Undefined if it can't be told. The package does not export its manifest, which lies beside its main file. */
+/**
+ * Returns undefined if the version cannot be determined. The package does not export its package.json, which is next to
+ * its main file.
+ */
 function versionOfCurves(): string | undefined {
   try {
     const manifest = join(dirname(createRequire(import.meta.url).resolve('@noble/curves')), 'package.json')
     return (JSON.parse(readFileSync(manifest, 'utf8')) as { readonly version?: string }).version
   } catch {
-    // If it is missing, the import says so.
+    // If the package is missing, the import below reports it.
     return undefined
   }
 }
 
-// The peer dependency takes any version, or a project that has another one could not install this package at all.
+// The peer dependency allows any version, so that projects with another version can still install this package. Check
+// it here instead.
 const version = versionOfCurves()
 if (version !== undefined && !/^2\.(?:[4-9]|\d{2,})\./.test(version)) {
   throw new Error(`the package @noble/curves is not 2.4 or a later 2.x, but ${version}`)
