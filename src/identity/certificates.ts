@@ -1,11 +1,14 @@
-/** The port for certificates over node:crypto. */
+/**
+ * Implements the `Certificates` port with node:crypto: generates keys, and issues, parses and verifies X.509
+ * certificates.
+ */
 import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { CertificateFacts, Certificates } from '../../base/index.ts'
 import { holderOf, keyId } from './names.ts'
 
 const lineLength = 64
-/** Those that were asked for, by their bytes: each connection is compared with the same one. */
+/** Parsed authority certificates, cached because every connection is verified against the same one. */
 const authorities = new WeakMap<Uint8Array, X509Certificate>()
 const labels = { certificate: 'CERTIFICATE', key: 'PRIVATE KEY' } as const
 

@@ -1,47 +1,50 @@
 /**
- * The login service of a company (OpenID Connect): checks the tokens that it issues. The package `jose` does that. It is an optional peer
- * dependency, and is loaded with the first such token.
+ * Verifies the tokens of an OpenID Connect (OIDC) provider, for single sign-on. It discovers and caches the provider's
+ * signing keys. Verification uses `jose`, an optional peer dependency that is loaded for the first such token.
  */
 import { NitroError, isNitroError, messageOf } from '../../base/index.ts'
 import { groupsOf, refusedLogin, userOf } from './claims.ts'
 
-/** Whose tokens are accepted, and what they say about a user. */
+/** The OIDC provider whose tokens are accepted, and how their claims map to users. */
 export interface CompanyService {
-  /** The URL of the service, as its tokens give it in `iss`. */
+  /** The provider's URL, as in the `iss` claim of its tokens. */
   readonly issuer: string
-  /** Which tokens are meant for this cluster: their `aud`. */
+  /** The `aud` claim that tokens for this cluster must have. */
   readonly audience: string
   /** The claim that is the user's name. A nested claim is given as a path with dots, also for `roles`. Default: `sub`. */
   readonly user?: string | undefined
-  /** The claim with the user's groups. With it, users are made at their first login, and have those of their groups that are roles. */
+  /**
+   * The claim with the user's groups. If set, users are created at their first login, and are granted the roles that
+   * match their groups.
+   */
   readonly roles?: string | undefined
 }
 
-/** What a good token says. */
+/** The content of a verified token. */
 export interface CompanyLogin {
   readonly user: string
-  /** Undefined if the service is not asked for groups, or the token lacks that claim. */
+  /** Undefined if no `roles` claim is configured, or the token lacks it. */
   readonly groups: readonly string[] | undefined
   /** When the token was issued, in milliseconds; undefined if it does not say. */
   readonly issuedMs: number | undefined
-  /** The end of the token by the system's clock, in milliseconds. */
+  /** The token's expiry, as wall-clock time in milliseconds. */
   readonly endMs: number
 }
 
 type Jose = typeof import('jose')
 type KeySet = ReturnType<Jose['createRemoteJWKSet']>
 
-/** Signatures that need no secret of ours. */
+/** Only asymmetric algorithms, which need no shared secret. */
 const algorithms = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519']
 const fetchMs = 5_000
-/** After this time the keys are fetched again, so that a key that was taken out does not count for ever. */
+/** The keys are fetched again after this time, so that a withdrawn key does not stay valid forever. */
 const keysMs = 600_000
 /** Anybody can send a token that names an unknown key, so such tokens cause at most one fetch in this time. */
 const refetchMs = 2_000
-/** How far the clocks of the service and of a member may differ, in seconds. */
+/** The allowed clock skew between the provider and a member, in seconds. */
 const clockTolerance = 5
 
-/** The keys of a service, once they are known. They stay while the service is down. */
+/** The provider's cached signing keys. They stay in use while the provider is down. */
 interface KnownKeys {
   readonly issuer: string
   readonly of: KeySet
@@ -54,7 +57,7 @@ export class CompanyTokens {
   private readonly load: () => Promise<unknown>
   private finding: Promise<KnownKeys> | undefined
 
-  /** `load` has no type of jose, since our types must do without that package, too. Throws `InvalidArgument`. */
+  /** `load` is untyped so that the published types do not depend on `jose`. Throws `InvalidArgument`. */
   constructor(service: CompanyService, wallMs: () => number, load: () => Promise<unknown> = () => import('jose')) {
     safeUrl(service.issuer, 'the issuer of company logins')
     if (service.audience === '') throw new NitroError('InvalidArgument', 'the audience of company logins is empty')
@@ -63,7 +66,7 @@ export class CompanyTokens {
     this.load = load
   }
 
-  /** Whether a token claims to come from this service. */
+  /** Whether a token claims to come from this provider. */
   isFor(token: string): boolean {
     const [, body = ''] = token.split('.', 2)
     try {
@@ -74,7 +77,7 @@ export class CompanyTokens {
     }
   }
 
-  /** Throws `InvalidAuthToken`, and `Unavailable` if the keys of the service can't be had. */
+  /** Verifies a token. Throws `InvalidAuthToken`, or `Unavailable` if the provider's keys cannot be fetched. */
   async check(token: string): Promise<CompanyLogin> {
     const jose = await this.loaded()
     const keys = await this.keys(jose)
@@ -118,7 +121,8 @@ export class CompanyTokens {
       const message = 'company logins need the package jose: install it beside nitrostate, with "npm install jose"'
       throw new NitroError('Unavailable', message, { retryable: false, cause })
     })) as Jose
-    // The peer dependency takes any version, and none tells its number. Making a set of keys fetches nothing.
+    // The peer dependency allows any version, and jose does not expose its own, so detect the feature. Creating a key
+    // set fetches nothing.
     if (typeof jose.createRemoteJWKSet?.(new URL(this.service.issuer)).reload === 'function') return jose
     const message =
       'company logins need a newer jose: run "npm install jose@6" beside nitrostate, and start the member again. ' +
@@ -134,13 +138,13 @@ export class CompanyTokens {
     const keys = await this.finding
     if (this.wallMs() - keys.fetchedMs >= keysMs) {
       keys.fetchedMs = this.wallMs()
-      // The service may be down. Then the keys that are known count on.
+      // If the provider is down, the cached keys stay valid.
       await keys.of.reload().catch(() => undefined)
     }
     return keys
   }
 
-  /** Finds the keys by the service's own description (OpenID Connect Discovery 1.0, section 4). */
+  /** Fetches the keys through the provider's discovery document (OpenID Connect Discovery 1.0, section 4). */
   private async find(jose: Jose): Promise<KnownKeys> {
     const url = `${bare(this.service.issuer)}/.well-known/openid-configuration`
     const response = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(fetchMs) })
@@ -169,7 +173,7 @@ function bare(issuer: string): string {
   return issuer.replace(/\/$/, '')
 }
 
-/** Keys that came over plain text could be anybody's. Throws `InvalidArgument`. */
+/** Requires HTTPS except on loopback, because keys fetched in plaintext could be forged. Throws `InvalidArgument`. */
 function safeUrl(text: string, what: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
   const isLocal = url?.protocol === 'http:' && ['localhost', '127.0.0.1', '[::1]'].includes(url.hostname)

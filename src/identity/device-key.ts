@@ -1,4 +1,4 @@
-/** The key of a device in Node: a file that its owner alone may read. */
+/** Stores the private key for device logins in Node, in a file that only its owner may read. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomUUID, sign } from 'node:crypto'
 import { link, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { NitroError, messageOf } from '../../base/index.ts'
 import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
 import { writeOwn } from './identity-file.ts'
 
-/** The key in a folder, which is made with the first key. */
+/** Returns the key store in a folder. The folder and the key are created on first use. */
 export function deviceKeysIn(folder: string): DeviceKeys {
   return { key: () => keyAt(join(folder, 'device.key')) }
 }
@@ -36,7 +36,7 @@ async function contentOf(path: string): Promise<string | undefined> {
   }
 }
 
-/** Makes the file. Of two processes that do this at the same time, the first one's stays. */
+/** Creates the key file. If two processes race, the first one's key wins. */
 async function made(path: string): Promise<string> {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const text = privateKey.export({ format: 'pem', type: 'pkcs8' }).toString()

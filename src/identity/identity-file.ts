@@ -1,6 +1,6 @@
 /**
- * Identity files: one JSON object with key, certificate, authority and endpoints, readable by their owner alone. Whoever has such a file is
- * who it names, until the certificate ends or is revoked.
+ * Reads and writes identity files: a JSON object with key, certificate, authority and endpoints, readable only by its
+ * owner. Anyone who has the file can authenticate as its user until the certificate expires or is revoked.
  */
 import { X509Certificate, createPrivateKey, randomUUID } from 'node:crypto'
 import { chmod, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -18,7 +18,9 @@ export interface IdentityFile {
 const format = 1
 const ownerOnly = 0o600
 
-/** Where the command line keeps the identity of whoever is logged in, by the rules of the XDG Base Directory Specification. */
+/**
+ * Returns the path where the CLI stores the logged-in user's identity, following the XDG Base Directory Specification.
+ */
 export function identityPath(environment: Readonly<Record<string, string | undefined>>): string | undefined {
   const { XDG_CONFIG_HOME: configured = '', HOME: home = '' } = environment
   if (configured === '' && home === '') return undefined
@@ -47,7 +49,7 @@ export async function readIdentityFile(path: string): Promise<IdentityFile | und
     const key = bytes('key')
     const certificate = bytes('certificate')
     const authority = bytes('authority')
-    // Otherwise a damaged file would look like a cluster that is away.
+    // Parse them now. Otherwise a damaged file would look like an unreachable cluster.
     createPrivateKey({ key: Buffer.from(key), format: 'der', type: 'pkcs8' })
     for (const one of [certificate, authority]) new X509Certificate(one)
     return { key, certificate, authority, endpoints: fields.texts('endpoints') }
@@ -66,7 +68,7 @@ export async function writeIdentityFile(path: string, content: IdentityFile): Pr
   await writeOwn(path, `${JSON.stringify(json, null, 2)}\n`)
 }
 
-/** Throws `InvalidArgument` if no identity can be kept at `path`. An invite that counts once must not be used in vain. */
+/** Throws `InvalidArgument` if `path` is not writable. Call it first, so that a single-use invite is not wasted. */
 export async function checkIdentityPath(path: string): Promise<void> {
   const probe = `${path}.${randomUUID()}`
   try {
@@ -80,10 +82,10 @@ export async function checkIdentityPath(path: string): Promise<void> {
   }
 }
 
-/** Replaces a file that its owner alone may read, or makes it with its directories. */
+/** Atomically writes a file that only its owner may read, creating its directories if needed. */
 export async function writeOwn(path: string, text: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-  // Two commands may renew at the same time; each file is whole.
+  // Two CLI processes may renew at the same time, so each uses its own temporary file.
   const temporary = `${path}.${randomUUID()}`
   await writeFile(temporary, text, { mode: ownerOnly })
   await chmod(temporary, ownerOnly)

@@ -1,4 +1,7 @@
-/** Identities: certificates, invites and the files that hold them. What issues certificates is loaded with the first one. */
+/**
+ * Entry point for credentials in Node: certificates, invites, OIDC tokens and the files that store them. The code that
+ * issues certificates is loaded on first use.
+ */
 export { nodeCertificates } from './certificates.ts'
 export { CompanyTokens } from './company.ts'
 export type { CompanyLogin, CompanyService } from './company.ts'

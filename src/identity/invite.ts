@@ -1,16 +1,18 @@
 /**
- * Invites as text: `nsi1.` and, in base64url,
+ * Encodes and decodes invites, the tokens with which members, users and services join a cluster. An invite is `nsi1.`
+ * followed by these bytes in base64url:
  *
- *   uint n, n x string address, 16 bytes id of the authority's key, uint number, 16 bytes secret, u32 checksum of all before it
+ *   uint n, n x string address, 16 bytes id of the authority's key, uint number, 16 bytes secret,
+ *   u32 checksum of all preceding bytes
  *
- * Whoever uses one first compares the authority, and sends the secret only then.
+ * The holder verifies the server's authority against the id before it sends the secret.
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, fromHex, hex, isNitroError } from '../../base/index.ts'
 
 export interface Invitation {
   /** Addresses of members. */
   readonly endpoints: readonly string[]
-  /** 32 hexadecimal digits that stand for the authority's key. */
+  /** The fingerprint of the authority's key: 32 hexadecimal digits. */
   readonly trust: string
   readonly number: number
   readonly secret: Uint8Array
@@ -33,8 +35,8 @@ export function encodeInvite({ endpoints, trust, number, secret }: Invitation): 
 }
 
 /**
- * Reads an invite, also one that was copied with spaces, line ends or quotes around or in it, twice, or with the command before
- * it. Throws `InviteInvalid`.
+ * Decodes an invite. Tolerates copy-and-paste damage: spaces, line breaks, quotes, a second copy, or a preceding
+ * command. Throws `InviteInvalid`.
  */
 export function decodeInvite(typed: string): Invitation {
   const text = typed.replaceAll(/[^\w.-]/g, '')

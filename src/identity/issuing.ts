@@ -1,4 +1,7 @@
-/** Makes certificates (RFC 5280). Only this file uses the library for their form, and it is loaded when something is issued. */
+/**
+ * Issues the X.509 certificates (RFC 5280) of the cluster's certificate authority. This is the only file that uses the
+ * ASN.1 library, and it is loaded on first use.
+ */
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
@@ -52,7 +55,7 @@ interface Content {
   readonly extensions: readonly Extension[]
 }
 
-/** The certificate of an authority, for its private key. */
+/** Issues the self-signed certificate of an authority. */
 export function issueAuthority(key: Uint8Array, startMs: number, endMs: number): Uint8Array {
   const publicKey = publicPart(key)
   const name = `nitrostate ${keyId(publicKey)}`
@@ -67,7 +70,7 @@ export function issueAuthority(key: Uint8Array, startMs: number, endMs: number):
   )
 }
 
-/** A certificate of an authority for somebody else. */
+/** Issues a leaf certificate, signed by the authority. */
 export function issueTo({ key }: Certified, wish: CertificateWish): Uint8Array {
   const issuerKey = publicPart(key)
   const trust = keyId(issuerKey)
@@ -121,7 +124,7 @@ function extension(id: string, critical: boolean, value: object): Extension {
   return new Extension({ extnID: id, critical, extnValue: new OctetString(AsnConvert.serialize(value)) })
 }
 
-/** 20 bytes that name a key. */
+/** Returns a 20-byte key identifier. */
 function identifier(publicKey: Uint8Array): ArrayBuffer {
   return new Uint8Array(Buffer.from(keyId(publicKey).padEnd(40, '0'), 'hex')).buffer
 }

@@ -1,6 +1,7 @@
 /**
- * How certificates name their holders: `spiffe://TRUST/user/shop/billing`. TRUST stands for the key of the authority, not for the cluster,
- * so it is the same after a restore. The user is all that stands behind `/user/`.
+ * Builds and parses the SPIFFE URIs that name certificate holders, such as `spiffe://TRUST/user/shop/billing`. TRUST is
+ * the fingerprint of the authority's key rather than the cluster id, so it survives a restore. The user name is
+ * everything after `/user/`.
  */
 import { createHash } from 'node:crypto'
 
@@ -9,7 +10,7 @@ const idDigits = 32
 /** The longest common name (RFC 5280, appendix A.1). */
 const commonNameMax = 64
 
-/** 32 hexadecimal digits that stand for a public key, DER. */
+/** Returns the fingerprint of a DER public key: 32 hexadecimal digits. */
 export function keyId(publicKey: Uint8Array): string {
   return createHash('sha256').update(publicKey).digest('hex').slice(0, idDigits)
 }

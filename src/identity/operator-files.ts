@@ -1,16 +1,16 @@
 /**
- * Certificates and keys of an operator, in PEM files as people save them: with CRLF or a byte order mark, text between the blocks,
- * certificates in any order, and the key in either file.
+ * Parses and validates the TLS certificates and keys that an operator supplies as PEM files. It tolerates CRLF, a byte
+ * order mark, text between blocks, certificates in any order, and the key in either file.
  */
 import { X509Certificate, createHash, createPrivateKey } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { NitroError, messageOf } from '../../base/index.ts'
 
-/** A certificate that fits its key, with those of its issuers. All texts are PEM. */
+/** A private key and its matching certificate chain, in PEM. */
 export interface OperatorPair {
   readonly key: string
   readonly certificates: string
-  /** Wall time in ms since 1970. */
+  /** The expiry, as wall-clock time in ms since 1970. */
   readonly endMs: number
   /** Whether the certificate is for a host name. */
   covers(host: string): boolean
@@ -26,8 +26,8 @@ const isEncrypted = /^-----BEGIN ENCRYPTED|^Proc-Type:.*ENCRYPTED/m
 const utf16 = [0xff, 0xfe] as const
 
 /**
- * Finds the key and its certificate in the content of one or more files. Throws `CertificateInvalid` with the reason if there is none, or
- * none that counts at `nowMs`.
+ * Finds a key and its certificate in the contents of one or more files. Throws `CertificateInvalid` with the reason if
+ * no pair is valid at `nowMs`.
  */
 export async function readOperatorPair(contents: readonly Uint8Array[], nowMs: number): Promise<OperatorPair> {
   const found = contents.flatMap(blocksOf)
@@ -38,7 +38,7 @@ export async function readOperatorPair(contents: readonly Uint8Array[], nowMs: n
     const key = keys.find((one) => own.checkPrivateKey(one))
     return key === undefined ? [] : [{ own, key, ...datesOf(own) }]
   })
-  // A renewed certificate may stand beside the old one, with the same key.
+  // The files may hold both a renewed certificate and the old one, for the same key.
   const [newest] = fitting.sort((a, b) => Number(isNow(b, nowMs)) - Number(isNow(a, nowMs)) || b.endMs - a.endMs)
   if (newest === undefined) throw invalid('the key does not fit the certificate')
   const { own, key, startMs, endMs } = newest
@@ -59,14 +59,15 @@ export function readOperatorAuthorities(contents: readonly Uint8Array[]): readon
   for (const one of authorities) {
     const name = one.subject.replaceAll('\n', ', ')
     if (!one.ca) throw invalid(`the certificate of ${name} is not that of an authority`)
-    // TLS follows a chain to its end, so it would refuse everybody whom this authority has certified.
+    // TLS verifies a chain up to its root. Without the root, it would reject every certificate that this authority
+    // issued.
     const isWhole = authorities.some((issuer) => isIssuer(issuer, one))
     if (!isWhole) throw invalid(`the certificate of the authority that has issued that of ${name} is missing`)
   }
   return authorities.map(String)
 }
 
-/** Keys for the tickets of sessions, which differ for each list of authorities. */
+/** Derives TLS session ticket keys that differ for each list of authorities. */
 export function ticketKeysFor(keys: Uint8Array, authorities: readonly string[]): Uint8Array {
   return createHash('sha512').update(keys).update(authorities.join('')).digest().subarray(0, keys.length)
 }
@@ -100,7 +101,7 @@ function readable<T>(what: string, read: () => T): T {
   }
 }
 
-/** A certificate and those of its issuers, in order, without the last one, which whoever checks them has. */
+/** Returns a certificate and its intermediates in order. The root is omitted, since the verifier has it. */
 function chainOf(own: X509Certificate, all: readonly X509Certificate[]): readonly X509Certificate[] {
   const chain = [own]
   for (;;) {

@@ -1,4 +1,7 @@
-/** The key of the operator who alone may change the members of a BFT cluster. Its file is PEM, so it can be kept as other keys are. */
+/**
+ * Creates and reads the Ed25519 operator key, which must sign every membership change of a BFT cluster. It is stored as
+ * PEM, so it can be managed like any other key.
+ */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { NitroError, hex, messageOf } from '../../base/index.ts'

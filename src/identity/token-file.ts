@@ -1,4 +1,7 @@
-/** The token that commands log in with, in a file beside the identity. It counts until it ends, or until somebody logs in otherwise. */
+/**
+ * Stores the CLI's login token in a file next to the identity file. The token is used until it expires or the user logs
+ * in another way.
+ */
 import { readFile, rm } from 'node:fs/promises'
 import { NitroError, messageOf } from '../../base/index.ts'
 import { writeOwn } from './identity-file.ts'
@@ -19,7 +22,7 @@ export async function readTokenFile(identity: string): Promise<string | undefine
   }
 }
 
-/** Keeps a token and returns the path of its file. */
+/** Stores a token and returns the path of its file. */
 export async function writeTokenFile(identity: string, token: string): Promise<string> {
   await writeOwn(pathOf(identity), `${token}\n`)
   return pathOf(identity)
@@ -30,7 +33,7 @@ export async function removeTokenFile(identity: string): Promise<void> {
   await rm(pathOf(identity), { force: true })
 }
 
-/** When a JSON Web Token ends, in milliseconds; undefined if it does not say. */
+/** Returns the expiry of a JSON Web Token in milliseconds, or undefined if it has none. */
 export function tokenEndMs(token: string): number | undefined {
   const [, body = ''] = token.split('.', 2)
   try {
