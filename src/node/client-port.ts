@@ -1,9 +1,10 @@
 /**
- * The server side of a client connection.
+ * A node's side of one client connection. Dispatches the client's commands, queries, watches and calls, and sends the
+ * responses.
  *
- * The requests of a frame are submitted in order. The answers of one turn are sent in one frame at the end of the turn. If a
- * client does not read its answers, the node stops reading its requests: above a bound of unsent answers the connection is paused, and
- * queries that have already arrived are answered when there is room. So no queue grows without a limit.
+ * The requests in a frame are submitted in order. The responses of one event loop turn are sent in one frame. If a
+ * client does not read its responses, the node applies backpressure: above a limit of unsent bytes it stops reading
+ * requests, and defers the queries that have already arrived. So no queue grows without bound.
  */
 import { NitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
@@ -43,7 +44,7 @@ const streamsMax = 4
 /** Above this many unsent bytes a stream waits. So it leaves room for results, which end the connection if they find its queue full. */
 const streamUnsentMax = 4 << 20
 const lookAgainMs = 10
-/** How long a connection whose certificate is void may still get answers. */
+/** How long a connection whose certificate was revoked may still receive responses. */
 const lastAnswerMs = 100
 
 export interface ClientPortOptions {
@@ -55,7 +56,7 @@ export interface ClientPortOptions {
   readonly rooms: NodeRooms
   /** The user whom the client's certificate names; undefined without one. */
   readonly certified: CertifiedUser | undefined
-  /** Undefined unless a gateway passes the link on. */
+  /** Set only if a gateway proxies the link. */
   readonly passed?: PassedPage | undefined
   readonly scheduler: Scheduler
   readonly logger: Logger
@@ -118,7 +119,7 @@ export class ClientPort {
     const refusal = certified && trust.refusal(certified)
     if (refusal === undefined || this.isVoid) return
     this.isVoid = true
-    // Whoever has made its own certificate void gets the answer to that.
+    // A client that has revoked its own certificate should still get the response to that call.
     this.options.scheduler.after(lastAnswerMs, () => this.close(refusal))
   }
 
@@ -130,7 +131,7 @@ export class ClientPort {
     }
   }
 
-  /** For whom queries and watches are. */
+  /** The login that queries and watches run as. */
   private get active(): ConnectionLogin {
     return this.shared?.active ?? this.login
   }

@@ -1,4 +1,7 @@
-/** Gathers a client's results of one kind during a turn. Usually there are only a few, of some ten bytes each. */
+/**
+ * Batches a client connection's command results, or its query results, into one frame per event loop turn. A batch
+ * usually holds only a few results of about ten bytes each.
+ */
 import type { NitroError } from '../../base/index.ts'
 import { explainedResult, withoutMessage } from '../../execution/index.ts'
 import type { Answer } from '../../execution/index.ts'

@@ -1,4 +1,7 @@
-/** Whoever has linked with a node: members go to the replica, and each client gets a port of its own. */
+/**
+ * Runs the handshake on a node's incoming links. Sessions of members go to the replica; each client gets a
+ * `ClientPort`, which is tracked here.
+ */
 import { NitroError, asNitroError, messageOf } from '../../base/index.ts'
 import { acceptSession } from '../../net/index.ts'
 import type { Hello, Link, LinkSecurity } from '../../net/index.ts'
@@ -26,13 +29,13 @@ export interface ClientsOptions {
 }
 
 const handshakeTimeoutMs = 3_000
-/** Anybody may come with any name. */
+/** A bound is needed, because an unauthenticated peer can claim any name. */
 const suspectsMax = 100
 
 export class Clients {
   private readonly options: ClientsOptions
   private readonly all = new Set<ClientPort>()
-  /** Names of peers whose refusal was logged, since they come again and again. */
+  /** The names of peers whose refusal has been logged, so that their retries are not logged again. */
   private readonly suspects = new Set<string>()
 
   constructor(options: ClientsOptions) {
@@ -81,24 +84,32 @@ export class Clients {
     return handshakes.refusal(wrong, security)
   }
 
-  /** Somebody who does not prove who it is hears of the refusal, and the member that it claims to be perhaps does not. */
+  /**
+   * Logs a failed peer authentication. The refusal goes to the dialer, which may be an impostor, so the real member may
+   * never learn of it.
+   */
   private suspect(peer: string, { code, message: reason }: NitroError): void {
     if (code !== 'CertificateInvalid' || this.suspects.has(peer) || this.suspects.size === suspectsMax) return
     this.suspects.add(peer)
     this.options.ports.logger.warn({ peer, code, reason }, 'refused a peer')
   }
 
-  /** Who a client is by its certificate; undefined for nobody. Throws if it may not be here at all. */
+  /**
+   * Returns the user of a client's certificate, or undefined if there is none. Throws if the client may not connect at
+   * all.
+   */
   private clientAt({ security, page }: Link): CertifiedUser | undefined {
     const { encryption, trust } = this.options
     encryption.mustBeFounded()
-    // A browser may show a certificate of its user to any page, which is not the same as the user's login.
+    // A browser may present its user's certificate on behalf of any page, so it does not count as a login.
     if (security !== undefined) return page === undefined ? trust.userOf(security) : undefined
     if (encryption.accepts() !== 'never') return undefined
     throw new NitroError('EncryptionRequired', 'this node takes no plain text')
   }
 
-  /** What counts of that which is said of a link that is passed on; undefined for other links. Throws if the page may not be here. */
+  /**
+   * Returns the trusted details of a proxied link, or undefined for other links. Throws if the page may not connect.
+   */
   private passedAt({ passed, security }: Link): PassedPage | undefined {
     if (passed === undefined) return undefined
     const { auth, trust } = this.options

@@ -2,7 +2,7 @@
 import type { Link, Listener, Transport } from '../../net/index.ts'
 import type { ReplicaPorts } from '../replica/index.ts'
 
-/** The listening port. It accepts links from the start, and holds them until {@link Door.attend} is called. */
+/** Accepts links from the start, and holds them until {@link NodeListener.serve} is called. */
 export class Door {
   address = ''
   private readonly transport: Transport

@@ -1,4 +1,4 @@
-/** The node: replica, port, store and admin in one object. */
+/** Entry point for embedding a node: `openNode`, restoring from a snapshot, and the owner's login. */
 export { openNode } from './node.ts'
 export type { Node } from './node.ts'
 export type { NodeOptions } from './options.ts'

@@ -1,9 +1,9 @@
 /**
- * The guard around methods of programs. While a method runs, it can't use functions whose results differ between nodes.
+ * Enforces determinism in the methods of replicated programs. While a method runs, functions whose results differ
+ * between nodes (clocks, randomness, timers, I/O) are replaced by stubs that throw.
  *
- * While a method runs, the guard replaces these functions by functions that throw. Methods are synchronous, so no other code ever
- * calls the replacements. The guard catches mistakes, not malice: it can't replace a function that a module has copied before
- * (`const { now } = Date`, a named import of a Node module).
+ * Methods are synchronous, so no other code ever calls the stubs. The guard catches mistakes, not malice: it cannot
+ * replace a function that a module has already copied (`const { now } = Date`, or a named import from a Node module).
  */
 import { NitroError } from '../../base/index.ts'
 import type { MethodGuard } from '../../execution/index.ts'

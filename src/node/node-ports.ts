@@ -1,4 +1,4 @@
-/** What a node takes from outside, by its options. */
+/** Builds a node's dependencies from its options: clock, files, database, transport, encryption and worker threads. */
 import {
   NitroError,
   messageOf,
@@ -25,7 +25,7 @@ import { OperatorCertificates } from './trust/operator.ts'
 export function encryptionOf(options: NodeOptions, operator?: OperatorCertificates): NodeEncryption {
   const { tls, listen, insecure = false, invite, ports } = options
   const clock = ports?.clock ?? systemClock
-  // Whoever brings a transport says whether it is encrypted.
+  // With a custom transport, TLS is off unless the caller sets `tls`.
   const mode = tls ?? (ports?.transport === undefined ? undefined : 'off')
   const wallMs = (): number => clock.wallMs()
   const isInvited = invite !== undefined
@@ -39,7 +39,7 @@ export function encryptionOf(options: NodeOptions, operator?: OperatorCertificat
   return encryption
 }
 
-/** What the operator has given in files; undefined for nothing. */
+/** Returns the certificates that the operator supplies as files, or undefined if none are configured. */
 export function operatorOf(options: NodeOptions): OperatorCertificates | undefined {
   const { certFile, keyFile, trustedCaFile, logger, ports = {} } = options
   if (certFile === undefined && trustedCaFile === undefined) return undefined
@@ -50,7 +50,7 @@ export function operatorOf(options: NodeOptions): OperatorCertificates | undefin
     trustedCaFile,
     scheduler,
     wallMs: () => clock.wallMs(),
-    // A node in memory has files of its own, in which an operator can't put anything.
+    // Even an in-memory node reads these from the real file system, where the operator has put them.
     files: ports.files ?? nodeFiles,
     logger: logger ?? ports.logger ?? silentLogger,
   })
@@ -96,7 +96,10 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   }
 }
 
-/** The flags that a node offers. Without WebAssembly, or without the addresses that each of its memories reserves, it leaves one out. */
+/**
+ * Returns the flags (feature gates) that a node offers. The flag for deployed programs is omitted if WebAssembly is
+ * missing or cannot reserve address space for a memory.
+ */
 export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: ReplicaPorts): readonly number[] {
   const flags = flagsUpTo(options.flagsUpTo)
   if (!flags.includes(wasmFlag) || (wasm !== undefined && proven.has(wasm))) return flags
@@ -116,8 +119,8 @@ export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: R
 const proven = new WeakSet<object>()
 
 /**
- * Members that found a cluster together over TLS have to share a secret, or a stranger could be one of them. Throws `InvalidArgument`. A
- * directory that is a member's already founds nothing.
+ * Members that bootstrap a cluster together over TLS must share a secret, or an attacker could pose as one of them.
+ * Throws `InvalidArgument`. Does not apply if the data directory already belongs to a member.
  */
 export async function checkFounding(
   { peers = {}, foundingSecret, dataDir }: NodeOptions,
@@ -132,7 +135,10 @@ export async function checkFounding(
   throw new NitroError('InvalidArgument', message)
 }
 
-/** Whether a directory is a member's. One that can't be read is refused for that reason, as soon as it is opened. */
+/**
+ * Whether a data directory belongs to a member. An unreadable one counts as such, so that opening it reports the real
+ * error.
+ */
 function isFounded(files: ReplicaPorts['files'], dataDir: string): Promise<boolean> {
   return readIdentity(files, dataDir).then(
     (identity) => identity?.stage === 'member',

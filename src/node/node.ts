@@ -1,5 +1,6 @@
 /**
- * The Node, which users open. It combines a replica, the listening port, the local engine and the interfaces over that engine.
+ * Implements `openNode`, the composition root of a node. It connects a replica, the listening port, the local engine
+ * and the user-facing interfaces (store, leases, admin and so on).
  */
 import { NitroError, OptionRules, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
@@ -69,11 +70,14 @@ import { warnOfShutOutPages } from './trust/pages.ts'
 export interface Node<List extends readonly Program[] = readonly []> extends AsyncDisposable {
   readonly store: Store
   readonly leases: Leases
-  /** Ordered events that stay for a while. */
+  /** Streams: ordered logs of events with limited retention. */
   readonly streams: EventStreams
   /** Random values that no member can predict or steer. */
   readonly draws: Draws
-  /** Opens a session: a lease that is kept alive until the session is closed. The session tells when it can't keep the lease alive. */
+  /**
+   * Opens a session: a lease that is kept alive until the session is closed. The session reports when it cannot keep
+   * the lease alive.
+   */
   readonly session: OpenSession
   /** Locks, elections, semaphores, barriers and the like. */
   readonly sync: Sync
@@ -86,11 +90,15 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   readonly trust: Trust
   readonly engine: Engine
   /**
-   * The same interfaces on behalf of a principal: while permissions are in force, every request is checked for that principal. The node's
-   * own interfaces act for the owner of the process, who may do everything.
+   * Returns the same interfaces on behalf of a principal. While authentication is enabled, every request is checked
+   * against that principal's permissions. The node's own interfaces act as the owner of the process, who may do
+   * everything.
    */
   as(principal: Principal): NodeFor<List>
-  /** Does an administrative act for somebody whom this process has identified, and logs who did what, or was refused. */
+  /**
+   * Runs an administrative operation for an actor that this process has authenticated, and records its outcome as an
+   * act (audit event).
+   */
   act<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T>
   /** The bound `host:port`; empty without `listen`. */
   readonly address: string
@@ -223,7 +231,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     const { clock, scheduler, random } = ports
     const timing = { clock, scheduler, random, defaultTimeoutMs: timeoutMs }
     this.timing = timing
-    // Until permissions are in force, commands name no caller: they are shorter, and older members can read them.
+    // While authentication is disabled, commands carry no caller. That makes them shorter, and older members can read
+    // them.
     this.commands = new CommandSession({
       ...timing,
       channel: replica,
@@ -254,7 +263,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     this.list = programs
     const asOwner: Engine = {
       ...engine,
-      // Whoever may set a user's first password is named also while permissions are not in force.
+      // Name the owner even while authentication is disabled, because setting a user's first password depends on the
+      // caller.
       command: (program, method, args, options) =>
         this.commands.command(program, method, args, options, this.auth.knowsOwner ? 'owner' : undefined),
     }
@@ -292,7 +302,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     this.service.certificateEndMs = () => encryption.endMs
     encryption.trust = () => replica.group?.applier.trust
     encryption.isFounded = () => replica.group?.machine?.trust.authority !== undefined
-    // A command keeps its bytes while it waits for its flag, so it must name the owner from the first attempt on.
+    // A command is encoded once and may be retried until its flag is active, so it must name the owner from the first
+    // attempt.
     const trustEngine: Engine = {
       ...engine,
       command: (program, method, args, options) => this.commands.command(program, method, args, options, 'owner'),

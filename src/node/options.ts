@@ -1,4 +1,4 @@
-/** The options that a node can be opened with. */
+/** The options of `openNode`, and their validation. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError, OptionRules, checkList, checkObject, checkOverrides } from '../../base/index.ts'
@@ -32,24 +32,24 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    */
   readonly tls?: TlsMode | undefined
   /**
-   * For founding a cluster of several members over TLS: the same secret on each, with at least 32 characters. It counts only until the
-   * cluster has formed.
+   * For bootstrapping a cluster of several members over TLS: the same secret on each, with at least 32 characters. It
+   * is used only until the cluster has formed.
    */
   readonly foundingSecret?: string | undefined
-  /** An invite for a machine: this node joins the cluster that has made it. */
+  /** A member invite. This node joins the cluster that issued it. */
   readonly invite?: string | undefined
   /** No certificate is issued for longer than this, in milliseconds. Default: members 30 days, services 7 days, people a year. */
   readonly certificateTtlMs?: number | undefined
   /**
-   * PEM file with a certificate that browsers know. Whoever asks for one of its host names is shown it. It is read again every 10 s, and
-   * replaced only by one that counts.
+   * PEM file with a certificate that browsers trust. It is presented to clients that request one of its host names
+   * (SNI). The file is reloaded every 10 s; an invalid certificate does not replace the current one.
    */
   readonly certFile?: string | undefined
-  /** PEM file with the private key of `certFile`. Default: the key stands in `certFile`, too. */
+  /** PEM file with the private key of `certFile`. By default the key is read from `certFile`. */
   readonly keyFile?: string | undefined
   /**
-   * PEM file with certificates of authorities beside that of the cluster, read again every 10 s. The common name of a certificate that they
-   * have issued is its user, but never `root` or a service.
+   * PEM file with certificate authorities to trust in addition to the cluster's, reloaded every 10 s. The common name
+   * of a certificate that they issued is its user, which may not be `root` or a service.
    */
   readonly trustedCaFile?: string | undefined
   /** Allow plain text beyond loopback addresses. */
@@ -62,20 +62,21 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    */
   readonly checkPrograms?: boolean | undefined
   /**
-   * What orders the log. With `bft`, four members keep everything right although one of them lies, and seven bear two.
-   * All members must have the same setting, which stays for good. Default `raft`.
+   * The consensus protocol. With `bft`, four members tolerate one Byzantine member, and seven tolerate two. All members
+   * must have the same setting, and it cannot be changed later. Default `raft`.
    */
   readonly consensus?: Consensus | undefined
   /**
-   * The public key of the operator who may change the members of a BFT cluster, as `nitrostate trust operator-key` prints it. The same on
-   * all members. Without it, the members stay those who founded the cluster.
+   * The public key of the operator who may change the members of a BFT cluster, as printed by `nitrostate trust
+   * operator-key`. It must be the same on all members. Without it, the membership is fixed.
    */
   readonly operator?: string | undefined
   /** Limits of the state machine that differ from the defaults. Members with different limits refuse each other. */
   readonly limits?: Partial<MachineLimits> | undefined
   /**
-   * Offer no flag above this number. A flag comes into force when all members offer it, and then no member can go back to a release that
-   * lacks it. So one member with this option keeps the way back open. Default: all flags that this release knows.
+   * Offer no flag (feature gate) above this number. A flag becomes active when all members offer it, and after that no
+   * member can be downgraded to a release that lacks it. Setting this on one member therefore keeps a downgrade
+   * possible. Default: all flags that this release knows.
    */
   readonly flagsUpTo?: number | undefined
   /** Gets what deployed programs print, as each call runs on this node; for tests, `console.log` will do. Default: it is dropped. */
@@ -91,7 +92,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    * `http` in any case, which has to refuse them by their `Origin` header. Default: none.
    */
   readonly allowOrigin?: readonly string[] | undefined
-  /** A company's login service (OpenID Connect), whose tokens count, too. Needs the package `jose`. Default: none. */
+  /** An OpenID Connect provider whose tokens are also accepted. Needs the package `jose`. Default: none. */
   readonly companyLogins?: CompanyService | undefined
   /** Takes HTTP/2 connections on the same port. The connections end with the node. */
   readonly http2?: ((socket: Socket) => void) | undefined

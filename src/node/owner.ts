@@ -1,4 +1,7 @@
-/** The owner's login: whoever can read the data directory of a member owns the cluster. */
+/**
+ * Builds the credentials for an owner login from a member's data directory. Anyone who can read that directory has full
+ * access to the cluster.
+ */
 import { NitroError, equalBytes } from '../../base/index.ts'
 import type { Files } from '../../base/index.ts'
 import { linkMessage } from '../../net/index.ts'
@@ -8,19 +11,21 @@ import type { OwnerProof } from '../wire/index.ts'
 
 /** A proof for `connect`, and where its member can be reached. */
 export interface DirectoryOwner extends OwnerProof {
-  /** The member's `host:port`; undefined if the directory does not tell. */
+  /** The member's `host:port`; undefined if the data directory does not record it. */
   readonly address: string | undefined
 }
 
 /**
- * Reads the proof from a member's data directory. Its server may run meanwhile. Throws `InvalidArgument` if the directory is no member's or
- * has no keys yet, `IdentityLost` if its identity is damaged, and `DirectoryUnusable` if it may not be read.
+ * Reads the owner's credentials from a member's data directory, even while its server is running. Throws
+ * `InvalidArgument` if the directory belongs to no member or has no keys yet, `IdentityLost` if its identity is
+ * damaged, and `DirectoryUnusable` if it is not readable.
  */
 export async function ownerOf(dataDir: string, files: Files = nodeFiles): Promise<DirectoryOwner> {
   const identity = await readIdentity(files, dataDir)
   const clusterId = identity?.clusterId
   if (identity === undefined) {
-    // `nitrostate dev` has an option of the same name, for the directory above those of its members.
+    // The `--data-dir` of `nitrostate dev` is the parent of its members' directories, so users may pass that by
+    // mistake.
     const first = `${dataDir.replace(/\/$/, '')}/n1`
     const isAbove = (await readIdentity(files, first).catch(() => undefined)) !== undefined
     const message = `${dataDir} is not the data directory of a member${isAbove ? `; ${first} is one` : ''}`

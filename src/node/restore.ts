@@ -37,8 +37,9 @@ export interface RestoreOptions {
   /** All members of the new cluster, including this member. Default: only this member. */
   readonly peers?: Readonly<Record<string, string>> | undefined
   /**
-   * The data directory of any member of the old cluster. With it the authority and all identities go on; without it, everybody who had a
-   * certificate must be invited anew. One member of the new cluster with such keys is enough.
+   * The data directory of any member of the old cluster. With it, the certificate authority and all identities stay
+   * valid; without it, every certificate holder must be invited again. It is enough to pass it for one member of the
+   * new cluster.
    */
   readonly keys?: string | undefined
   /** Ports, for tests. */
@@ -57,7 +58,10 @@ export interface RestoreResult {
   readonly records: number
   /** Users and services that must be invited anew, because no keys of an old member were given. */
   readonly inviteAnew: readonly string[]
-  /** Whether the backup has a key of draws. It has no shares of it, so the new cluster makes another one. */
+  /**
+   * Whether the backup has a key for draws. Backups do not contain its shares, so the new cluster generates another
+   * key.
+   */
   readonly hadDrawKey: boolean
 }
 

@@ -1,6 +1,7 @@
 /**
- * A member as a relay for those who have a document open: presence, and changes that the log is late with. It needs no leader and no
- * majority, only the permissions that this member knows. Members pass these on over the links that they have.
+ * Runs the document relay on a cluster member. It passes presence and not yet committed changes between the clients
+ * that have a document open, and to other members over their existing links. It needs no leader or quorum, only the
+ * permissions that this member has applied.
  */
 import { capabilities } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
@@ -13,7 +14,10 @@ import { frameKinds } from '../wire/index.ts'
 import { ownRights, sharedRights } from './auth/room-rights.ts'
 import type { SharedLogins } from './auth/shared-logins.ts'
 
-/** Beyond so many unsent bytes a link takes nothing of rooms, which leaves the rest of it to the log and to answers. */
+/**
+ * Room traffic is not sent on a link with this many unsent bytes, which reserves the rest of its buffer for the log and
+ * for responses.
+ */
 const unsentBytesMax = 4 << 20
 const goneSeatsMax = 4096
 const reviewMs = 1_000
@@ -22,7 +26,7 @@ export class NodeRooms {
   private readonly replica: Replica
   private readonly relay: Relay
   private readonly backlog = new Backlog(meshLimits.keptBytes)
-  /** The linked members that are relays. */
+  /** The connected members that run a relay, each with its pending presence updates. */
   private readonly peers = new Map<string, Owed>()
   private timer: Timer | undefined
 
@@ -45,7 +49,7 @@ export class NodeRooms {
     links.divert(frameKinds.gossip, {
       changed: (name) => this.linkChanged(name),
       message: (name, frame) => {
-        // It is not worth the link, which carries the log.
+        // Only count a malformed frame. Closing the link would also interrupt log replication.
         if (!this.relay.hear(name, frame)) ports.metrics.add('nitrostate_mesh_damaged_total')
       },
     })
@@ -55,12 +59,12 @@ export class NodeRooms {
     return (this.replica.group?.leaderId ?? 0) !== 0
   }
 
-  /** For the documents that this process opens. */
+  /** Returns the relay connection for documents that this process opens. */
   line(caller: () => Caller): Line {
     return this.relay.line('member', ownRights(this.gate, caller, false))
   }
 
-  /** Takes a client as a guest. */
+  /** Adds a client session to the relay. */
   attend(session: Session, who: SharedLogins | (() => Caller), isReadOnly: boolean): LineEnd {
     return this.relay.attend({
       ...(typeof who === 'function' ? ownRights(this.gate, who, isReadOnly) : sharedRights(this.gate, who)),
@@ -98,7 +102,10 @@ export class NodeRooms {
     this.reviewLater()
   }
 
-  /** Changes go once a leader has been known for a while: the log may have refused, deleted or forgotten them since. */
+  /**
+   * Retries pending presence, and clears the backlog once there has been a leader for a while. By then the log may have
+   * rejected, deleted or compacted those changes.
+   */
   private reviewLater(ledReviews = 0): void {
     const { scheduler, metrics } = this.replica.ports
     if (this.replica.ended) return

@@ -1,4 +1,7 @@
-/** The mathematics of draws in a thread of its own. Only that thread loads `@noble/curves`. */
+/**
+ * Runs the threshold cryptography of draws (the random beacon) in a worker thread. Only that thread loads
+ * `@noble/curves`.
+ */
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'
 import { NotStarted, TaskThread } from './task-thread.ts'
@@ -8,11 +11,11 @@ const work: Work = {
   name: 'nitrostate draws',
   does: 'computes draws',
   path: 'draws/worker',
-  // A task takes less than a second, but the thread gives way to all others.
+  // A task needs less than a second of CPU, but the thread has a low priority.
   taskMs: 60_000,
   mayUseTsx: true,
-  // Little lives long here. Without a limit, the space for young objects alone would grow to most of what the thread
-  // may take.
+  // Few objects are long-lived here. Without a limit, the young generation alone would take most of the thread's memory
+  // budget.
   resourceLimits: { maxYoungGenerationSizeMb: 6, maxOldGenerationSizeMb: 48 },
 }
 
@@ -48,7 +51,10 @@ function reasonOf(error: unknown): string {
   return isMissing ? 'the package @noble/curves is not installed' : (error.message.split('\n')[0] as string)
 }
 
-/** Bytes are often a view of a whole frame or entry, all of which would be posted with them. */
+/**
+ * Deep-copies a task. Its byte arrays are often views, and posting a view would clone the whole underlying frame or
+ * entry.
+ */
 function copyOf(value: unknown): unknown {
   if (value instanceof Uint8Array) return new Uint8Array(value)
   if (Array.isArray(value)) return value.map(copyOf)

@@ -1,9 +1,9 @@
 /**
- * A thread for work that would keep a member from its heartbeats. It starts with the first task, takes one task at a
- * time, and keeps no process alive while it has none. A thread that dies fails its task; the next task starts another
- * one.
+ * A worker thread for CPU-heavy tasks that would delay a node's heartbeats. It starts with the first task, runs one
+ * task at a time, and does not keep the process alive while idle. If it dies, its task fails and the next task starts a
+ * new thread.
  *
- * The file that it runs posts `'ready'`, and then one answer for each task.
+ * The worker's script must post `'ready'`, and then one result for each task.
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { NitroError, messageOf } from '../../base/index.ts'
@@ -16,25 +16,25 @@ export interface ThreadOptions {
   readonly file?: URL | undefined
 }
 
-/** What a thread is for. */
+/** Describes one kind of worker thread. */
 export interface Work extends Required<Pick<WorkerOptions, 'name' | 'resourceLimits'>> {
-  /** Completes "the thread that". */
+  /** For error messages: completes the phrase "the thread that". */
   readonly does: string
-  /** From `src/`, without an ending. */
+  /** The script's path relative to `src/`, without an extension. */
   readonly path: string
   /** A task that takes longer ends the thread. */
   readonly taskMs: number
   /**
-   * Whether the thread's sources go through tsx where Node can't run them. That takes long, so it is for work that has
-   * no other way.
+   * Whether to load TypeScript sources through tsx if Node cannot run them. That is slow, so it is only for work that
+   * has no fallback.
    */
   readonly mayUseTsx?: boolean
 }
 
-/** A task as it is posted, and the memory that is handed over with it. */
+/** A task message and the buffers to transfer with it. */
 export type Posted = readonly [task: unknown, moved?: ArrayBuffer[]]
 
-/** The thread's file could not be run. Its tasks have not been touched. */
+/** The worker's script could not be started. None of its tasks have run. */
 export class NotStarted extends NitroError {
   readonly reason: string
 
@@ -45,7 +45,7 @@ export class NotStarted extends NitroError {
 }
 
 interface Waiting {
-  /** Undefined for one who waits only for the start. */
+  /** Undefined if the caller only waits for the thread to start. */
   readonly post: (() => Posted) | undefined
   readonly resolve: (answer: unknown) => void
   readonly reject: (error: NitroError) => void
@@ -70,7 +70,7 @@ function fileOf({ path, mayUseTsx }: Work): URL {
 export class TaskThread {
   private readonly work: Work
   private readonly options: ThreadOptions
-  /** The task under way first. */
+  /** The queue of tasks. The first one is running. */
   private readonly waiting: Waiting[] = []
   private worker: Worker | undefined
   private isReady = false
@@ -88,7 +88,8 @@ export class TaskThread {
   }
 
   /**
-   * The thread's answer. `post` is called when the task's turn has come. Rejects as `open` does, or with `Internal`.
+   * Resolves with the task's result. `post` is called when the task reaches the head of the queue. Rejects as `open`
+   * does, or with `Internal`.
    */
   run<Answer>(post: () => Posted): Promise<Answer> {
     return this.enqueue(post) as Promise<Answer>
@@ -122,12 +123,12 @@ export class TaskThread {
     if (this.isClosed) return
     const { name, resourceLimits } = this.work
     const file = this.options.file ?? fileOf(this.work)
-    // Options of the process, such as the text of a program, are none of the thread's. Sources may need a loader,
-    // though.
+    // Do not inherit the process's options, such as `--eval`, except when running from sources, which may need a
+    // loader.
     const worker = new Worker(file, { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) })
     this.worker = worker
     worker.on('message', (told: unknown) => {
-      // The answer of a thread that was given up is not that of the next task.
+      // Ignore a late result from an abandoned thread, which would be mistaken for that of the next task.
       if (worker !== this.worker) return
       if (this.isReady) return this.done(told)
       this.isReady = true
@@ -143,7 +144,7 @@ export class TaskThread {
     this.next()
   }
 
-  /** The thread is gone, or has to go. */
+  /** Handles a thread that has died or timed out. */
   private ended(worker: Worker | undefined, reason: string): void {
     if (worker !== this.worker || this.isClosed) return
     const { does } = this.work

@@ -1,6 +1,7 @@
 /**
- * The watches of one client connection, on the server side. The events that the hub gives in one turn are sent in one frame. Events that
- * several watches see are in the frame only once. When too much is unsent, the outlet takes no more, and tells the hub when it can again.
+ * A node's side of the watches of one client connection. The events that the watch hub delivers in one event loop turn
+ * are sent in one frame, and events shared by several watches appear in it only once. When too much is unsent, the
+ * outlet stops accepting events, and notifies the hub when it has room again.
  */
 import { NitroError, fromLatin1 } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
@@ -48,7 +49,7 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
     readWatchAsks(payload, this)
   }
 
-  /** For {@link readWatchAsks}. */
+  /** Called by {@link readWatchRequests}. */
   open(id: number, request: WireWatchRequest): void {
     const hub = this.options.hub()
     if (hub?.has(this, id) === true) throw new NitroError('MalformedFrame', `watch ${id} is open already`)
@@ -62,12 +63,12 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
     } else hub.open(this, id, spec, request.fromRevision, request.creditBytes, this.options.caller())
   }
 
-  /** For {@link readWatchAsks}. */
+  /** Called by {@link readWatchRequests}. */
   close(id: number): void {
     this.options.hub()?.close(this, id)
   }
 
-  /** For {@link readWatchAsks}. */
+  /** Called by {@link readWatchRequests}. */
   credit(id: number, bytes: number): void {
     this.options.hub()?.credit(this, id, bytes)
   }
@@ -102,7 +103,7 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
     if (this.tells.sizeBytes >= frameBytes) this.sendFrame()
   }
 
-  /** Without a revision, the client asks for a progress mark. With a revision, the hub tells one. */
+  /** Without a revision, this is the client requesting a progress mark. With one, it is the hub delivering the mark. */
   progress(id: number, revision?: number): void {
     if (revision === undefined) {
       this.options.hub()?.askProgress(this, id)

@@ -1,4 +1,7 @@
-/** Tells who has changed users, permissions, invites, members or encryption, and who was refused. */
+/**
+ * Records acts (audit events): who changed users, permissions, invites, members, programs or encryption, and whose
+ * attempt was refused. Each event goes to the logger and to the audit stream.
+ */
 import { text } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import {
@@ -13,7 +16,10 @@ import type { CommandHeader } from '../../../execution/index.ts'
 import type { Act, Actor, Deed } from '../../api/index.ts'
 import type { CallParams } from '../../wire/index.ts'
 
-/** The fields of a call that say what it is about. Others may hold secrets. */
+/**
+ * The audited calls, each with the parameters that identify its target. Other parameters may hold secrets and are not
+ * recorded.
+ */
 const fields = {
   'auth.enable': [],
   'auth.disable': [],
@@ -42,7 +48,7 @@ const fields = {
   newDrawKey: [],
 } as const satisfies Record<string, readonly string[]>
 
-/** The administrative act that a call is; undefined for all other calls. */
+/** Describes a call for the audit log. Returns undefined if the call is not audited. */
 export function deedOf(method: string, params: CallParams): Deed | undefined {
   if (!Object.hasOwn(fields, method)) return undefined
   const names: readonly string[] = fields[method as keyof typeof fields]
@@ -62,7 +68,10 @@ const commands: ReadonlyMap<number, ReadonlyMap<number, string>> = new Map([
   [builtins.modules, named('modules', moduleMethods)],
 ])
 
-/** The act that a command is which a client has encoded itself. Its arguments may hold secrets: only a program's name is taken. */
+/**
+ * Describes a raw client command for the audit log, if it is audited. Its arguments may hold secrets, so only a
+ * program's name is recorded.
+ */
 export function deedOfCommand(command: Uint8Array, { program, method, argsAt }: CommandHeader): Deed | undefined {
   const act = commands.get(program)?.get(method)
   if (act === undefined) return undefined
@@ -73,15 +82,15 @@ function programNamed(args: Uint8Array): string {
   try {
     return deployedName(moduleFields(args).text('name'))
   } catch {
-    // The command is refused for it.
+    // The command will be rejected as malformed.
     return ''
   }
 }
 
-/** Does something for somebody who is known, and tells of it if it is an administrative act. */
+/** Runs `work` for a fixed actor, and records the outcome if the operation is audited. */
 export type During = <T>(deed: Deed | undefined, work: () => Promise<T>) => Promise<T>
 
-/** For what somebody else tells of. */
+/** Records nothing. For operations that are audited elsewhere. */
 export const untold: During = (_, work) => work()
 
 const ownProcess: Actor = { user: '', by: 'process', address: '' }
@@ -102,10 +111,10 @@ export class Acts {
     this.options = options
   }
 
-  /** Does what the node's own process wants. */
+  /** Runs and records an operation of the node's own process. */
   readonly ofProcess: During = (deed, work) => this.during(ownProcess, deed, work)
 
-  /** Gets every administrative act. */
+  /** Logs an audit event and queues it for the audit stream. */
   acted(whole: Act): void {
     const { audit, logger } = this.options
     const { timeMs: _, ...act } = whole
@@ -114,7 +123,7 @@ export class Acts {
     audit.add(whole)
   }
 
-  /** Does something for somebody, and tells how it ended. */
+  /** Runs `work` for an actor, and records its outcome. */
   async during<T>(actor: Actor, deed: Deed | undefined, work: () => Promise<T>): Promise<T> {
     if (deed === undefined) return work()
     const tell = (outcome: string, index?: number): void =>

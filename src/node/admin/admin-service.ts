@@ -1,7 +1,8 @@
 /**
- * Serves the requests of operators, from every source: the local `admin`, a client's call, the server's HTTP.
+ * Serves a node's administrative requests (status, membership, leadership transfer, snapshots), whether they come from
+ * the local `admin`, a client or the server's HTTP API.
  *
- * Only the leader makes changes. A node that does not lead passes a change on to the leader; a change is passed on only once.
+ * Only the leader makes changes. Other nodes forward them to the leader, and a change is forwarded at most once.
  */
 import { NitroError, emptyBytes, hashText, hex, isNitroError } from '../../../base/index.ts'
 import {
@@ -40,7 +41,7 @@ import { watchList } from './watch-list.ts'
 
 const changeTimeoutMs = 10_000
 const changePauseMs = 100
-/** How long a node that has ended waits for answers to the calls that it passed on. */
+/** How long a stopped node waits for the responses to calls that it forwarded. */
 const answersWithinMs = 2_000
 const answersPauseMs = 10
 /** Errors after which a change is tried again: nothing was executed, and the cause may go away soon. */
@@ -49,16 +50,16 @@ const changeRetries: ReadonlySet<string> = new Set(['NotLeader', 'MembershipChan
 export class AdminService {
   private readonly replica: Replica
   private readonly memberToken: () => string | undefined
-  /** Calls that were passed on and are not answered yet. */
+  /** Forwarded calls that are still pending. */
   private readonly passedOn = new Set<Promise<CallValue>>()
 
-  /** Uses an invite for a machine; set by the node that this service belongs to. Throws `InviteInvalid`. */
+  /** Redeems a member invite. Set by the node that owns this service. Throws `InviteInvalid`. */
   admitted: UseInvite = () => Promise.reject(new NitroError('InviteInvalid', 'this node knows no invites'))
 
-  /** When the first of the node's certificates ends; set by the node, too. */
+  /** Returns the earliest expiry of the node's certificates. Set by the node. */
   certificateEndMs: () => number | undefined = () => undefined
 
-  /** What encrypted connections and logins still wait for; set by the node, too. */
+  /** Returns why TLS and logins are not ready yet, or an empty string. Set by the node. */
   trustWaitingFor: () => string = () => ''
 
   /** `memberToken` gives the token that proves to another member that this member has checked the caller. */
@@ -115,7 +116,10 @@ export class AdminService {
     }
   }
 
-  /** Asks the leader until the deadline, even if the leader changes meanwhile. A call that was passed on is not passed on again. */
+  /**
+   * Runs a call on the leader, retrying across leader changes until the deadline. A forwarded call is not forwarded
+   * again.
+   */
   private async onLeader(method: string, wish: CallParams): Promise<CallValue> {
     const params = takesOut(method) ? this.aimed(wish) : wish
     const { clock, scheduler } = this.replica.ports
@@ -160,8 +164,8 @@ export class AdminService {
   }
 
   /**
-   * Resolves when every call that was passed on is answered and its caller told, or when the time limit is over. It is for a node that
-   * has ended: one of these calls may be the very call that removed this node.
+   * Resolves when all forwarded calls have been answered, or after a timeout. A node that has stopped waits for this,
+   * because one of these calls may be the one that removed it.
    */
   async answered(): Promise<void> {
     const { clock, scheduler } = this.replica.ports
@@ -210,7 +214,7 @@ export class AdminService {
     }
   }
 
-  /** Makes a change that the operator has signed. Every member can have it ordered. */
+  /** Submits a membership change that the operator has signed (BFT only). Any member can propose it. */
   private async changeMembers({ signed: bytes }: CallParams): Promise<CallValue> {
     const { signed } = this.group.ordering
     if (signed === undefined) {
@@ -222,7 +226,10 @@ export class AdminService {
     return done.finally(() => this.passedOn.delete(done))
   }
 
-  /** What the operator signs of this node, and of its cluster. */
+  /**
+   * Returns the identifiers and keys of this node and its cluster, which the operator needs to sign a membership
+   * change.
+   */
   card(): NodeCard {
     const { group, vault } = this.replica
     const { clusterId = emptyBytes, incarnation, name } = vault.identity
@@ -272,7 +279,7 @@ export class AdminService {
       sessions: machine?.sessionCount ?? 0,
       active: namesOf(machine?.activation.active ?? emptyProgramSet),
       offered: namesOf(offer),
-      // Members that may lie can't have the others.
+      // The flags that a BFT member does not offer are unsupported on BFT, not held back.
       heldBack: options.consensus === 'bft' ? [] : lacking({ programs: [], flags: flagsUpTo() }, offer),
       stateHash: machine === undefined || group?.applier.atBoundary !== true ? '' : hashText(machine.stateHash()),
       logBytes: group?.parts.log.retainedBytes ?? 0,

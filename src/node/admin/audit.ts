@@ -1,8 +1,10 @@
 /**
- * Appends the administrative acts of this member to the stream `nitro/audit`, as MessagePack, which apps read.
+ * Appends this member's acts (audit events) to the stream `nitro/audit`, encoded as MessagePack so that apps can read
+ * them.
  *
- * Whoever reaches a port can be refused, and strangers must not write to the log: their refusals are left out. Of those of others some a
- * minute get there and the rest is counted, so that nobody pushes what was done out of the stream.
+ * Anyone who reaches the port can provoke a refusal, and unauthenticated callers must not be able to write to the log,
+ * so their refusals are omitted. Other refusals are limited per minute and the excess is only counted, so that nobody
+ * can push the record of real changes out of the stream.
  */
 import { hex, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger, Random, Scheduler } from '../../../base/index.ts'
@@ -30,9 +32,9 @@ export class Audit {
   private readonly options: AuditOptions
   private readonly waiting: NewStreamEvent[] = []
   private sending: Promise<void> | undefined
-  /** The refusals of the present minute; undefined between such minutes. */
+  /** The refusals in the current one-minute window. Undefined if no window is open. */
   private refusals: number | undefined
-  /** Acts that the stream will not get. */
+  /** The number of dropped events. */
   private missed = 0
   private endMinute: (() => void) | undefined
   private endPause: (() => void) | undefined
@@ -55,7 +57,7 @@ export class Audit {
     this.put({ ...act, object: cut, ...(index === undefined ? {} : { index }) })
   }
 
-  /** Gives what waits a moment to get into the log. */
+  /** Waits briefly for pending events to reach the log. */
   async close(): Promise<void> {
     this.endMinute?.()
     this.stop()
@@ -64,7 +66,7 @@ export class Audit {
     this.endPause?.()
   }
 
-  /** Nothing is tried again. */
+  /** Stops accepting events and retrying appends. */
   stop(): void {
     this.isClosed = true
     this.endMinute?.()
@@ -107,7 +109,8 @@ export class Audit {
           await this.pause(againMs)
           continue
         }
-        // Until all members know streams, the lines of their logs are all there is.
+        // `UnknownProgram` is expected until all members support streams. Events then appear only in the members' own
+        // logs.
         if (!isNitroError(error, 'UnknownProgram'))
           logger.warn({ reason: messageOf(error) }, 'acts are missing in the audit stream')
       }

@@ -1,4 +1,6 @@
-/** How the leader lets a process in that wants to be a member. */
+/**
+ * The leader's side of joining a cluster: checks a new node's invite or reservation, and adds it to the member table.
+ */
 import { Fields, NitroError, equalBytes, flagNumbers } from '../../../base/index.ts'
 import { emptyProgramSet } from '../../../execution/index.ts'
 import {
@@ -14,10 +16,10 @@ import type { Configuration, Founder, Group, Member, Replica } from '../../repli
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { count, newAddress, newName, optionalText, targetOf } from './params.ts'
 
-/** Uses an invite for a machine, unless `check` throws. `taker` tells one machine from another. Throws `InviteInvalid`. */
+/** Redeems a member invite, unless `check` throws. `taker` identifies the joining node. Throws `InviteInvalid`. */
 export type UseInvite = (invite: Fields, taker: Uint8Array, check: () => void) => Promise<{ readonly learner: boolean }>
 
-/** Admits a process, at its second call: the first one only shows it the place that it may claim. */
+/** Admits a node in two calls. The first only returns the slot (`place`) that it may claim; the second claims it. */
 export async function joinCluster(
   replica: Replica,
   group: Group,
@@ -58,7 +60,10 @@ export async function joinCluster(
   return { id: member.id, configuration: encodeConfiguration(group.configuration) }
 }
 
-/** The keys of a newcomer, once the member table can have them. Throws `Unavailable` while the newcomer could not know the others. */
+/**
+ * Returns the joining node's keys if the member table supports keys. Throws `Unavailable` while it could not
+ * authenticate all existing members.
+ */
 function keysOf(replica: Replica, group: Group, { keys }: CallParams): { readonly keys?: Uint8Array } {
   if (!(keys instanceof Uint8Array) || group.machine?.activation.flagOn(flagNumbers.ground) !== true) return {}
   if (replica.ports.mustEncrypt?.() === true && group.configuration.members.some(isUnknown)) {
@@ -67,7 +72,10 @@ function keysOf(replica: Replica, group: Group, { keys }: CallParams): { readonl
   return { keys: Uint8Array.from(keys) }
 }
 
-/** Invited machines take the names of their hosts, and those are often alike. Such a machine has lost no directory. */
+/**
+ * Rejects a name that is taken. Invited nodes default to their host name, which often collides; `isTaken` distinguishes
+ * this from a lost data directory.
+ */
 function mustBeFree(configuration: Configuration, request: Founder): void {
   const { name } = request
   const member = memberByName(configuration, name)
@@ -87,7 +95,7 @@ function mustBeReserved(replica: Replica, group: Group, request: Founder): void 
   throw new NitroError('PermissionDenied', message)
 }
 
-/** Lets in whom the operator has made a member. */
+/** BFT: admits a node only if the operator has already added it with a signed change. */
 function admittedBySignature({ configuration }: Group, request: Founder, proof: Uint8Array): CallValue {
   const { address, name } = request
   const member = admitted(configuration, request)
@@ -102,7 +110,7 @@ function admitted(configuration: Configuration, process: Founder): Member | unde
   return member !== undefined && equalBytes(member.incarnation, process.incarnation) ? member : undefined
 }
 
-/** Whether the cluster does not know a member by its keys yet. */
+/** Whether a member's keys are not in the member table yet. */
 function isUnknown(member: Member): boolean {
   return isClaimed(member) && member.keys === undefined
 }

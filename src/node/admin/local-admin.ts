@@ -1,4 +1,4 @@
-/** The Admin interface of a node in this process. */
+/** Implements `node.admin` for a node in this process, by calling its admin service directly. */
 import { NitroError } from '../../../base/index.ts'
 import { addMemberRules, checkLocalRequest } from '../../api/codec.ts'
 import type { Admin, Deployments, RequestOptions } from '../../api/index.ts'
@@ -7,7 +7,7 @@ import { deedOf, untold } from './acts.ts'
 import type { During } from './acts.ts'
 import type { AdminService } from './admin-service.ts'
 
-/** What is done by calls and not by commands. */
+/** The part of `Admin` that is served by control calls rather than by log commands. */
 export type ClusterAdmin = Omit<Admin, keyof Deployments>
 
 /** The {@link Admin} of a node's own process. */

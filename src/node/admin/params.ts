@@ -1,4 +1,4 @@
-/** Reads the parameters of operators' calls. Whatever is wrong with them gets `InvalidArgument`. */
+/** Reads and validates the parameters of administrative calls. Invalid ones cause `InvalidArgument`. */
 import { NitroError } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import { isMemberName } from '../../replica/index.ts'

@@ -1,11 +1,14 @@
-/** The answer of `admin.watches()`. A node may have 100,000 watches, so one pass keeps the few that are furthest behind. */
+/**
+ * Builds the result of `admin.watches()`. A node may have 100,000 watches, so a single pass selects the few that lag
+ * the most.
+ */
 import { fromLatin1 } from '../../../base/index.ts'
 import { documentNames } from '../../../execution/index.ts'
 import type { WatchInfo, WatchList } from '../../api/index.ts'
 import type { OpenWatch } from '../../replica/index.ts'
 
 const listedMax = 200
-/** With it, an answer stays below 250 kB. */
+/** Keys are truncated to this length, which keeps the response below 250 kB. */
 const keyBytesMax = 512
 
 export function watchList(watches: Iterable<OpenWatch>, listed = listedMax): WatchList {

@@ -1,4 +1,7 @@
-/** Management of users for clients. Passwords arrive here and are turned into credentials; only credentials enter the log. */
+/**
+ * Dispatches clients' `auth.*` calls for managing users and roles. Passwords are hashed on this node; only the hashes
+ * enter the log.
+ */
 import { Fields, NitroError } from '../../../base/index.ts'
 import type { Access, Auth, RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'

@@ -1,8 +1,8 @@
 /**
- * Gives users the roles that their newest OpenID Connect token lists.
+ * Synchronizes a user's roles with the groups in the user's newest OpenID Connect token.
  *
- * A user may hold several valid tokens and show them to any member in any order. So the store has a key for each user, with the issue time
- * and the roles of the newest token that a member has seen.
+ * A user may hold several valid tokens and present them to any member in any order. The store therefore has one key per
+ * user, with the issue time and the roles of the newest token that any member has seen.
  */
 import { NitroError, isNitroError, keyTags } from '../../../base/index.ts'
 import { encodeTrustArgs } from '../../../execution/index.ts'

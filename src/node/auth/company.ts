@@ -1,11 +1,11 @@
-/** Users who log in with a token of their company's login service. */
+/** Authenticates users by tokens from an OpenID Connect provider, and caches the verified tokens. */
 import { NitroError } from '../../../base/index.ts'
 import type { CompanyLogin, CompanyTokens } from '../../identity/index.ts'
 import { CompanyRoles } from './company-roles.ts'
 import type { CompanyRolesOptions } from './company-roles.ts'
 import { nameOf } from './user-name.ts'
 
-/** How many tokens are remembered that need not be checked again. */
+/** The capacity of the cache of verified tokens. */
 const knownMax = 10_000
 
 export interface CompanyUsersOptions extends CompanyRolesOptions {
@@ -29,14 +29,16 @@ export class CompanyUsers {
     return this.known.has(token) || this.options.tokens.isFor(token)
   }
 
-  /** The user of a token that was checked here and still counts; undefined for any other. */
+  /** Returns the user of a cached token that is still valid, or undefined. */
   userNow(token: string, mayBeOver: boolean): string | undefined {
     const login = this.known.get(token)
     const isGood = login !== undefined && (mayBeOver || login.endMs > this.options.wallMs()) && this.exists(login.user)
     return isGood ? login.user : undefined
   }
 
-  /** Checks a token, and makes its user if groups are asked for. Throws `InvalidAuthToken`, `Unavailable`. */
+  /**
+   * Verifies a token, and creates its user if a roles claim is configured. Throws `InvalidAuthToken`, `Unavailable`.
+   */
   async userOf(token: string, mayBeOver: boolean): Promise<string> {
     const known = this.userNow(token, mayBeOver)
     if (known !== undefined) return known

@@ -1,4 +1,7 @@
-/** Logins of devices over their links, which need no other way to the node: the same as `/v1/devices` and its neighbours over HTTP. */
+/**
+ * Serves device enrolment and login over a client link, so that devices need no HTTP access. Equivalent to
+ * `/v1/devices` and its related HTTP routes.
+ */
 import { Fields, NitroError } from '../../../base/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'

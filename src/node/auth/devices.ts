@@ -1,9 +1,10 @@
 /**
- * Logins of devices, which prove themselves by a key that stays in them. A device signs a challenge, which is the base64url of
+ * The node's side of device enrolment and login. A device authenticates by signing a challenge with a key that never
+ * leaves it. The challenge is the base64url of
  *
- *   u8 format 1, 16 random bytes, uint end in log time, HMAC-SHA-256 of a label, the device and all before it
+ *   u8 format 1, 16 random bytes, uint expiry in log time, HMAC-SHA-256 of a label, the device and the preceding bytes
  *
- * Any member can check a challenge of another one, so a page need not reach the same member twice.
+ * Any member can verify another member's challenge, so a page need not reach the same member twice.
  */
 import { ByteReader, ByteWriter, NitroError, concatBytes, emptyBytes, latin1, utf8 } from '../../../base/index.ts'
 import type { Crypto, Random, Secrets, Signatures } from '../../../base/index.ts'
@@ -23,7 +24,7 @@ const macBytes = 32
 /** How long a device may take to sign. */
 const challengeMs = 60_000
 const dayMs = 86_400_000
-/** Tokens are signed with the same key, but no token has spaces. */
+/** Domain separation: tokens are signed with the same key, but never contain spaces. */
 const label = utf8('challenge for a device ')
 
 export interface LocalDevicesOptions {
@@ -42,7 +43,7 @@ export interface LocalDevicesOptions {
 
 export class LocalDevices implements Devices {
   private readonly options: LocalDevicesOptions
-  /** Challenges that were answered, with their ends: each counts once. */
+  /** Answered challenges and their expiry times, to prevent replay. */
   private readonly answered = new Map<string, number>()
 
   constructor(options: LocalDevicesOptions) {
@@ -66,7 +67,7 @@ export class LocalDevices implements Devices {
     return { device: base64url(id), user, token: tokenOf(user) }
   }
 
-  /** How long a login counts. */
+  /** The lifetime of a login token. */
   get tokenTtlMs(): number {
     return this.options.tokenTtlMs
   }
@@ -98,14 +99,14 @@ export class LocalDevices implements Devices {
     if (endMs <= logTime() || this.answered.has(challenge)) {
       throw refused('the challenge is not for this device, or was answered, or is older than a minute: ask for another')
     }
-    // The device may just have been let in, or have been revoked.
+    // The device may have been enrolled or revoked just now.
     await this.caughtUp(options)
     const id = Buffer.from(device, 'base64url')
     const known = this.known(id)
     if (known === undefined) throw refused('the device is not known, or not any more: it needs an invite')
     if (!signatures.verify(known.key, utf8(challenge), signature)) throw refused('the device has not signed this')
     this.noteAnswered(challenge, endMs)
-    // A device that is used all the time changes its record once a day.
+    // Update the device's last-used time at most once a day.
     if (known.usedMs + dayMs <= logTime())
       await engine.command('nitro trust', 'device', encodeTrustArgs({ id }), options)
     return { device, user: known.user, token: tokenOf(known.user) }
@@ -121,11 +122,11 @@ export class LocalDevices implements Devices {
     return isGood ? device : undefined
   }
 
-  /** When a challenge ends; 0 if no member has made it for this device. */
+  /** Returns the expiry of a challenge, or 0 if no member issued it for this device. */
   private endOf(device: string, challenge: string): number {
     const bytes = Buffer.from(challenge, 'base64url')
     const body = bytes.subarray(0, -macBytes)
-    // Only one spelling of a challenge counts, because each counts once.
+    // Accept only the canonical encoding, or a challenge could be replayed in another one.
     const isOurs = base64url(bytes) === challenge && sameSecret(this.macOf(device, body), bytes.subarray(-macBytes))
     if (!isOurs) return 0
     const reader = new ByteReader(body)

@@ -1,24 +1,29 @@
-/** Operations on the cluster on behalf of a user. Most of them need the user to be root. */
+/**
+ * Defines the privilege that each administrative call requires, mostly root, and wraps the admin interface with these
+ * checks.
+ */
 import type { ClusterAdmin } from '../admin/local-admin.ts'
 
-/** What a call needs while permissions are in force: nothing, any logged-in user, or root. */
+/** The privilege that a call requires while authentication is enabled: none, any logged-in user, or root. */
 export type Needed = 'nobody' | 'user' | 'root'
 
-/** Calls that don't need root. A process that wants to join is checked by its reserved place instead, see `AdminService`. */
+/**
+ * Calls that do not require root. A joining node is checked by its invite or reservation instead; see `joinCluster`.
+ */
 const lesserNeeds: ReadonlyMap<string, Needed> = new Map([
   ['status', 'nobody'],
   ['join', 'nobody'],
   ['members', 'user'],
   ['card', 'user'],
-  // An invite, or the certificate that is renewed, says who may.
+  // Authorized by the invite, or by the certificate that is being renewed.
   ['trust.enter', 'nobody'],
   ['trust.renew', 'nobody'],
   ['trust.status', 'user'],
-  // The log decides: root, or the service that starts others.
+  // Authorized by the state machine, which allows root and the runner.
   ['trust.invite', 'user'],
 ])
 
-/** What a call needs while permissions are in force. */
+/** Returns the privilege that a call requires while authentication is enabled. */
 export function neededFor(method: string): Needed {
   return lesserNeeds.get(method) ?? 'root'
 }

@@ -1,13 +1,14 @@
 /**
- * Delays for whoever tries passwords. After some wrong ones for one user from one address, the next ones are looked at only a while after
- * each other, so that guessing costs time and no processor. Other addresses notice nothing of it.
+ * Throttles password guessing. After several failures for one user from one address, further attempts are spaced out
+ * with exponential backoff, so that guessing costs the attacker time and the node no CPU. Other addresses are not
+ * affected.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { LoginOptions } from '../../api/index.ts'
 import { onAbort } from '../../waiting/index.ts'
 
-/** So many wrong passwords cost no time. */
+/** The number of failures allowed before throttling starts. */
 const freeCount = 5
 const firstDelayMs = 1_000
 const delayMsMax = 30_000
@@ -18,7 +19,7 @@ const pairsMax = 10_000
 
 interface Guesser {
   wrong: number
-  /** When the next password may be looked at. */
+  /** The earliest time for the next attempt. */
   nextMs: number
   readonly untilMs: number
 }
@@ -26,7 +27,7 @@ interface Guesser {
 export class Guesses {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly scheduler: Scheduler
-  /** Whoever was wrong, by user and address; the latest stands last. */
+  /** Failures by user and address, the most recent last. */
   private readonly guessers = new Map<string, Guesser>()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, scheduler: Scheduler) {
@@ -40,8 +41,8 @@ export class Guesses {
   }
 
   /**
-   * Resolves when the next password may be looked at: with true if there is a delay between passwords. Throws `Overloaded` at once if the
-   * caller would not wait so long, and `signal.reason`.
+   * Waits until the next attempt is allowed. Resolves with true if this user and address are being throttled. Throws
+   * `Overloaded` immediately if the wait would exceed the caller's timeout, and `signal.reason`.
    */
   async turn(name: string, { signal, timeoutMs = delayMsMax }: LoginOptions): Promise<boolean> {
     signal?.throwIfAborted()
@@ -64,7 +65,7 @@ export class Guesses {
       })
       const unheard = onAbort(signal, () => {
         timer.cancel()
-        // Whoever gives up makes room, or a short deadline would never be met.
+        // Release the reserved time slot, or callers with short deadlines would never get through.
         if (guesser.nextMs === endMs) guesser.nextMs = startMs
         reject(signal?.reason)
       })
@@ -84,7 +85,7 @@ export class Guesses {
     if (this.guessers.size > pairsMax && oldest !== undefined) this.guessers.delete(oldest)
   }
 
-  /** Notes a right password: whoever knows it does not guess. */
+  /** Records a correct password, which resets the throttling. */
   right(name: string): void {
     this.guessers.delete(name)
   }
@@ -107,8 +108,8 @@ const mapped = /^::ffff:(?=\d+\.)/
 const groupsOfNetwork = 4
 
 /**
- * Who tries, for {@link Guesses}. Of an IPv6 address only the network counts: one machine has all its addresses. Callers without an address
- * share one.
+ * Returns the key for {@link LoginThrottle}. IPv6 addresses are reduced to their /64 prefix, since one machine may own
+ * all addresses in it. Callers without an address share a key.
  */
 export function guesserName(user: string, address = ''): string {
   const host = address.replace(mapped, '')

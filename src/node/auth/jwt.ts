@@ -1,8 +1,11 @@
 /**
- * Tokens as JSON Web Tokens (RFC 7519), signed with ES256. Programs of others check them with the public key alone; members also read
- * `rev` and `end`, since the clocks of members differ, and log time does not.
+ * Signs and verifies login tokens as JSON Web Tokens (RFC 7519) with ES256. Third parties can verify them with the
+ * public key alone. Members use the extra claims `rev` (auth revision) and `end` (expiry in log time), because their
+ * clocks differ and log time does not.
  *
- *   { alg: "ES256", typ: "JWT", kid } . { iss: "nitrostate:TRUST", sub: USER, aud: "nitrostate", iat, exp, rev, end } . signature
+ *   { alg: "ES256", typ: "JWT", kid }
+ *   . { iss: "nitrostate:TRUST", sub: USER, aud: "nitrostate", iat, exp, rev, end }
+ *   . signature
  */
 import { utf8 } from '../../../base/index.ts'
 import type { Crypto, Signatures, SigningKey } from '../../../base/index.ts'
@@ -11,14 +14,16 @@ import { base64url } from './tokens.ts'
 import type { TokenClaims } from './tokens.ts'
 
 export const audience = 'nitrostate'
-/** No token of ours is longer: a user's name has at most 256 bytes, of which each may need six characters. */
+/**
+ * An upper bound for our tokens: a user name has at most 256 bytes, each of which may need a six-character JSON escape.
+ */
 const jwtLengthMax = 4_096
 const coordinateBytes = 32
 
 export interface JwtKey {
   readonly issuer: string
   readonly pair: SigningKey
-  /** The public half, as others get it. */
+  /** The public key as a JWK. */
   readonly shown: LoginKey
 }
 
@@ -53,10 +58,10 @@ export function readJwt(signatures: Signatures, key: JwtKey, token: string): Tok
   if (token.length > jwtLengthMax) return undefined
   const [head = '', body = '', signature = '', ...rest] = token.split('.')
   const bytes = Buffer.from(signature, 'base64url')
-  // The last character of base64 has bits that mean nothing: only one spelling of a token counts.
+  // The last base64 character has unused bits. Accept only the canonical encoding.
   if (rest.length > 0 || base64url(bytes) !== signature) return undefined
   if (!signatures.verify(key.pair.publicKey, utf8(`${head}.${body}`), bytes)) return undefined
-  // Whatever this key has signed was made above, so its form is known.
+  // Only `signJwt` signs with this key, so the payload is well-formed.
   const claims = JSON.parse(Buffer.from(body, 'base64url').toString()) as Readonly<Record<string, unknown>>
   const { iss, sub, rev, end } = claims
   if (iss !== key.issuer || typeof sub !== 'string' || sub === '') return undefined

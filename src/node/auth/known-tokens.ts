@@ -1,4 +1,4 @@
-/** Remembers tokens whose signatures were checked, so that a token costs that once. */
+/** Caches verified login tokens, so that each token's signature is checked only once. */
 import { emptyBytes } from '../../../base/index.ts'
 import type { Machine, Principal } from '../../../execution/index.ts'
 import type { Logins } from './logins.ts'
@@ -15,7 +15,7 @@ export interface KnownToken {
 export class KnownTokens {
   private readonly logins: Logins
   private readonly known = new Map<string, KnownToken>()
-  /** What the known tokens were signed with: the key, and the authority of that time. */
+  /** The signing key and authority under which the cached tokens were verified. */
   private signingKey: Uint8Array = emptyBytes
   private authority: object | undefined
 

@@ -1,4 +1,7 @@
-/** The user at the other end of a client's connection, and the requests that this user may make. */
+/**
+ * The authentication state of one client connection on a node. Handles its login calls, and checks that its commands
+ * and calls are allowed for its user.
+ */
 import { ByteReader, NitroError } from '../../../base/index.ts'
 import { CommandHeader, anonymous, builtinCommand, callerOf, decodeCommandHeader } from '../../../execution/index.ts'
 import type { Caller, Principal } from '../../../execution/index.ts'
@@ -25,23 +28,25 @@ export function isAuthCall(method: string): boolean {
   return method.startsWith(callPrefix)
 }
 
-/** Somebody for whom the gateway acts. */
+/** The user on whose behalf the gateway acts. */
 interface Named {
   readonly user: string
   readonly address: string
 }
 
 export class ConnectionLogin {
-  /** The principal of the client's token; undefined without one. Then the user of its certificate counts, if it shows one. */
+  /**
+   * The principal of the client's token. Without a token, the user of the client certificate applies, if there is one.
+   */
   private shown: Principal | undefined
   private isOwner = false
-  /** Whether the last login gave the client a user: then permissions were in force. */
+  /** Whether the last login yielded a user, which means that authentication was enabled then. */
   private hadUser = false
-  /** For whom the gateway acts, in its words. */
+  /** The user that the gateway claims to act for. */
   private named: Named | undefined
-  /** What the client has to sign to be the owner; undefined when it has not asked, or has tried. */
+  /** The pending challenge for an owner login. It allows one attempt. */
   private challenge: Uint8Array | undefined
-  /** The administrative act that the last command was which {@link ConnectionLogin.refusal} has looked at. */
+  /** The audit description of the last command that {@link ConnectionLogin.refusal} checked, if it is audited. */
   deed: Deed | undefined
   private readonly auth: LocalAuth
   private readonly session: Session
@@ -52,7 +57,7 @@ export class ConnectionLogin {
   private readonly certified: CertifiedUser | undefined
   private readonly passed: PassedPage | undefined
 
-  /** `certified` is whoever the client's certificate names. */
+  /** `certified` is the user of the client certificate. */
   constructor(auth: LocalAuth, session: Session, certified: CertifiedUser | undefined, passed?: PassedPage) {
     this.passed = passed
     this.auth = auth
@@ -66,7 +71,10 @@ export class ConnectionLogin {
     return this.certified === undefined ? anonymous : this.auth.certified(this.certified.user)
   }
 
-  /** Nobody if the user has become root meanwhile, or is gone: then the next login says so. */
+  /**
+   * Returns the anonymous principal if the user has since become root or was deleted. The next login reports the
+   * reason.
+   */
   private namedNow(user: string): Principal {
     try {
       return this.auth.named(user)
@@ -75,7 +83,7 @@ export class ConnectionLogin {
     }
   }
 
-  /** The address of whoever the gateway passes on. Throws `PermissionDenied` if it is not the gateway that names one. */
+  /** Validates a forwarded client address. Throws `PermissionDenied` if anyone but the gateway supplies one. */
   private addressGiven(address: CallValue): string | undefined {
     // A field that is undefined arrives as null.
     if (address === undefined || address === null) return undefined
@@ -84,7 +92,7 @@ export class ConnectionLogin {
     throw new NitroError('InvalidArgument', 'address must be an IP address')
   }
 
-  /** For whom the gateway wants to act. Throws `PermissionDenied`, `UserNotFound`. */
+  /** Validates the user that the gateway wants to act for. Throws `PermissionDenied`, `UserNotFound`. */
   private async namedBy({ as: user, address }: CallParams, atLeast: number): Promise<Named> {
     if (this.certified?.holder !== gatewayHolder) throw notGateway()
     if (typeof user !== 'string' || user === '')
@@ -94,20 +102,20 @@ export class ConnectionLogin {
     try {
       this.auth.named(user)
     } catch {
-      // This node may lag behind what has made the user, or taken the role root away.
+      // This node may not yet have applied the entry that created the user or revoked its root role.
       await this.auth.reach(Infinity)
       this.auth.named(user)
     }
     return named
   }
 
-  /** The IP address of the client, or of whoever the gateway acts for. */
+  /** The IP address of the client, or of the user that the gateway acts for. */
   private get address(): string {
     if (this.named !== undefined) return this.named.address
     return this.passed?.address ?? this.session.remoteAddress.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '')
   }
 
-  /** Who asks, for the log. */
+  /** The caller, as recorded in audit events. */
   get actor(): Actor {
     const { address, certified, named, shown } = this
     if (this.isOwner) return { user: '', by: 'owner', address }
@@ -118,17 +126,20 @@ export class ConnectionLogin {
       : { user: certified.user, by: 'certificate', address }
   }
 
-  /** Whether another member passes a call on, which it has checked and told itself. */
+  /** Whether another member forwarded this call, and so has already authorized and audited it. */
   isPassedOn({ forwarded, token }: CallParams): boolean {
     return forwarded === true && (!this.auth.enabled || (typeof token === 'string' && this.auth.isMember(token)))
   }
 
-  /** For whom watches of this connection are. */
+  /** The caller of this connection's watches. */
   get caller(): Caller {
     return this.isOwner ? 'owner' : this.principal
   }
 
-  /** Why this connection can't go on: strangers may be behind it, and permissions are not in force. */
+  /**
+   * The error with which to close this connection if it comes through a public gateway while authentication is
+   * disabled.
+   */
   get unguarded(): NitroError | undefined {
     return this.passed && unguarded(this.passed, this.auth)
   }
@@ -168,7 +179,7 @@ export class ConnectionLogin {
     return this.auth.proposalRefusal(this.current, builtinCommand(header), args)
   }
 
-  /** Whether permissions may be in force although this node says no: it lags behind, or repairs its state. */
+  /** Whether authentication may be enabled without this node knowing it, because it lags or is repairing its state. */
   private get knowsLess(): boolean {
     return !this.auth.enabled && !(this.hadUser && this.auth.hasState)
   }
@@ -178,7 +189,8 @@ export class ConnectionLogin {
     if (caller === 'owner' && this.isOwner) return undefined
     const { user, authRevision } = this.user
     if (caller !== 'owner' && caller.user === this.certified?.user && this.knowsLess) {
-      // Another member knows already that permissions are in force, and has told the client who it is. It sends this command again.
+      // Another member already knows that authentication is enabled, and has logged the client in. The client will
+      // retry this command.
       return new NitroError('Unavailable', 'this node does not know yet that permissions are in force')
     }
     if (caller === 'owner' || caller.user !== user) {
@@ -205,7 +217,7 @@ export class ConnectionLogin {
     return this.isOwner ? 'owner' : this.user
   }
 
-  /** Sends commands for whoever this connection is. */
+  /** An engine that acts as this connection's user. */
   get engine(): Engine {
     return this.isOwner ? this.auth.ownersEngine : this.auth.engineFor(this.principal)
   }
@@ -236,7 +248,7 @@ export class ConnectionLogin {
       this.shown = typeof token === 'string' ? await this.auth.principalOf(token, revision) : undefined
       this.named = named
       this.isOwner = false
-      // Whoever shows a certificate may have been refused by a node that is ahead of this one.
+      // A client with a certificate may have been refused by a node that is ahead of this one.
       if (typeof token !== 'string' && revision > 0) await this.auth.reach(revision)
       const { principal } = this
       this.hadUser = principal.user !== ''
@@ -256,7 +268,7 @@ export class ConnectionLogin {
     })
   }
 
-  /** Whether others may read along: without encryption, somebody between two machines can. */
+  /** Whether the connection is open to eavesdropping: unencrypted and not on loopback. */
   private get isOverheard(): boolean {
     const { otherEnd, remoteAddress } = this.session
     return otherEnd.security === undefined && !isLoopback(parseAddress(remoteAddress).host)
@@ -268,7 +280,7 @@ export class ConnectionLogin {
     this.challenge = undefined
     const { security } = this.session.otherEnd
     if (this.session.page !== undefined) throw notOwner("the owner can't log in from a web page")
-    // Somebody between the two machines could use the connection after its login.
+    // A man in the middle could hijack the connection after the login.
     if (this.isOverheard) {
       throw notOwner('the owner can log in only from the same machine, because this connection is not encrypted')
     }

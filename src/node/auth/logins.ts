@@ -1,7 +1,8 @@
 /**
- * Makes and reads the tokens of users and members. As soon as the cluster has an authority, tokens of users are JWTs, and all keys follow
- * from the cluster secret. Before that they are signed with a key of the log, which every backup contains. So such a token counts only if
- * it may be from before.
+ * Issues and verifies the login tokens of users and members, choosing their format and key. Once the cluster has a
+ * certificate authority, user tokens are JWTs and all keys are derived from the cluster secret. Before that, tokens are
+ * signed with a key from the log, which every backup contains. After the switch, such a token is therefore accepted
+ * only if its expiry shows that it could predate the authority.
  */
 import { NitroError, trustPurposes } from '../../../base/index.ts'
 import type { Clock, Crypto, Secrets, Signatures } from '../../../base/index.ts'
@@ -12,7 +13,7 @@ import type { JwtKey } from './jwt.ts'
 import { readToken, signToken } from './tokens.ts'
 import type { TokenClaims } from './tokens.ts'
 
-/** What follows from the cluster secret. */
+/** Derives keys from the cluster secret. */
 interface Derived {
   derive(purpose: string): Uint8Array
 }
@@ -38,7 +39,7 @@ export class Logins {
     this.options = options
   }
 
-  /** A token that ends after this time. Throws `Unavailable`. */
+  /** Issues a user token that expires after `ttlMs`. Throws `Unavailable`. */
   issue(machine: Machine, claims: TokenClaims, ttlMs: number): string {
     const { secrets, clock } = this.options
     if (machine.trust.authority === undefined) return signToken(secrets, machine.auth.signingKey, claims)
@@ -46,7 +47,9 @@ export class Logins {
     return signJwt(this.keyOf(machine) ?? noSecret(), claims, { nowMs, endMs: nowMs + ttlMs })
   }
 
-  /** A token by which other members know a member. It ends at this log time. Throws `Unavailable`. */
+  /**
+   * Issues a token that authenticates this member to other members until the log time `endMs`. Throws `Unavailable`.
+   */
   issueForMember(machine: Machine, endMs: number): string {
     const claims = { user: '', authRevision: machine.auth.revision, endMs }
     return signToken(this.options.secrets, this.memberKey(machine), claims)
@@ -57,7 +60,10 @@ export class Logins {
     return this.options.secrets.mac((this.options.secret() ?? noSecret()).derive(trustPurposes.members), signingKey)
   }
 
-  /** The claims of a token; undefined if no member has signed it since permissions are in force. Throws `Unavailable`. */
+  /**
+   * Returns a token's claims, or undefined unless a member signed it since authentication was last enabled. Throws
+   * `Unavailable`.
+   */
   read(machine: Machine, token: string): TokenClaims | undefined {
     const { secrets, signatures } = this.options
     if (!isJwt(token)) return readToken(secrets, this.memberKey(machine), token) ?? this.readOld(machine, token)
@@ -70,18 +76,24 @@ export class Logins {
     return isOld ? claims : undefined
   }
 
-  /** Whether a token may be good, but comes from a cluster with an authority, of which this member does not know yet. */
+  /**
+   * Whether the token is a JWT although this member knows no authority yet. It may prove valid once the member has
+   * caught up.
+   */
   isAhead({ trust }: Machine, token: string): boolean {
     return trust.authority === undefined && isJwt(token)
   }
 
-  /** The public keys that tokens are signed with; none while they have the other form. */
+  /** Returns the public keys for verifying JWTs. Empty while tokens use the HMAC format. */
   shown(machine: Machine): readonly LoginKey[] {
     const key = this.keyOf(machine)
     return key === undefined ? [] : [key.shown]
   }
 
-  /** Follows from the cluster secret and from the key that is drawn when permissions are put in force, so a change of either ends all. */
+  /**
+   * The JWT key is derived from the cluster secret and from the key generated when authentication was enabled. Changing
+   * either invalidates all tokens.
+   */
   private keyOf({ auth: { enabled, signingKey }, trust }: Machine): JwtKey | undefined {
     const secret = enabled && trust.authority !== undefined ? this.options.secret() : undefined
     if (secret === undefined || trust.authority === undefined) return undefined

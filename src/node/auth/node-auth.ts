@@ -1,4 +1,7 @@
-/** The auth of a node: management of users through the log, and logins, which only a node can check. */
+/**
+ * Implements `node.auth`. It manages users and roles through the log, and authenticates callers by password, token,
+ * certificate or owner proof, which only a node can do.
+ */
 import { NitroError, OptionRules, emptyBytes, equalBytes, flagNumbers } from '../../../base/index.ts'
 import type { ByteReader, Clock, Random, Scheduler, Secrets } from '../../../base/index.ts'
 import { anonymous, authLimits, knownCaller } from '../../../execution/index.ts'
@@ -51,10 +54,10 @@ export interface NodeAuthOptions {
   readonly tokenTtlMs: number
   readonly engineFor: (principal: Principal) => Engine
   readonly logins: Logins
-  /** Tokens of a company's login service that count here, too. */
+  /** Verifies the tokens of an OIDC provider, if one is configured. */
   readonly company: CompanyTokens | undefined
   readonly devices: Pick<LocalDevicesOptions, 'signatures' | 'crypto' | 'admitted'>
-  /** Does what this process wants to be done, and tells of it. */
+  /** Runs and audits the operations of this process. */
   readonly during: During
   /** The user whose certificate a connection shows; undefined for none. */
   readonly userAt: (connection: object) => string | undefined
@@ -64,11 +67,11 @@ export interface NodeAuthOptions {
 
 const signingKeyBytes = 32
 const challengeBytes = 32
-/** How many users are remembered that have shown a certificate. */
+/** The capacity of the cache of principals of certificate holders. */
 const certifiedUsersMax = 10_000
-/** How long the token is valid with which a member passes on calls that it has checked. */
+/** The lifetime of the token with which a member forwards calls that it has authorized. */
 const memberTokenMs = 60_000
-/** How the names of the product's own services begin. */
+/** The name prefix of the product's own services. */
 const ownServices = 'nitro/'
 
 export class LocalAuth extends EngineAuth implements NodeAuth {
@@ -119,7 +122,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     })
   }
 
-  /** What this process changes by itself is told, too. */
+  /** Audits the changes that this process makes itself. */
   protected override send(
     method: string,
     about: string,
@@ -130,7 +133,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return this.options.during(deed, () => super.send(method, about, args, options))
   }
 
-  /** Management for somebody else who is the owner. */
+  /** User management for a client that has logged in as the owner. */
   get forOwner(): Auth {
     return new PrincipalAuth(this.rights, () => 'owner', this.owner, this.credentials)
   }
@@ -155,7 +158,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     }
   }
 
-  /** A token for a user who has proved to be it. */
+  /** Issues a token for an authenticated user. */
   private tokenOf(user: string): string {
     const { logins, tokenTtlMs } = this.options
     const machine = this.machine()
@@ -183,7 +186,8 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     if (auth.enabled && !this.known.has(token) && this.company?.isFor(token) === true) {
       return this.certified(await this.company.userOf(token, mayBeOver))
     }
-    // The token may come from a node that is ahead: then wait for a read barrier. A token also means that permissions were put in force.
+    // The token may come from a node that is ahead, so wait for a read barrier. A token also implies that
+    // authentication has been enabled.
     const isBehind =
       !auth.enabled ||
       this.options.logins.isAhead(machine, token) ||
@@ -314,8 +318,8 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   }
 
   /**
-   * The principal of somebody whom the gateway names. Its word does not make root, nor one of the product's own services. Throws
-   * `PermissionDenied`, `UserNotFound`.
+   * Returns the principal of a user that the gateway acts for. The gateway may not act as root or as one of the
+   * product's own services. Throws `PermissionDenied`, `UserNotFound`.
    */
   named(user: string): Principal {
     const { auth } = this.machine()
@@ -332,19 +336,22 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return this.options.replica.group?.applier.machine !== undefined
   }
 
-  /** Whether permissions are in force, as far as this node knows. */
+  /** Whether authentication is enabled, as far as this node knows. */
   get enabled(): boolean {
     return this.options.replica.group?.applier.machine?.auth.enabled === true
   }
 
-  /** A token that proves to another member that this member has checked a call; undefined while permissions are not in force. */
+  /**
+   * Returns a token that proves to another member that this member has authorized a call. Undefined while
+   * authentication is disabled.
+   */
   memberToken(): string | undefined {
     if (!this.enabled) return undefined
     const machine = this.machine()
     return this.options.logins.issueForMember(machine, this.logTime() + memberTokenMs)
   }
 
-  /** What a client has to sign to prove that it is the owner. */
+  /** Returns a random challenge for an owner login. */
   newChallenge(): Uint8Array {
     return this.options.random.bytes(challengeBytes)
   }
@@ -356,12 +363,12 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return clusterId !== undefined && replica.hasSigned(member, ownerMessage({ clusterId, ...shown }), signature)
   }
 
-  /** Whether flag 2 is in force: it gives the owner more than others have. */
+  /** Whether flag (feature gate) 2 is active, which gives the owner privileges that other callers lack. */
   get knowsOwner(): boolean {
     return this.options.replica.group?.applier.machine?.activation.flagOn(flagNumbers.ground) === true
   }
 
-  /** Why {@link isOwner} may say no. */
+  /** Explains why {@link isOwner} returned false. */
   whyNotOwner(member: string): string {
     const message = `this member does not know the keys of that data directory as those of ${member}`
     return this.knowsOwner ? message : `${message}; until flag 2 is in force, only ${member} itself does`
@@ -378,7 +385,10 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return this.known.get(this.machine(), token)?.claims
   }
 
-  /** Waits until this node has applied an auth revision. `enable` takes no revision, so until permissions are in force it always waits. */
+  /**
+   * Waits until this node has applied an auth revision. `enable` does not increment the revision, so this always waits
+   * while authentication is disabled.
+   */
   async reach(authRevision: number, options?: RequestOptions): Promise<void> {
     const auth = this.options.replica.group?.applier.machine?.auth
     if (auth === undefined || !auth.enabled || auth.revision < authRevision) await this.catchUp(options)

@@ -1,4 +1,7 @@
-/** The interfaces of a node on behalf of a user. They put the user into every request, so no request goes unchecked. */
+/**
+ * A view of a node's interfaces (store, leases, admin and so on) that acts as one user. The user is attached to every
+ * request, so none escapes the permission checks.
+ */
 import { ByteReader, isNitroError } from '../../../base/index.ts'
 import { anonymous, findBuiltinCommand } from '../../../execution/index.ts'
 import type { Caller, Principal, Program } from '../../../execution/index.ts'

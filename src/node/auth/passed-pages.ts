@@ -1,17 +1,18 @@
 /**
- * Pages whose links a gateway passes on. Such a link is nobody's until the page logs in on it, whatever certificate the gateway has shown.
- * What takes rights away is believed of everybody, the page's address of the gateway alone.
+ * The access rules for web pages whose links a gateway proxies to this node. Such a link is anonymous until the page
+ * logs in, whatever certificate the gateway presented. Restrictions (read-only, public) are accepted from any proxy,
+ * but the page's address only from the cluster's gateway.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Passed } from '../../../net/index.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
 import type { LocalAuth } from './node-auth.ts'
 
-/** The holder of the only certificate whose word about others is believed. */
+/** The only certificate holder that is trusted to speak for other users. */
 export const gatewayHolder = 'user/nitro/gateway'
 
 export interface PassedPage extends Omit<Passed, 'from'> {
-  /** Undefined if whoever has named it is not believed. */
+  /** The page's IP address. Undefined if the proxy is not the cluster's gateway. */
   readonly address: string | undefined
 }
 
@@ -39,12 +40,14 @@ const readingCalls: ReadonlySet<string> = new Set([
   'auth.deviceAdd',
 ])
 
-/** `by` is whoever passes the link on. */
+/** `by` is the user of the proxy's certificate. */
 export function passedPage({ from, isReadOnly, isPublic }: Passed, by: CertifiedUser | undefined): PassedPage {
   return { address: by?.holder === gatewayHolder ? from : undefined, isReadOnly, isPublic }
 }
 
-/** The refusal of a page from another machine while everybody may do everything. */
+/**
+ * Returns the error for a page behind a public gateway while authentication is disabled, or undefined if it is allowed.
+ */
 export function unguarded(
   { isPublic }: PassedPage,
   auth: Pick<LocalAuth, 'enabled' | 'hasState'>,

@@ -1,10 +1,11 @@
 /**
- * Credentials, which are stored in place of passwords. They are made and compared here, before a command is proposed, and never when
- * a command is applied.
+ * Hashes and verifies passwords with scrypt. This happens before a command is proposed, never when it is applied. Only
+ * the resulting credential is stored:
  *
  *   u8 format 1, u8 log2 of N, u8 r, u8 p, 16 bytes salt, 32 bytes scrypt(password, salt)
  *
- * The cost is the one that OWASP's cheat sheet on password storage gives for 16 MiB of memory. Each credential states it, so it can change.
+ * The cost parameters are those of OWASP's password storage cheat sheet for 16 MiB of memory. Each credential includes
+ * them, so they can change.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 import type { Clock, Random, Scheduler, ScryptCost, Secrets } from '../../../base/index.ts'
@@ -18,7 +19,7 @@ const format = 1
 const saltBytes = 16
 const hashBytes = 32
 const cost: ScryptCost = { logN: 14, r: 8, p: 5 }
-/** How many passwords may wait for their turn: for one user, and in total. */
+/** How many passwords may be queued for hashing: per user, and in total. */
 const waiting = { waitingOfOne: 256, waiting: 4_096 }
 /** How long a right password is remembered, and for how many credentials. */
 const known = { keepMs: 300_000, count: 10_000 }
@@ -32,7 +33,7 @@ export interface PasswordsOptions {
   readonly scheduler: Scheduler
 }
 
-/** Makes and checks credentials. Each hash takes a processor for a good tenth of a second, so hashes take turns. */
+/** Creates and verifies credentials. Each hash takes over 100 ms of CPU, so their concurrency is limited. */
 export class Passwords {
   private readonly secrets: Secrets
   private readonly random: Random
@@ -52,7 +53,7 @@ export class Passwords {
     this.known = new KnownPasswords({ secrets, random, clock, ...known })
   }
 
-  /** A new credential of a password. Throws `InvalidArgument`, and what {@link Turns.run} throws. */
+  /** Hashes a password into a new credential. Throws `InvalidArgument`, `Overloaded`, `Timeout` or `signal.reason`. */
   async credential(password: string, options?: RequestOptions): Promise<Uint8Array> {
     checkLength(password)
     const salt = this.random.bytes(saltBytes)
@@ -68,8 +69,9 @@ export class Passwords {
   }
 
   /**
-   * Whether a password matches a credential; false without a credential. Turns are shared out by the given user name. Whoever was wrong too
-   * often waits first. Throws `InvalidArgument`, `UnsupportedFormat`, and what {@link Turns.run} and {@link Guesses.turn} throw.
+   * Whether a password matches a credential; false without a credential. The hashing queue is fair across user names,
+   * and callers with too many failures are throttled first. Throws `InvalidArgument`, `UnsupportedFormat`,
+   * `Overloaded`, `Timeout` or `signal.reason`.
    */
   async matches(
     user: string,
@@ -93,7 +95,10 @@ export class Passwords {
     }
   }
 
-  /** Undefined if `isHeld` says at the password's turn that it must not be looked at yet. */
+  /**
+   * Resolves with undefined if `isHeld` reports, when the password leaves the queue, that the caller must be throttled
+   * first.
+   */
   private isRight(
     user: string,
     credential: Uint8Array | undefined,

@@ -1,4 +1,7 @@
-/** Management of users on behalf of somebody, and questions about who may do what. */
+/**
+ * Implements the `Auth` interface on behalf of one principal: user management, and queries about identities and
+ * permissions.
+ */
 import type { Principal } from '../../../execution/index.ts'
 import { checkLocalRequest } from '../../api/codec.ts'
 import type { Access, Auth, Engine, Identified, RequestOptions, Shown } from '../../api/index.ts'

@@ -1,4 +1,7 @@
-/** Who somebody is and what somebody may do, for programs that decide about others' requests. */
+/**
+ * Answers `auth.who`, `auth.allows` and `auth.namespaceKey`, with which services authenticate and authorize their own
+ * callers against the cluster's users.
+ */
 import {
   NitroError,
   isNitroError,
@@ -23,7 +26,7 @@ export interface RightsOptions {
   readonly secret: () => ClusterSecret | undefined
 }
 
-/** Answers for one caller. About others only root and services may ask. */
+/** Callers may ask about themselves. Only the owner, root and services may ask about other users. */
 export class Rights {
   private readonly options: RightsOptions
 
@@ -49,8 +52,8 @@ export class Rights {
   }
 
   /**
-   * The key for sealed settings of a namespace. Throws `PermissionDenied` unless the caller may read what the product keeps there, and
-   * `EncryptionRequired` if nobody has founded an authority.
+   * Returns the key for a namespace's encrypted settings. Throws `PermissionDenied` unless the caller may read the
+   * product's keys of that namespace, and `EncryptionRequired` if the cluster has no authority.
    */
   namespaceKey(caller: Principal | 'owner', namespace: string): Uint8Array {
     const start = `\0${keyTags.product}${latin1(utf8(namespace))}/`

@@ -1,4 +1,6 @@
-/** What a guest may do in the rooms of documents, by the permissions that this member knows. */
+/**
+ * Authorizes relay clients to read and write in document rooms, using the key permissions that this member has applied.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import { knownCaller } from '../../../execution/index.ts'
 import type { Caller, Machine } from '../../../execution/index.ts'
@@ -7,7 +9,7 @@ import type { SharedLogins } from './shared-logins.ts'
 
 type Gate = Machine['gate']
 
-/** For remembering who may read which room; each counts by its name and this much more. */
+/** The size of the cache of one permitted reader per room. Each entry counts as the room's name plus `readerBytes`. */
 const readersBytesMax = 4 << 20
 const readerBytes = 128
 
@@ -18,7 +20,10 @@ export function ownRights(gate: () => Gate | undefined, caller: () => Caller, is
   }
 }
 
-/** A shared connection is in a room while any of its users may read there. It shares no changes, and its seats are nobody's. */
+/**
+ * A shared connection may be in a room while any of its users may read it. It cannot relay changes, and its seats have
+ * no user.
+ */
 export function sharedRights(gateNow: () => Gate | undefined, logins: SharedLogins): Rights {
   const readers = new Map<string, string>()
   let bytes = 0
@@ -38,7 +43,7 @@ export function sharedRights(gateNow: () => Gate | undefined, logins: SharedLogi
     if (known !== undefined && isReader(known)) return true
     const end = `${room}\0`
     for (const user of logins.users.keys()) {
-      // The gate refuses by an error, which costs too much for thousands.
+      // Filter first: the gate denies by throwing, which is too slow for thousands of users.
       const access = gate.auth.accessOf(user)
       if (access === undefined || !(access.root || access.read.covers(room, end)) || !isReader(user)) continue
       remember(room, user)

@@ -1,6 +1,7 @@
 /**
- * The logins of a connection that many users share. Each is proved as that of a connection of its own, and has a number that the client
- * chooses. Once there was one, the connection's own login counts for calls alone.
+ * The node's side of a connection that many users share, as the gateway's does. Each login is authenticated as if it
+ * had its own connection, and is identified by a number that the client chooses. Once a connection is shared, its own
+ * login applies only to control calls.
  */
 import { ByteReader, Fields, NitroError, latin1 } from '../../../base/index.ts'
 import { CommandHeader, decodeCommandHeader } from '../../../execution/index.ts'
@@ -14,10 +15,10 @@ const loginsMax = 4096
 
 interface Entered {
   readonly login: ConnectionLogin
-  /** Empty for nobody, and until the login is proved. */
+  /** Empty for an anonymous login, and until the login is authenticated. */
   readonly user: string
   readonly token: string | undefined
-  /** Whether a token or name was given while permissions were not in force. */
+  /** Whether a token or name was given while authentication was disabled. */
   readonly isUnchecked?: boolean
   hasLapsed: boolean
 }
@@ -31,7 +32,7 @@ export class SharedLogins {
   private readonly newLogin: (withCertificate: boolean) => ConnectionLogin
   private readonly nobody: ConnectionLogin
   private readonly entered = new Map<number, Entered>()
-  /** By names as the machine has them. The latest login of a user stands last. */
+  /** Keyed by user names in the state machine's encoding. A user's latest login comes last. */
   private readonly byUser = new Map<string, Entered[]>()
   private readonly header = new CommandHeader()
   private acting = -1
@@ -42,7 +43,7 @@ export class SharedLogins {
     this.nobody = newLogin(false)
   }
 
-  /** Takes the frame that says for whom the next queries and watches are. Throws `MalformedFrame`. */
+  /** Handles the frame that selects the login for subsequent queries and watches. Throws `MalformedFrame`. */
   actFor(payload: Uint8Array): void {
     const reader = new ByteReader(payload)
     this.acting = reader.uint()
@@ -53,7 +54,7 @@ export class SharedLogins {
     return this.entered.get(this.acting)?.login ?? this.nobody
   }
 
-  /** The login that has to judge a command. */
+  /** Returns the login against which a command must be checked. */
   of(command: Uint8Array): ConnectionLogin {
     const { header } = this
     try {
@@ -87,7 +88,7 @@ export class SharedLogins {
 
   private async enter(number: number, params: CallParams): Promise<CallValue> {
     const before = this.entered.get(number) ?? this.reserve(number)
-    // The certificate says who may name others. It is never the user of such a login.
+    // The certificate only authorizes acting for others. Its own user must never become the user of a shared login.
     const login = this.newLogin(params['as'] !== undefined)
     const { user, authRevision } = (await login.call('auth.login', params).catch((error: unknown) => {
       if (before.login === this.nobody && this.entered.get(number) === before) this.leave(number)
@@ -123,7 +124,7 @@ export class SharedLogins {
     else this.byUser.delete(name)
   }
 
-  /** The numbers of the logins that might be refused if they were shown again. */
+  /** Returns the numbers of the logins that may no longer be valid. */
   private lapsed(): number[] {
     const numbers: number[] = []
     for (const [number, one] of this.entered) {

@@ -1,10 +1,11 @@
 /**
- * Tokens. A token is a user's name, signed with a key that all members know from the log. So every node can read a token, and making
- * a token writes nothing. All tokens become void when permissions are put in force anew.
+ * Signs and verifies HMAC login tokens. A token is a user's name, signed with a key that all members know, so any node
+ * can verify it and issuing it writes nothing. All tokens become invalid when authentication is enabled again.
  *
- *   base64url(u8 format 1, string user, uint auth revision, uint end in log time), '.', base64url(HMAC-SHA-256 of the first part)
+ *   base64url(u8 format 1, string user, uint auth revision, uint expiry in log time), '.',
+ *   base64url(HMAC-SHA-256 of the first part)
  *
- * A token with an empty user name belongs to a member. With such a token, nodes pass on calls that they have checked.
+ * A token with an empty user name belongs to a member. Nodes use it to forward calls that they have authorized.
  */
 import { ByteReader, ByteWriter, isNitroError, utf8 } from '../../../base/index.ts'
 import type { Secrets } from '../../../base/index.ts'

@@ -1,4 +1,7 @@
-/** The replica's port for folding, over anything that carries out tasks. */
+/**
+ * Implements the replica's `Folding` port (document compaction) on top of any task runner, and provides a runner that
+ * uses the current thread.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { FoldOutcome, FoldTask } from '../../documents/fold-task.ts'
@@ -25,7 +28,10 @@ export function foldingBy(run: (task: FoldTask) => Promise<FoldOutcome>, close: 
   }
 }
 
-/** Folds in the member's own thread, one document in a turn: for virtual time, and where there can be no other thread. */
+/**
+ * Folds on the node's own thread, one document per event loop turn. For virtual time, and where worker threads are
+ * unavailable.
+ */
 export function inlineFolding(
   scheduler: Scheduler,
   load: () => ((task: FoldTask) => FoldOutcome) | Promise<(task: FoldTask) => FoldOutcome>,

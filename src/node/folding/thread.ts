@@ -1,8 +1,9 @@
 /**
- * A thread that folds documents, so that the longest document keeps no member from its heartbeats.
+ * Folds (compacts) documents in a worker thread, so that even the largest document does not delay the node's
+ * heartbeats.
  *
- * The thread runs a file of this package. Where that file is missing, because a program was bundled into one file,
- * documents are folded in the member's own thread, and the log says so.
+ * The worker runs a file of this package. If that file is missing, because the application was bundled, documents are
+ * folded on the node's own thread and a warning is logged.
  */
 import type { FoldOutcome, FoldTask } from '../../documents/fold-task.ts'
 import type { Folding } from '../../replica/index.ts'
@@ -17,7 +18,7 @@ const work: Work = {
   path: 'documents/fold-worker',
   // The longest document takes some seconds.
   taskMs: 60_000,
-  // A document of all limits needs a part of this.
+  // A document at all size limits needs only a part of this.
   resourceLimits: { maxOldGenerationSizeMb: 1024 },
 }
 
@@ -26,7 +27,7 @@ export function threadFolding(options: ThreadOptions): Folding {
   const thread = new TaskThread(work, options)
   let isInline = false
   let isClosed = false
-  /** Tasks in the member's own thread follow each other, each in a turn of its own. */
+  /** Tasks on the node's own thread run sequentially, each in its own event loop turn. */
   let last: Promise<unknown> = Promise.resolve()
 
   async function runInline(task: FoldTask): Promise<FoldOutcome> {
@@ -56,7 +57,7 @@ export function threadFolding(options: ThreadOptions): Folding {
   })
 }
 
-/** Handed over, not copied: a long document has 5 MiB. */
+/** Buffers are transferred rather than copied, since a large document has 5 MiB. */
 function posted(task: FoldTask): Posted {
   const { base, updates, folded } = task
   const own = folded?.slice()

@@ -1,4 +1,7 @@
-/** The authority of the cluster on one member: founds it, issues certificates, and tells who shows a good one. */
+/**
+ * One member's part of the cluster's certificate authority: creates the authority, distributes the cluster secret, and
+ * issues and verifies certificates.
+ */
 import { NitroError, certificateLeadMs, emptyBytes } from '../../../base/index.ts'
 import type { CertificateFacts, Certificates, Certified, KeyPair, Keys, Random } from '../../../base/index.ts'
 import { encodeTrustArgs, trustFields } from '../../../execution/index.ts'
@@ -26,13 +29,13 @@ export interface AuthorityOptions {
   readonly ttlMsMax: number
 }
 
-/** Whoever shows a certificate of the cluster, or of an authority that the operator trusts. */
+/** The holder of a verified certificate from the cluster's authority, or from one that the operator trusts. */
 export interface CertifiedUser {
   readonly user: string
   /** `user/NAME`; empty if a foreign authority has issued the certificate. */
   readonly holder: string
   readonly serial: number
-  /** The authority at which it was checked. */
+  /** The epoch of the cluster's authority when the certificate was verified. */
   readonly epoch: number
 }
 
@@ -44,7 +47,10 @@ export class Authority {
     this.options = options
   }
 
-  /** The secret as `snapshot restore --keys` has left it; undefined if it is not that of the present authority. */
+  /**
+   * Decrypts the secret that `snapshot restore --keys` has written. Returns undefined if it does not belong to the
+   * current authority.
+   */
   openRestored(sealed: Uint8Array): ClusterSecret | undefined {
     const machine = this.machine()
     const bytes = this.keyPair.open(sealed)
@@ -85,8 +91,8 @@ export class Authority {
   }
 
   /**
-   * Makes an authority and a secret, and proposes them: the first ones, or ones that make everything void that was issued before. If
-   * another member was quicker, its authority counts.
+   * Generates and proposes an authority and a cluster secret. If they replace earlier ones, everything issued before
+   * becomes invalid. If another member's proposal commits first, that one wins.
    */
   async found(
     wish: { readonly required: boolean; readonly permissions: boolean },
@@ -123,18 +129,18 @@ export class Authority {
     return holders.map((one) => ({ keys: one, secret: keys.seal(one, secret.bytes, random.bytes(secretBytes)) }))
   }
 
-  /** Proposes copies of the secret: for members that lack one, and none for members that are gone. */
+  /** Proposes encrypted copies of the secret for members that lack one, and deletes the copies of removed members. */
   async share(secret: ClusterSecret, missing: readonly Uint8Array[], gone: readonly Uint8Array[]): Promise<void> {
     const seals = [...this.sealFor(secret, missing), ...gone.map((keys) => ({ keys, secret: emptyBytes }))]
     await this.options.engine.command('nitro trust', 'seal', encodeTrustArgs({ epoch: secret.epoch, seals }))
   }
 
-  /** The end of a certificate that is issued at this moment. */
+  /** Returns the expiry of a certificate that is issued now. */
   endOf(ttlMs: number): number {
     return Math.floor(this.options.wallMs() + Math.min(ttlMs, this.options.ttlMsMax))
   }
 
-  /** Issues a certificate whose number the log has given. Throws `Unavailable`. */
+  /** Issues a certificate with the given serial number. Throws `Unavailable`. */
   async issue(wish: {
     readonly holder: string
     readonly publicKey: Uint8Array
@@ -146,22 +152,25 @@ export class Authority {
     return certificates.issue(this.issuer(), { ...wish, startMs: wallMs() - certificateLeadMs })
   }
 
-  /** Gets the next number for a certificate from the log. `basis` is the number of the one that is replaced, or 0. */
+  /**
+   * Allocates a certificate serial number through the log. `basis` is the serial of the certificate being renewed, or
+   * 0.
+   */
   async numberFor(holder: string, basis: number, endMs: number, options?: RequestOptions): Promise<number> {
     const args = encodeTrustArgs({ holder, basis, endMs })
     return trustFields(await this.options.engine.command('nitro trust', 'issued', args, options)).count('serial')
   }
 
   /**
-   * Who shows these certificates; undefined for nobody. Dates and revocations are looked at here, since a session of TLS that goes on does
-   * neither. Throws `CertificateInvalid`, `CertificateRevoked`.
+   * Returns the user of a peer's certificate, or undefined if it names none. Expiry and revocation are checked here,
+   * because a resumed TLS session checks neither. Throws `CertificateInvalid`, `CertificateRevoked`.
    */
   userOf({ certificates: [own], isIssued }: LinkSecurity): CertifiedUser | undefined {
     const { certificates: tools } = this.options
     if (own === undefined) return undefined
     const facts = tools.read(own)
     this.checkDates(facts)
-    // A member that repairs its state judges by what that said last.
+    // While this member repairs its state, it uses the last known trust data.
     const { machine, trust } = this.options.replica.group?.applier ?? {}
     const { certificate: authority, epoch = 0 } = trust?.authority ?? {}
     if (authority !== undefined && tools.isIssuedBy(own, authority)) {
@@ -169,7 +178,8 @@ export class Authority {
       if (trust?.isRevoked(holder, serial) === true) throw revoked(holder)
       if (!holder.startsWith('user/')) return undefined
       const user = holder.slice('user/'.length)
-      // Another member has issued it, and this one has not applied that yet: the user would seem to be nobody.
+      // Another member issued this certificate, and this one has not applied that entry yet, so it would treat the user
+      // as unknown.
       if (serial > (trust?.serial ?? 0) && machine?.auth.users.has(user) !== true) {
         throw new NitroError('Unavailable', `this member has not heard of ${user} yet`, { executed: 'no' })
       }
@@ -181,7 +191,10 @@ export class Authority {
     return user === '' ? undefined : { user, holder: '', serial: 0, epoch }
   }
 
-  /** The user of a certificate that somebody else was shown; the cluster's authority must have issued it. Throws as {@link userOf}. */
+  /**
+   * Returns the user of a certificate that was presented to a third party. The cluster's authority must have issued it.
+   * Throws as {@link userOf} does.
+   */
   userOfCertificate(certificate: Uint8Array): string {
     const user = this.userOf({ binding: emptyBytes, certificates: [certificate], isIssued: false })?.user
     if (user !== undefined) return user
@@ -203,7 +216,7 @@ function invalid(why: string): NitroError {
   return new NitroError('CertificateInvalid', why)
 }
 
-/** A time for people, in its largest unit. */
+/** Formats a duration for a message, in its largest unit. */
 function spanOf(ms: number): string {
   if (ms >= 2 * dayMs) return `${Math.floor(ms / dayMs)} days`
   return ms >= 2 * hourMs ? `${Math.floor(ms / hourMs)} hours` : `${Math.ceil(ms / 1000)} s`

@@ -1,4 +1,7 @@
-/** How a node encrypts: what it was started with, and what the log requires. */
+/**
+ * A node's TLS policy and current credentials. Whether it accepts and dials plaintext depends on its options and on
+ * whether the replicated state requires TLS.
+ */
 import { NitroError, isMemberOf } from '../../../base/index.ts'
 import type { Certificates } from '../../../base/index.ts'
 import type { Trust } from '../../../execution/index.ts'
@@ -15,7 +18,7 @@ import type {
 } from '../../../net/index.ts'
 import type { OperatorCertificates } from './operator.ts'
 
-/** What a node is told of encryption. `both` is for the time in which a cluster changes from plain text to TLS, or back. */
+/** The `tls` option. `both` is for migrating a cluster from plaintext to TLS, or back. */
 export type TlsMode = 'on' | 'both' | 'off'
 
 export interface NodeEncryptionOptions {
@@ -34,24 +37,27 @@ const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 
 export class NodeEncryption implements Encryption {
-  /** What the log says, once this node has a state; while that is repaired, what it said before. */
+  /** Returns the replicated trust state, once this node has one. During a repair, returns the last known one. */
   trust: () => Pick<Trust, 'authority' | 'isRequired'> | undefined = () => undefined
   /** Whether this node has a state that knows an authority. */
   isFounded: () => boolean = () => false
-  /** While this node joins: the authority of its invite, which must have certified whoever it asks. */
+  /**
+   * While this node joins: the authority id from its invite. Every member that it contacts must have a certificate from
+   * that authority.
+   */
   pinned: string | undefined
   readonly isMember = true
   private readonly options: NodeEncryptionOptions
   private readonly mode: TlsMode | 'local'
-  /** The certificate of the cluster's authority, or of nobody in particular. */
+  /** This member's credentials from the cluster's authority, or a self-signed placeholder. */
   private ofCluster: ListenerCredentials | undefined
-  /** What is shown, with all authorities that count. */
+  /** The credentials that the listener presents, with all trusted authorities. */
   private shown: ListenerCredentials | undefined
   private ownEndMs: number | undefined
   private shownToNamed: ListenerCredentials | undefined
-  /** What is shown to whoever asks for a host name; undefined for the same as to others. */
+  /** Returns the operator's credentials for a host name (SNI), or undefined to use the default ones. */
   readonly named: ((host: string) => ListenerCredentials | undefined) | undefined
-  /** To be called when the node has looked for what it can show. */
+  /** Must be called once the node has made its first attempt to get a certificate. */
   hasLooked!: () => void
   private readonly looked = new Promise<void>((resolve) => (this.hasLooked = resolve))
 
@@ -66,23 +72,29 @@ export class NodeEncryption implements Encryption {
     this.named = (host) => (operator.pair?.covers(host) === true ? this.shownToNamed : undefined)
   }
 
-  /** Whether the cluster begins encrypted, and closed to strangers. */
+  /** Whether a new cluster starts with TLS required and authentication enabled. */
   get beginsEncrypted(): boolean {
     return this.mode === 'on'
   }
 
-  /** Throws while the cluster has no authority although it begins encrypted: until then no stranger may be first. */
+  /**
+   * Throws while a cluster that starts encrypted has no authority yet, so that no client gets in before authentication
+   * is enabled.
+   */
   mustBeFounded(): void {
     if (!this.beginsEncrypted || this.isFounded()) return
     throw new NitroError('NotBootstrapped', 'the cluster has no authority yet', { retryable: true })
   }
 
-  /** Whether an invited node does not know yet what its cluster requires: whoever makes invites has an authority. */
+  /**
+   * Whether this is an invited node that has not learned its cluster's TLS policy yet. A cluster that issues invites
+   * always has an authority.
+   */
   private get isNew(): boolean {
     return this.mode === 'local' && this.options.isInvited && this.trust()?.authority === undefined
   }
 
-  /** Whether a cluster whose permissions are in force gets an authority for its logins. */
+  /** Whether enabling authentication also creates an authority, to sign login tokens. */
   get signsLogins(): boolean {
     return this.mode !== 'off'
   }
@@ -99,9 +111,11 @@ export class NodeEncryption implements Encryption {
     return this.mode === 'both' || this.isNew ? 'also' : 'only'
   }
 
-  /** Called before the first use. Until the cluster has an authority, a certificate of nobody in particular is shown. */
+  /**
+   * Called before the first TLS connection. Until the cluster has an authority, a self-signed certificate is presented.
+   */
   readonly prepare = async (): Promise<void> => {
-    // A member that comes back soon has something better to show.
+    // A restarted member will have a real certificate shortly, so wait for its first attempt.
     await this.looked
     if (this.ofCluster !== undefined) return
     const { certificates, wallMs } = this.options
@@ -112,7 +126,7 @@ export class NodeEncryption implements Encryption {
   }
 
   private hasCertificate!: () => void
-  /** Resolves when others can see that this node is a member. */
+  /** Resolves when this node has a member certificate. */
   readonly certified: Promise<void> = new Promise((resolve) => (this.hasCertificate = resolve))
 
   /** Whether {@link certified} has resolved. */
@@ -140,7 +154,7 @@ export class NodeEncryption implements Encryption {
     return this.port?.handshakes() ?? { done: 0, waiting: 0 }
   }
 
-  /** When the first certificate that others may check ends; undefined without one. */
+  /** The earliest expiry of the member's and the operator's certificates; undefined if there is neither. */
   get endMs(): number | undefined {
     const ends = [this.ownEndMs, this.options.operator?.pair?.endMs].filter((ms) => ms !== undefined)
     return ends.length === 0 ? undefined : Math.min(...ends)
@@ -153,7 +167,7 @@ export class NodeEncryption implements Encryption {
 
   readonly listener = (): ListenerCredentials => this.shown as ListenerCredentials
 
-  /** Shows something else from the next connection on. `endMs` is the end of its certificate. */
+  /** Uses these credentials for new connections. `endMs` is the certificate's expiry. */
   show(credentials: ListenerCredentials, endMs?: number): void {
     this.ownEndMs = endMs
     this.ofCluster = credentials
@@ -166,13 +180,14 @@ export class NodeEncryption implements Encryption {
     if (own === undefined) return
     const { authorities: trusted = [], pair } = this.options.operator ?? {}
     const authorities = [...own.authorities, ...trusted]
-    // A session that goes on keeps the verdict of its first handshake, so it must end with the list that this was made by.
+    // A resumed session skips certificate verification, so its tickets must become invalid when the list of authorities
+    // changes.
     const ticketKeys = own.ticketKeys && trusted.length > 0 ? ticketKeysFor(own.ticketKeys, trusted) : own.ticketKeys
     this.shown = trusted.length === 0 ? own : { ...own, authorities, ticketKeys }
     this.shownToNamed = pair && { ...this.shown, key: pair.key, certificates: pair.certificates }
   }
 
-  /** Members need no certificate to link: they prove themselves by their keys. */
+  /** Members present no client certificate: they authenticate by signing their hello. */
   readonly own = (): Credentials | undefined => undefined
 
   readonly judge = ({ certificates: shown }: LinkSecurity): NitroError | undefined => {

@@ -1,4 +1,4 @@
-/** The metrics of trust, which are set once in a while: nothing waits for them. */
+/** Samples a node's TLS metrics once a second: handshakes, plaintext connections and certificate expiry. */
 import type { Metrics, Scheduler } from '../../../base/index.ts'
 import type { NodeEncryption } from './encryption.ts'
 

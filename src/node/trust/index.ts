@@ -1,4 +1,7 @@
-/** Trust on one node: its encryption, its part of the authority, and whoever shows certificates. */
+/**
+ * Combines the parts of a node that handle certificates: the authority, the invite service and background renewal. It
+ * identifies connections by their client certificates, and closes them on revocation.
+ */
 import type { Certificates, Keys, NitroError } from '../../../base/index.ts'
 import { trustFlag } from '../../../execution/index.ts'
 import { securityOf } from '../../../net/index.ts'
@@ -24,7 +27,7 @@ export interface NodeTrustOptions {
   readonly certificateTtlMs: number
 }
 
-/** Something that can be ended when the certificate behind it is revoked. */
+/** A connection that can be closed when its certificate is revoked. */
 interface Endable {
   readonly destroyed: boolean
   destroy(): void
@@ -35,7 +38,7 @@ export class NodeTrust {
   readonly service: TrustService
   readonly authority: Authority
   private readonly options: NodeTrustOptions
-  /** Whoever was seen on connections that do not carry links, by what is known of the connection. */
+  /** Caches the certificate's user for connections that are not links (HTTP and gRPC). */
   private readonly seen = new WeakMap<LinkSecurity, CertifiedUser | 'nobody'>()
   private readonly connections = new Map<Endable, CertifiedUser>()
 
@@ -49,7 +52,10 @@ export class NodeTrust {
     this.service = new TrustService({ replica, authority, encryption, engine, random, crypto, certificates })
   }
 
-  /** Keeps trust until the replica ends. `review` ends links whose certificate was revoked; `move` changes this member's address. */
+  /**
+   * Starts background maintenance, which runs until the replica stops. `review` closes links whose certificate was
+   * revoked; `move` changes this member's address.
+   */
   keep(review: () => void, move: (address: string) => Promise<void>): void {
     const { replica, ports, certificates, encryption } = this.options
     const { clock, scheduler, files, logger, metrics } = ports
@@ -100,7 +106,7 @@ export class NodeTrust {
     return encryption.isCertified ? replica.nextChange() : Promise.race([replica.nextChange(), encryption.certified])
   }
 
-  /** As {@link Authority.userOf}, for somebody who connects: refusals are counted. */
+  /** Like {@link Authority.userOf}, but counts failures in the metrics. For incoming connections. */
   userOf(security: LinkSecurity): CertifiedUser | undefined {
     try {
       return this.authority.userOf(security)
@@ -110,7 +116,10 @@ export class NodeTrust {
     }
   }
 
-  /** Whose certificate a connection shows; undefined for none. Throws `CertificateInvalid`, `CertificateRevoked`. */
+  /**
+   * Returns the user of a connection's client certificate, or undefined. Throws `CertificateInvalid`,
+   * `CertificateRevoked`.
+   */
   userAt(connection: object): CertifiedUser | undefined {
     this.options.encryption.mustBeFounded()
     const security = securityOf(connection)
@@ -130,7 +139,7 @@ export class NodeTrust {
     connection.once('close', () => this.connections.delete(connection))
   }
 
-  /** Whether what a user shows is still good; an error says why not. */
+  /** Returns an error if a previously verified certificate has been revoked or its authority replaced. */
   refusal({ holder, serial, epoch }: CertifiedUser): NitroError | undefined {
     const trust = this.options.replica.group?.machine?.trust
     if (trust === undefined || holder === '') return undefined

@@ -1,6 +1,6 @@
 /**
- * What a member does for trust by itself: founds the authority of a cluster that begins encrypted, gives each member its copy of the
- * secret, and renews the certificate that it shows.
+ * A member's background loop for certificates. It creates the cluster's certificate authority when one is needed, gives
+ * each member an encrypted copy of the cluster secret, and renews this member's certificate.
  */
 import { concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../../../base/index.ts'
 import type { Certificates, Files, Logger, Scheduler } from '../../../base/index.ts'
@@ -32,9 +32,9 @@ export interface TrustKeeperOptions {
 
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
-/** How long a member's certificate counts. */
+/** The lifetime of a member's certificate. */
 const memberTtlMs = 30 * dayMs
-/** To listen on these means all addresses of a machine; nobody can be reached there. */
+/** Wildcard addresses, which can be listened on but not advertised. */
 const anyHost: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 const lookAgainMs = 10_000
 const afterFailureMs = 200
@@ -42,11 +42,11 @@ const ticketKeysBytes = 48
 /** Where `snapshot restore --keys` leaves the secret, sealed for this member. */
 export const restoredSecretName = 'secret'
 
-/** The certificate that this member shows. */
+/** This member's current certificate. */
 interface Own extends Credentials {
   readonly epoch: number
   readonly endMs: number
-  /** When it was made, and half of its time: then there is another one. */
+  /** When it was issued. It is renewed at `renewMs`, halfway through its lifetime. */
   readonly madeMs: number
   readonly renewMs: number
 }
@@ -105,7 +105,10 @@ export class TrustKeeper {
     await this.show(secret, machine)
   }
 
-  /** A member that began on loopback, and can be reached by others since it was started anew, tells its new address. */
+  /**
+   * Updates this member's address if it is registered on loopback but was restarted on an address that others can
+   * reach.
+   */
   private async moved({ members }: Configuration): Promise<void> {
     const { replica, move } = this.options
     const { address, name } = replica.options
@@ -115,7 +118,10 @@ export class TrustKeeper {
     if (!isLoopback(host) && !anyHost.has(host)) await move(address)
   }
 
-  /** The leader gives the secret to members that lack it, or any member that has it if the leader does not. */
+  /**
+   * Gives the secret to members that lack it. The leader does this, or any member that has the secret if the leader
+   * lacks it.
+   */
   private async share(secret: ClusterSecret, { trust }: Machine): Promise<void> {
     const { authority, replica } = this.options
     const { group } = replica
@@ -125,7 +131,7 @@ export class TrustKeeper {
     if (!isMine) return
     const holders = authority.memberKeys()
     const missing = holders.filter((keys) => !trust.seals.has(latin1(keys)))
-    // While the keys of a member are unknown, a copy may be its own.
+    // Delete no copy while some member's keys are unknown, because it may be that member's.
     const areKnown = members.every((member) => !isClaimed(member) || member.keys !== undefined)
     const gone = areKnown ? trust.sealedFor.filter((keys) => !holders.some((one) => equalBytes(one, keys))) : []
     if (missing.length + gone.length > 0) await authority.share(secret, missing, gone)
@@ -136,7 +142,7 @@ export class TrustKeeper {
     const nowMs = wallMs()
     const issuer = machine.trust.authority?.certificate
     if (issuer === undefined) return
-    // A clock that was set back leaves a certificate that begins in the future, and nobody takes that.
+    // If the clock was set back, the certificate starts in the future and would be rejected, so renew it.
     const isGood = this.own?.epoch === secret.epoch && nowMs < this.own.renewMs && nowMs > this.own.madeMs - hourMs
     if (!isGood || this.own === undefined) this.own = await this.renewed(secret.epoch, issuer)
     const day = Math.floor(nowMs / dayMs)
@@ -147,7 +153,8 @@ export class TrustKeeper {
     const credentials = {
       ...this.own,
       authorities: [certificates.pem('certificate', issuer)],
-      // Every member derives the same keys, so a session goes on wherever its client goes, also if its leader ends hours later.
+      // All members derive the same keys, so a client can resume its TLS session on any member, even after a failover
+      // hours later.
       ticketKeys: concatBytes(ticketKeys).subarray(0, ticketKeysBytes),
     }
     encryption.show(credentials, this.own.endMs)
@@ -160,7 +167,7 @@ export class TrustKeeper {
     const { key, publicKey } = certificates.newKey()
     const nowMs = wallMs()
     const endMs = authority.endOf(memberTtlMs)
-    // No log is asked for a number: a member must be able to show something while it is alone.
+    // The serial does not come from the log, because a member must get a certificate even without a quorum.
     const wish = { holder: `member/${name}`, publicKey, serial: Math.floor(nowMs), endMs, hosts: [...hosts] }
     const own = await authority.issue(wish)
     return {
@@ -174,8 +181,9 @@ export class TrustKeeper {
   }
 
   /**
-   * A restored cluster has new members, for whom no copy of the secret was made. One of them may have got it from an old member's keys. If
-   * none has, the leader founds another authority after a while, and everybody must be invited anew.
+   * Handles a restored cluster, whose new members have no copy of the secret in the log. One of them may have recovered
+   * it with an old member's keys. If none has, the leader creates a new authority after a delay, and all certificate
+   * holders must be invited again.
    */
   private async withoutSecret(machine: Machine): Promise<void> {
     const { authority, files, logger, replica, scheduler } = this.options

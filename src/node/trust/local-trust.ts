@@ -1,11 +1,13 @@
-/** The Trust interface of a node in this process. */
+/**
+ * Implements `node.trust` (invites, revocation, TLS enforcement) for a node in this process, and audits its changes.
+ */
 import { checkLocalRequest, inviteRules } from '../../api/codec.ts'
 import type { Engine, Trust } from '../../api/index.ts'
 import { deedOf } from '../admin/acts.ts'
 import type { During } from '../admin/acts.ts'
 import type { TrustService } from './service.ts'
 
-/** `by` sends commands for whoever uses the interface. */
+/** `by` is the engine of the caller. */
 export function localTrust(service: TrustService, by: Engine, during: During): Trust {
   return {
     async status(options) {

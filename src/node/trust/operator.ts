@@ -1,13 +1,13 @@
 /**
- * The operator's own certificate and the authorities that it trusts. Their files are read again and again: in containers they are links
- * that are swapped, which watchers miss.
+ * Loads and reloads the TLS certificate and the trusted authorities that the operator supplies as files. The files are
+ * polled, because in containers they are symbolic links that get swapped, which file watchers miss.
  */
 import { NitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Files, Logger, Scheduler, Timer } from '../../../base/index.ts'
 import { readOperatorAuthorities, readOperatorPair } from '../../identity/index.ts'
 import type { OperatorPair } from '../../identity/index.ts'
 
-/** Paths of PEM files. Without `keyFile` the key stands in `certFile`. */
+/** Paths of PEM files. Without `keyFile`, the key is read from `certFile`. */
 export interface OperatorPaths {
   readonly certFile?: string | undefined
   readonly keyFile?: string | undefined
@@ -23,20 +23,20 @@ export interface OperatorOptions extends OperatorPaths {
 
 const readAgainMs = 10_000
 
-/** What was made of some files. */
+/** The result of the last attempt to load a set of files. */
 interface Source {
-  /** Their content as it was looked at last; undefined before. */
+  /** Their content at the last read; undefined before the first. */
   content: string | undefined
-  /** Why they were not taken, as it was logged; undefined if they were. */
+  /** The logged reason for which they were rejected; undefined if they were loaded. */
   reason: string | undefined
 }
 
 export class OperatorCertificates {
-  /** What is shown to whoever asks for one of its hosts; undefined until there was a good one. */
+  /** The certificate for clients that request one of its host names. Undefined until a valid one has been loaded. */
   pair: OperatorPair | undefined
   /** Certificates of authorities, PEM. */
   authorities: readonly string[] = []
-  /** Called when something else counts. */
+  /** Called when a new certificate or list of authorities has been loaded. */
   changed: () => void = () => undefined
   private readonly options: OperatorOptions
   private readonly own: Source = { content: undefined, reason: undefined }
@@ -59,7 +59,7 @@ export class OperatorCertificates {
     })
   }
 
-  /** Reads the files once. Never rejects: what can't be taken is logged, once for each cause. */
+  /** Reads the files once. Never rejects: failures are logged, once per cause. */
   async read(): Promise<void> {
     const { certFile, keyFile = certFile, trustedCaFile, wallMs } = this.options
     if (certFile !== undefined && keyFile !== undefined) {
@@ -85,7 +85,7 @@ export class OperatorCertificates {
     try {
       const contents = await Promise.all(paths.map((path) => contentOf(files, path)))
       const content = contents.map((one) => latin1(one)).join('\0')
-      // Files that were refused are tried again: the time of a certificate may have come.
+      // Rejected files are retried even if unchanged, because a certificate may have become valid meanwhile.
       if (content === source.content && source.reason === undefined && !hasEnded) return
       source.content = content
       await take(contents)

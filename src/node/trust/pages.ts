@@ -1,4 +1,7 @@
-/** What a node says when no browser could use what it is told to allow. */
+/**
+ * Warns when a node allows web origins but requires TLS without a certificate that browsers trust, so that no page
+ * could connect.
+ */
 import type { Logger } from '../../../base/index.ts'
 import type { NodeOptions } from '../options.ts'
 import type { NodeEncryption } from './encryption.ts'

@@ -1,4 +1,7 @@
-/** Trust in a backup: with the keys of an old member, the authority and everybody's identity go on in the restored cluster. */
+/**
+ * Recovers the cluster secret during a snapshot restore, using an old member's keys, so that the certificate authority
+ * and all identities stay valid in the new cluster.
+ */
 import { NitroError, latin1, replaceFile, systemRandom } from '../../../base/index.ts'
 import type { Crypto, Files, Random } from '../../../base/index.ts'
 import { isTrustKey, readTrustRecord } from '../../../execution/index.ts'
@@ -6,7 +9,7 @@ import { MemberKeys } from '../../replica/index.ts'
 import { SnapshotReceiver, nodeKeys, readSnapshotFile } from '../../storage/index.ts'
 import { restoredSecretName } from './keeper.ts'
 
-/** What a backup holds of trust. */
+/** The trust records found in a backup. */
 export interface KeptTrust {
   /** Whether there is an authority. */
   readonly isFounded: boolean

@@ -1,6 +1,7 @@
 /**
- * The cluster secret, as a member has it. From it follow the key of the authority, and those of logins, sessions and namespaces. It lies in
- * the log only encrypted, once for each member.
+ * A member's decrypted copy of the cluster secret. It protects the certificate authority's private key, and the keys
+ * for logins, TLS session tickets and namespaces are derived from it. The log holds it only in encrypted form, once for
+ * each member.
  */
 import { latin1, trustPurposes } from '../../../base/index.ts'
 import type { Certified, KeyPair, Keys } from '../../../base/index.ts'
@@ -8,7 +9,6 @@ import type { Machine } from '../../../execution/index.ts'
 
 export const secretBytes = 32
 
-/** What a member can do with the secret. */
 export class ClusterSecret {
   readonly epoch: number
   readonly bytes: Uint8Array
@@ -29,7 +29,7 @@ export class ClusterSecret {
       : new ClusterSecret(keys, trust.authority.epoch, bytes)
   }
 
-  /** 32 bytes for one purpose. */
+  /** Derives a 32-byte key for one purpose. */
   derive(purpose: string): Uint8Array {
     return this.keys.derive(this.bytes, purpose)
   }

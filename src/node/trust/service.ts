@@ -1,4 +1,7 @@
-/** Invites, certificates and revocations, as nodes answer calls about them. */
+/**
+ * Serves a node's `trust.*` calls: creates and redeems invites, issues, renews and revokes certificates, and switches
+ * the TLS requirement.
+ */
 import {
   Fields,
   NitroError,
@@ -34,7 +37,7 @@ export interface TrustServiceOptions {
 }
 
 const dayMs = 86_400_000
-/** How long certificates count. */
+/** Certificate lifetimes. */
 const ttlMs = { user: 365 * dayMs, service: 7 * dayMs } as const
 const inviteTtlMs = 3_600_000
 const secretBytes = 16
@@ -42,7 +45,7 @@ const takerBytes = 16
 
 const noAuthority = 'the cluster has no authority yet; the first "nitrostate invite" makes it'
 
-/** A certificate and all that its holder needs beside it. */
+/** A new certificate, with everything else that its holder needs to connect. */
 export interface Issued {
   readonly holder: string
   readonly certificate: Uint8Array
@@ -63,7 +66,7 @@ export class TrustService {
     this.options = options
   }
 
-  /** `by` sends commands for whoever asks; the log decides whether it may. */
+  /** Creates an invite. `by` is the caller's engine, so the state machine checks the caller's permission. */
   async invite(by: Engine, wish: InviteOptions): Promise<{ readonly invite: string; readonly number: number }> {
     const { authority, certificates, crypto, random } = this.options
     const { user, service, role = '', learner = false } = wish
@@ -76,7 +79,7 @@ export class TrustService {
       )
     if (user?.includes('/') === true)
       throw invalidWish('a name with a slash is a service: use service in place of user')
-    // The log would refuse the name only after it has made the invite.
+    // Check now: the state machine would create the invite and reject the name only later.
     if (utf8(user ?? '').length > authLimits.nameBytes)
       throw invalidWish(`the name of a user has at most ${authLimits.nameBytes} bytes`)
     const kind = user === undefined ? (service === undefined ? 'member' : 'service') : 'user'
@@ -98,16 +101,23 @@ export class TrustService {
     }
   }
 
-  /** Whoever hears of the authority may connect at once, and must not take this member for a stranger then. */
+  /**
+   * Waits until this member has its certificate. A caller that learns the authority may connect immediately, and would
+   * otherwise reject this member.
+   */
   private async settled(): Promise<void> {
     const { authority, encryption } = this.options
     if (authority.secret() !== undefined) await encryption.certified
   }
 
-  /** Makes the authority of a cluster that has done without. Throws `UnsupportedVersion` while some member runs an older release. */
+  /**
+   * Creates the authority of a cluster that has none. Throws `UnsupportedVersion` while some member runs an older
+   * release.
+   */
   private async found(options: RequestOptions): Promise<void> {
     const { authority, encryption } = this.options
-    // This may come before the leader's own attempt, and must not leave a cluster open that is to begin closed.
+    // This may precede the leader's own attempt, so it must also require TLS and enable authentication if the cluster
+    // starts encrypted.
     const { beginsEncrypted } = encryption
     try {
       await authority.found({ required: beginsEncrypted, permissions: beginsEncrypted }, options)
@@ -130,7 +140,10 @@ export class TrustService {
     return [...new Set([replica.options.address, ...members])]
   }
 
-  /** Uses an invite, unless `check` throws; it is asked only for who knows the secret. Throws `InviteInvalid`. */
+  /**
+   * Redeems an invite, unless `check` throws. `check` runs only after the secret has been verified. Throws
+   * `InviteInvalid`.
+   */
   async admitted(
     shown: { readonly number: number; readonly secret: Uint8Array; readonly check?: () => void },
     taker: Uint8Array,
@@ -141,7 +154,7 @@ export class TrustService {
     const args = { number: shown.number, hash: crypto.sha256(shown.secret), taker, ...more }
     await this.caughtUp(options ?? {})
     const invite = authority.machine().trust.invites.get(shown.number)
-    // Whoever guesses writes nothing to the log, and learns nothing about the invite.
+    // A wrong guess must write nothing to the log, and reveal nothing about the invite.
     if (invite === undefined || !equalBytes(invite.hash, args.hash)) {
       const message = 'the invite is unknown; on a member, "nitrostate invite" makes another'
       throw new NitroError('InviteInvalid', message, { details: { reason: 'unknown' } })
@@ -183,7 +196,7 @@ export class TrustService {
     return this.issue(`user/${name}`, publicKey, serial, endMs)
   }
 
-  /** Gives whoever has a good certificate the next one. Throws `CertificateRevoked`. */
+  /** Issues a new certificate to the holder of a valid one. Throws `CertificateRevoked`. */
   async renew(by: CertifiedUser | undefined, publicKey: Uint8Array, options: RequestOptions): Promise<Issued> {
     if (by === undefined || by.holder === '') {
       throw new NitroError('CertificateInvalid', 'only the holder of a certificate of this cluster can renew it')
@@ -202,7 +215,7 @@ export class TrustService {
     return { holder, certificate, authority: issuer, endpoints: this.endpoints() }
   }
 
-  /** What was issued to a user or service, or one invite by its number. Throws `NotFound`. */
+  /** Revokes everything issued to a user or service, or one invite by its number. Throws `NotFound`. */
   async revoke(by: Engine, what: string | number, options: RequestOptions = {}): Promise<void> {
     if (typeof what === 'number') {
       const answer = by.command('nitro trust', 'revoke', encodeTrustArgs({ invite: what }), options)
@@ -210,7 +223,7 @@ export class TrustService {
     }
     await by.command('nitro trust', 'revoke', encodeTrustArgs({ holder: `user/${what}` }), options)
     await this.caughtUp(options)
-    // A mistyped name must not pass for a revocation.
+    // A mistyped name must not look like a successful revocation.
     const { auth, trust } = this.options.authority.machine()
     const isKnown =
       auth.users.has(latin1(utf8(what))) ||
@@ -219,7 +232,7 @@ export class TrustService {
     if (!isKnown) throw new NitroError('NotFound', `there is no user or service "${what}"`)
   }
 
-  /** Members that are gone get no copy of the new secret, so this node first catches up with their removal. */
+  /** Removed members must not get a copy of the new secret, so this node first catches up with the log. */
   async replaceAuthority(options: RequestOptions = {}): Promise<void> {
     await this.caughtUp(options)
     const { authority } = this.options
@@ -269,7 +282,7 @@ export class TrustService {
     }))
   }
 
-  /** Answers a call about trust from whoever `by` speaks for. */
+  /** Dispatches a `trust.*` call. `by` is the caller's engine. */
   async call(method: string, params: CallParams, by: Engine, certified: CertifiedUser | undefined): Promise<CallValue> {
     const fields = new Fields(params, `a call of ${method}`)
     const options = fields.has('timeoutMs') ? { timeoutMs: fields.count('timeoutMs') } : {}
@@ -313,7 +326,7 @@ function requestOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
   return { ...(timeoutMs === undefined ? {} : { timeoutMs }), ...(signal === undefined ? {} : { signal }) }
 }
 
-/** Answers of the log are codes alone: says what is missing. */
+/** Adds a message to `NotFound`, since the state machine returns only the code. */
 async function named(answer: Promise<unknown>, missing: string): Promise<void> {
   try {
     await answer
