@@ -1,4 +1,4 @@
-/** Reads the configuration file, one JSON object whose keys are setting names, and paths in the form that people write there. */
+/** Reads the server's configuration file, a JSON object keyed by setting names, and expands `~` in configured paths. */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'

@@ -1,4 +1,7 @@
-/** The part of this folder that needs pino, prom-client and the etcd gateway. It is loaded only where a server runs. */
+/**
+ * Entry point for the parts of the server daemon that need pino, prom-client and the etcd gateway. It is loaded only
+ * when a server runs, so that other CLI commands start quickly.
+ */
 export { failpointOf } from './failpoint.ts'
 export { httpRoutes, type HttpSources } from './http.ts'
 export { settledOptions } from './invited.ts'

@@ -1,4 +1,7 @@
-/** The warning for a member that listens elsewhere than its cluster looks for it. Nothing moves a member by itself. */
+/**
+ * Warns when a server listens on a different address than the one in its cluster's member table, and suggests how to
+ * fix it. It does not update the table.
+ */
 import type { Logger } from '../../base/index.ts'
 import { isLoopback, parseAddress } from '../../net/index.ts'
 import type { ServerOptions } from './options.ts'
@@ -8,7 +11,8 @@ export function warnIfElsewhere(options: ServerOptions, bound: string, logger: L
   const { name, knownAs, advertise, listen, peers, invocation } = options
   // A node that was embedded without a port has no address.
   if (knownAs === undefined || knownAs.endsWith(':0')) return
-  // Whoever names the known address beside another one to listen on has a way between the two.
+  // An operator who configures the registered address alongside another listen address presumably forwards one to the
+  // other.
   const address = advertise ?? bound
   if ([advertise ?? peers?.[name], advertise ?? listen].some((named) => named === knownAs)) return
   if (mayLeadTo(knownAs, address)) return
@@ -20,7 +24,10 @@ export function warnIfElsewhere(options: ServerOptions, bound: string, logger: L
   )
 }
 
-/** Names are not looked up: one is believed unless only one of the two hosts is this machine's own. */
+/**
+ * Whether `known` might reach `address`. Host names are not resolved: they are assumed to match, unless exactly one
+ * side is loopback.
+ */
 function mayLeadTo(known: string, address: string): boolean {
   const from = parseAddress(known)
   const to = parseAddress(address)

@@ -1,4 +1,7 @@
-/** Explains a fatal error in one paragraph for the person at the terminal: what happened, and the exact command to run next. */
+/**
+ * Turns a fatal server error into an exit code and a paragraph for the operator: what happened, and the exact command
+ * to run next.
+ */
 import { dirname } from 'node:path'
 import { isNitroError, messageOf, stackOf, type ErrorCode, type NitroError } from '../../base/index.ts'
 import { asTyped } from './invocation.ts'
@@ -96,7 +99,7 @@ export function exitCodeOf(error: unknown): number {
   }
 }
 
-/** Advice that leads to another `member replace` would take a healthy successor out, so an old directory gets none. */
+/** Never suggests `member replace` for an old data directory, because that would remove its healthy successor. */
 function removedAdvice(options: ServerOptions, { message }: NitroError): string {
   const { name, dataDir } = options
   if (message.includes(' was replaced, ') && !message.includes(' has not joined')) {
@@ -116,7 +119,7 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
   )
 }
 
-/** The directory has only the name that was refused. */
+/** The data directory holds nothing but the rejected name, so it is safe to move aside. */
 function takenAdvice(options: ServerOptions): string {
   const { name } = options
   return (
@@ -172,7 +175,7 @@ function address(options: ServerOptions): string {
   return options.advertise ?? options.listen
 }
 
-/** Who starts several nodes of one list with one command line easily forgets to change the name. */
+/** Adds a hint for a common mistake: copying the command line for another node without changing `--name`. */
 function otherNames({ name, listen, peers }: ServerOptions): string {
   const others = Object.keys(peers ?? {}).filter((one) => one !== name)
   if (others.length === 0 || peers?.[name] !== listen) return ''

@@ -1,4 +1,7 @@
-/** The server's process: its standard error, and the events that ask the server to stop. Only this file here uses `process`. */
+/**
+ * Connects the server daemon to its OS process: environment, standard error, and the signals and events that stop it.
+ * No other file in this folder uses `process`.
+ */
 import { readFileSync, writeSync } from 'node:fs'
 import { systemScheduler } from '../../base/index.ts'
 import { LateReader } from './late-reader.ts'
@@ -9,7 +12,7 @@ export interface ServerHost {
   readonly environment: Readonly<Record<string, string | undefined>>
   /** Writes text to standard error. If the reader is slow, the text is written later. Never throws. */
   writeError(text: string): void
-  /** Sets `tell`, which is called with the number of lines that were dropped because the reader was slow for too long. */
+  /** Registers a callback for the number of lines that were dropped because the reader was too slow. */
   onDropped(tell: (lines: number) => void): void
   readonly errorIsTerminal: boolean
   readonly colors: boolean
@@ -18,7 +21,7 @@ export interface ServerHost {
    * input.
    */
   stops(exitWithParent: boolean): StopSource
-  /** Ends the process at once, without flushing anything or telling anybody. */
+  /** Kills the process immediately, without flushing or notifying anyone. */
   crash(): void
 }
 
@@ -55,7 +58,10 @@ function writeStandardError(bytes: Uint8Array): number {
   }
 }
 
-/** The id of the parent, if that is npm's shell. macOS has no /proc, and needs none: its shell becomes the command. */
+/**
+ * Returns the parent's pid if the parent is npm's shell. macOS has no /proc and does not need this, because its shell
+ * execs the command.
+ */
 function npmShell(): number | undefined {
   const { ppid, env } = process
   try {

@@ -27,7 +27,7 @@ export interface HttpSources {
   readonly allowOrigins: ReadonlySet<string>
   /** Answers requests whose path begins with `/v3/`. */
   readonly etcd: (request: IncomingMessage, response: ServerResponse) => void
-  /** Logs people in, and shows the keys of logins. Throws `Unavailable` while there is no node. */
+  /** Returns the node's auth, for logins and the JWKS. Throws `Unavailable` while there is no node. */
   readonly auth: () => NodeAuth
   readonly scheduler: Scheduler
   readonly metrics: { readonly contentType: string; render(): Promise<string> }
@@ -84,7 +84,7 @@ const routes: Readonly<Record<string, Route>> = {
   '/.well-known/jwks.json': keySet,
 }
 
-/** Whoever gets an empty list keeps it for a while, so there is none before the node knows the keys. */
+/** Clients cache the key set, so answer 503 rather than an empty list until the node has its state. */
 function keySet(sources: HttpSources): Answer {
   try {
     return json(200, { keys: sources.auth().loginKeys() })

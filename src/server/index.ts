@@ -1,6 +1,6 @@
 /**
- * The daemon: options, one port, health, metrics, logs, shutdown. Every command of the CLI loads this file. What needs pino,
- * prom-client and the etcd gateway is listed in `daemon.ts`, which only `nitrostate server` loads.
+ * Entry point for the lightweight parts of the server daemon: options, settings, shutdown and text formatting. Every
+ * CLI command loads this file. The parts that need pino, prom-client and the etcd gateway are exported by `daemon.ts`.
  */
 export { homePath, pathFrom, readConfigFile } from './config-file.ts'
 export { decodeChunks, parseJson } from './input-text.ts'

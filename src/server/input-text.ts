@@ -33,7 +33,7 @@ export async function* decodeChunks(chunks: AsyncIterable<Uint8Array>, what: str
   yield decoder === undefined ? decodeInput(head, what) : decoder.end()
 }
 
-/** Parses JSON. Throws `InvalidArgument`, which says that `what` is not JSON, and in which line, if the JavaScript engine tells it. */
+/** Parses JSON. Throws `InvalidArgument`, naming `what` and, if the JavaScript engine reports a position, the line. */
 export function parseJson(text: string, what: string): unknown {
   if (text.trim() === '') throw new NitroError('InvalidArgument', `${what} is not JSON: it is empty`)
   try {

@@ -1,6 +1,7 @@
 /**
- * Settings that an invited machine finds by itself: the name of its host, and the address by which it reaches the cluster. A directory that
- * is a member's already keeps the name and address of that member.
+ * Fills in the server options that the operator left out. An invited node defaults to its host name, and to the local
+ * address from which it reaches the cluster. A node whose data directory already belongs to a member keeps that
+ * member's name and address.
  */
 import { readFile } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
@@ -32,15 +33,15 @@ export async function settledOptions(options: ServerOptions): Promise<ServerOpti
   return unchosen.listen ? { ...found, listen: await listenOf(found, members.length) } : found
 }
 
-/** Where a node listens for which neither `--listen` nor `--peers` says so. */
+/** Chooses the listen address when neither `--listen` nor `--peers` gives one. */
 async function listenOf({ invite, knownAs, advertise, listen }: ServerOptions, members: number): Promise<string> {
   if (invite !== undefined) {
     const isOwn = knownAs !== undefined && (advertise === undefined || (await canListen(knownAs)))
     return isOwn ? knownAs : ownAddress(decodeInvite(invite).endpoints)
   }
-  // An address that is advertised, or can't be bound, may be that of a proxy which passes on to the default one.
+  // An address that is advertised, or cannot be bound, may belong to a proxy that forwards to the default address.
   if (knownAs === undefined || advertise !== undefined) return listen
-  // No member looks for a lone node, and its clients on this machine expect the default address.
+  // No other member dials a single node, and its local clients expect the default address.
   const isSought = members > 1 || !isLoopback(parseAddress(knownAs).host)
   return isSought && (await canListen(knownAs)) ? knownAs : listen
 }
@@ -78,7 +79,7 @@ function hostName(): string {
   )
 }
 
-/** The address of this machine that its way to the cluster begins with. */
+/** Returns the local address of a connection to the cluster, with the default port. */
 async function ownAddress(endpoints: readonly string[]): Promise<string> {
   const reasons: string[] = []
   for (const endpoint of endpoints) {

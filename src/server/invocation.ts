@@ -1,4 +1,7 @@
-/** Texts that are made without knowing how this program is called name its command lines as `nitrostate ...`. */
+/**
+ * Rewrites the `nitrostate ...` commands suggested in error messages and hints to match how the user ran the CLI, for
+ * example `npx nitrostate ...`.
+ */
 
 /** A command line is in quotes or backticks, on an indented line, or follows `: `, `; ` or `&& `. */
 const commandLine = /(?<=^ {2}|[`"]|[:;] |&& )nitrostate (?=[a-z-])/gm
@@ -12,7 +15,7 @@ export function withoutNames(text: string): string {
   return text.replaceAll(quotedName, (name) => '_'.repeat(name.length))
 }
 
-/** Puts what a person types here in place of `nitrostate`. */
+/** Replaces `nitrostate` in suggested commands with `invocation`. */
 export function asTyped(text: string, invocation: string): string {
   const ours = withoutNames(text)
   return text.replaceAll(commandLine, (found, at: number) => (ours.startsWith(found, at) ? `${invocation} ` : found))

@@ -1,14 +1,15 @@
 /**
- * Writes lines for a reader that may be slow, such as a log collector that restarts. The pipe takes 64 KiB. Further lines are kept, and
- * written when the reader reads again. If too much is kept, the oldest lines are dropped, because the last lines tell why a node has
- * ended. The number of dropped lines is reported.
+ * Writes the server's log lines to a pipe without blocking on a slow reader, such as a log collector that is
+ * restarting. The pipe holds 64 KiB; further lines are buffered until the reader catches up. If the buffer overflows,
+ * the oldest lines are dropped, because the last ones explain why a node stopped. The number of dropped lines is
+ * reported.
  */
 import type { Scheduler, Timer } from '../../base/index.ts'
 
 /** The most bytes that are kept for later, without the line that is being written. */
 const keptBytesMax = 4 * 1024 * 1024
 const retryMs = 20
-/** How long the end of the process waits for a reader that takes nothing, in milliseconds. */
+/** How long the exiting process waits for a reader that makes no progress, in milliseconds. */
 const patienceMs = 4_000
 
 /** Writes to the pipe. Returns how many bytes the pipe took, 0 when it is full; throws when there is no reader any more. */

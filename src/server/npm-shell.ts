@@ -1,7 +1,7 @@
 /**
- * npx and `npm run` start a command through `sh -c`, and pass SIGTERM on to that shell only. Debian's shell ends by it
- * and leaves the command running. A shell that only waits for this process can end by nothing but a signal, so its end
- * is a request to stop.
+ * Stops the server when the npx or `npm run` that started it is terminated. npm runs commands through `sh -c` and
+ * forwards SIGTERM only to that shell. Debian's shell then exits and leaves the command running. A shell that only
+ * waits for this process can have exited only by a signal, so its exit is treated as a request to stop.
  */
 import type { Scheduler, Timer } from '../../base/index.ts'
 
@@ -11,8 +11,8 @@ export const npmGone = 'npm has ended'
 const lookMs = 250
 
 /**
- * Whether a parent with these arguments is such a shell. npm's variables alone don't tell: all descendants inherit
- * them.
+ * Whether a parent with these arguments is npm's shell. npm's environment variables are not enough to tell, since all
+ * descendants inherit them.
  */
 export function isNpmShell(
   environment: Readonly<Record<string, string | undefined>>,
@@ -24,7 +24,7 @@ export function isNpmShell(
   return /^["']?nitrostate["']? [^&]*$/.test(line)
 }
 
-/** Calls `then` once `isGone` holds. Returns a function that stops looking. */
+/** Polls `isGone`, and calls `then` once it is true. Returns a function that stops polling. */
 export function whenGone(scheduler: Scheduler, isGone: () => boolean, then: () => void): () => void {
   const look = (): Timer =>
     scheduler.after(lookMs, () => {

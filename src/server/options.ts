@@ -261,8 +261,8 @@ function checkMembership(
 }
 
 /**
- * Refuses a node that would listen where the list has another one: its name was left as it is in a copied command line. Its data directory
- * would belong to the wrong member for good.
+ * Rejects a node whose address belongs to another name in `--peers`, which happens when a command line is copied
+ * without changing `--name`. Its data directory would be bound to the wrong member permanently.
  */
 function checkOwnAddress(
   given: GivenSettings,

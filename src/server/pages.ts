@@ -1,14 +1,17 @@
 /**
- * Which web pages may read answers, by the rules of browsers (CORS, https://fetch.spec.whatwg.org/#http-cors-protocol). Logins travel in
- * headers, never in cookies, so browsers need not be allowed to send credentials.
+ * Handles CORS for the server's HTTP routes (https://fetch.spec.whatwg.org/#http-cors-protocol). Tokens travel in
+ * headers, never in cookies, so credentialed requests need not be allowed.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isPreflight, pageHeaders, preflightHeaders } from '../../net/index.ts'
 
-/** `listed` and `stranger` are pages; `asked` is a listed page whose question what it may do has been answered. */
+/**
+ * `none`: no Origin header. `listed`: an allowed origin. `asked`: its preflight, which has been answered. `stranger`:
+ * any other origin.
+ */
 export type Page = 'none' | 'listed' | 'asked' | 'stranger'
 
-/** Tells from which page a request comes, and lets a listed page read the answer. */
+/** Classifies a request by its origin. For an allowed origin, sets the CORS headers and answers preflights. */
 export function pageOf(origins: ReadonlySet<string>, request: IncomingMessage, response: ServerResponse): Page {
   const { origin } = request.headers
   // A cache must not give one page the answer for another one.

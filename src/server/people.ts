@@ -1,10 +1,10 @@
 /**
- * How people and devices log in with JSON, from pages and from scripts. Each is a `POST` with an object, and each login is answered with
- * `user` and `token`, which other requests give as `authorization: Bearer TOKEN`.
+ * The server's HTTP routes for logging in users and devices, from web pages and scripts. Each takes a `POST` with a
+ * JSON object. A login returns `user` and `token`, which later requests send as `authorization: Bearer TOKEN`.
  *
  *   /v1/login       { user, password }, or { device, challenge, signature }
- *   /v1/devices     { invite, key }: lets a device in. `key` is the public half of a key on P-256, as a JSON Web Key
- *   /v1/challenges  { device }: gives the text that the device signs to log in
+ *   /v1/devices     { invite, key }: enrols a device. `key` is a P-256 public key as a JSON Web Key
+ *   /v1/challenges  { device }: returns the text that the device signs to log in
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Fields, NitroError, isNitroError, messageOf } from '../../base/index.ts'
@@ -13,7 +13,7 @@ import type { NodeAuth } from '../api/index.ts'
 
 const bodyBytesMax = 16_384
 const bodyMs = 10_000
-/** How long a login may wait for its turn. */
+/** The deadline of a login, including its time in the hashing queue. */
 const answerMs = 30_000
 const coordinateBytes = 32
 
@@ -59,12 +59,12 @@ const statuses: Partial<Record<ErrorCode, number>> = {
   Overloaded: 429,
 }
 
-/** Whether a path is one of these. */
+/** Whether a URL is one of the login routes. */
 export function isPeoplePath(url: string | undefined): boolean {
   return Object.hasOwn(routes, pathOf(url))
 }
 
-/** Answers a request for one of these paths; never throws. `isStranger` says that it comes from a page that is not listed. */
+/** Serves a login route; never throws. `isStranger` means that the request comes from an origin that is not allowed. */
 export function answerPeople(
   { auth, scheduler }: PeopleOptions,
   request: IncomingMessage,

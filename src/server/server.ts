@@ -1,4 +1,7 @@
-/** The daemon: one node, its HTTP routes, its logs, and a clean shutdown. */
+/**
+ * Runs the daemon behind `nitrostate server`: opens one node, serves its HTTP routes and the etcd API, and shuts it
+ * down cleanly.
+ */
 import { type Logger, NitroError, type Scheduler, messageOf, systemClock, systemScheduler } from '../../base/index.ts'
 import type { NodeStatus } from '../api/index.ts'
 import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etcd/index.ts'
@@ -19,9 +22,9 @@ import { version } from './version.ts'
 
 /** Parts that {@link runServer} uses. Tests replace them. */
 export interface ServerParts {
-  /** Starts what runs beside the node once that is ready, and returns the function that ends it. */
+  /** Starts the sidecars (runner and gateway) once the node is ready. Returns a function that stops them. */
   readonly beside?: ((address: string, logger: Logger) => () => Promise<void>) | undefined
-  /** The way to a supervisor that wants to hear of start and stop. */
+  /** Sends readiness and stop notifications to a service manager such as systemd. */
   readonly notify?: Notify | undefined
   readonly open?: (options: NodeOptions) => Promise<ServedNode>
   readonly scheduler?: Scheduler
@@ -163,7 +166,7 @@ function announceReady(node: ServedNode, logger: Logger, supervisor: Supervisor)
   )
 }
 
-/** Returns the function that ends it. */
+/** Starts the sidecars when the node is ready. Returns a function that stops them. */
 function startBeside(node: ServedNode, { beside }: ServerParts, logger: Logger): () => Promise<void> {
   let end: (() => Promise<void>) | undefined
   let isOver = false

@@ -1,4 +1,7 @@
-/** Reads single values of settings. A value may be text (flag, environment) or already typed (configuration file). */
+/**
+ * Parses and validates individual server settings. A value is either text (from a flag or the environment) or already
+ * typed (from the configuration file).
+ */
 import { NitroError } from '../../base/index.ts'
 
 /** A value, and its origin for error messages. */

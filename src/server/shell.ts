@@ -1,4 +1,4 @@
-/** Makes command lines that can be pasted into a shell. */
+/** Quotes words into command lines that users can safely paste into a shell, for hints in error messages. */
 
 /** Characters that move the cursor or reorder the visible text. */
 const steering = /[\p{Control}\p{Bidi_Control}\u2028\u2029]/u
@@ -11,7 +11,7 @@ export function shellLine(words: readonly string[]): string {
 function quoted(word: string): string {
   if (/^[\w@%+=:,./-]+$/.test(word)) return word
   if (!steering.test(word)) return `'${word.replaceAll("'", String.raw`'\''`)}'`
-  // With no quote inside, the word stays text also in a shell that does not know `$'...'`.
+  // Quotes are escaped as hex, so the word stays inert even in a shell that does not support `$'...'`.
   const escaped = (char: string): string => Buffer.from(char).toString('hex').replaceAll(/../g, '\\x$&')
   return `$'${word.replaceAll(new RegExp(`['\\\\]|${steering.source}`, 'gu'), escaped)}'`
 }

@@ -1,30 +1,37 @@
-/** What a process tells the supervisor that has started it, in the words of `sd_notify(3)`. */
+/**
+ * Reports a process's readiness, status and shutdown to a service manager such as systemd, using the messages of
+ * `sd_notify(3)`.
+ */
 import type { Scheduler, Timer } from '../../base/index.ts'
 
 /** Sends one message, made of lines such as `READY=1`. Resolves when it and all before it are delivered or given up. */
 export type Notify = (lines: readonly string[]) => Promise<void>
 
 /**
- * A process that waits this long for other machines counts as started. Else the start of a cluster's first founder would block whoever
- * is to start the second, and a machine would not finish booting while its cluster is away.
+ * A process that has waited this long for other machines reports itself as started. Otherwise starting a cluster's
+ * first member would block the script that starts the second, and a machine could not finish booting while its cluster
+ * is down.
  */
 const patienceMs = 5_000
 
 export class Supervisor {
-  /** To be awaited before the process ends: a message that came later would count for the next process. */
+  /** The last notification. Await it before exiting, or it could be attributed to the next process. */
   told: Promise<void> | undefined
   private readonly notify: Notify | undefined
   private readonly scheduler: Scheduler
   private timer: Timer | undefined
   private isStopping = false
 
-  /** Without `notify` nobody is told, and no timer runs. */
+  /** Without `notify`, nothing is sent and no timer runs. */
   constructor(notify: Notify | undefined, scheduler: Scheduler) {
     this.notify = notify
     this.scheduler = scheduler
   }
 
-  /** The process has done what it can do alone. `status` is asked again and again, until it works. */
+  /**
+   * Call this when the process only waits for other machines. `status` is polled and reported until the process is
+   * ready.
+   */
   waits(status: () => string): void {
     if (this.notify === undefined) return
     const look = (told?: string): void => {
@@ -46,7 +53,10 @@ export class Supervisor {
     this.isStopping = true
   }
 
-  /** A status may hold what other machines have said, and a second line of it would be a second assignment. */
+  /**
+   * Control characters are removed: a status may contain text from other machines, and a line break would inject
+   * another assignment.
+   */
   private tell(state: string, status: string): void {
     this.timer?.cancel()
     this.told = this.notify?.([state, `STATUS=${status.replaceAll(/\p{Cc}+/gu, ' ').slice(0, 500)}`])
