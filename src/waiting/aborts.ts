@@ -1,4 +1,7 @@
-/** Listens to abort signals that many callers wait for, such as the signal that shuts a service down. */
+/**
+ * Functions for waiting on abort signals, including signals that many callers share, such as a service's shutdown
+ * signal.
+ */
 
 /** The callbacks of one signal, and the single listener that is registered on the signal. */
 interface Listeners {

@@ -1,8 +1,8 @@
-/** For one loop that looks at its world, sleeps, and is woken when that has changed. */
+/** An interruptible sleep for a background loop, which other code wakes when there is new work. */
 import type { Scheduler } from '../../base/index.ts'
 import { onAbort } from './aborts.ts'
 
-/** Wakes one sleeper. A ring that nobody waits for is kept for the next sleep. */
+/** Wakes one sleeper. A notification that arrives while nobody sleeps ends the next sleep immediately. */
 export class Bell {
   private readonly scheduler: Scheduler
   private wake: (() => void) | undefined
@@ -12,18 +12,18 @@ export class Bell {
     this.scheduler = scheduler
   }
 
-  /** Ends the present sleep, or else the next one. */
+  /** Ends the current sleep, or else the next one. */
   readonly ring = (): void => {
     this.hasRung = true
     this.wake?.()
   }
 
-  /** Drops a ring that was kept. */
+  /** Discards a pending notification. */
   forget(): void {
     this.hasRung = false
   }
 
-  /** Resolves at a ring, after `ms` milliseconds, or when the signal aborts. */
+  /** Resolves on a notification, after `ms` milliseconds, or when the signal aborts. */
   async sleep(ms = Infinity, signal?: AbortSignal): Promise<void> {
     if (!this.hasRung && signal?.aborted !== true) {
       const woken = new Promise<void>((resolve) => {

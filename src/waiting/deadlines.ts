@@ -1,4 +1,4 @@
-/** Waits for work, but not for ever. The work itself goes on; no timer and no listener is left behind. */
+/** Timeouts for promises. They limit only the wait, not the work itself, and leave no timer or listener behind. */
 import { NitroError, durationOf, timerMsMax } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
 import { onAbort, unlessAborted } from './aborts.ts'
@@ -48,7 +48,10 @@ interface WaitLimits {
   readonly wait?: number | undefined
 }
 
-/** Runs `work` with a signal that aborts with the caller's signal, or with `Timeout` when the caller's time is over. */
+/**
+ * Runs `work` with a signal that aborts when the caller's signal does, or with `Timeout` when the caller's time limit
+ * expires.
+ */
 export async function withinLimits<T>(
   scheduler: Scheduler,
   limits: WaitLimits,

@@ -1,4 +1,7 @@
-/** Waiting for time, signals and other work, by the scheduler that is given: the same under virtual time and in web pages. */
+/**
+ * Entry point for async primitives: sleeps, timeouts and abort signals. They use an injected scheduler, so they also
+ * work under virtual time and in web pages.
+ */
 export { onAbort, unlessAborted, whenAborted } from './aborts.ts'
 export { Bell } from './bell.ts'
 export { atMost, inTime, withinLimits } from './deadlines.ts'

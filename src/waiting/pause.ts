@@ -1,4 +1,4 @@
-/** Lets time pass. */
+/** Promises that sleep for a time or yield to the event loop, using an injected scheduler. */
 import type { Scheduler } from '../../base/index.ts'
 import { onAbort } from './aborts.ts'
 
