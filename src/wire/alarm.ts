@@ -1,4 +1,4 @@
-/** One timer for many deadlines, and the delay between attempts: the timing of requests and watches. */
+/** Timing for requests and watches: one timer that serves many deadlines, and the backoff between retries. */
 import { Backoff } from '../../base/index.ts'
 import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
 

@@ -1,13 +1,13 @@
 /**
- * Batches: all commands, queries or results of one turn in one frame.
+ * Encodes and decodes batches, which carry all commands, queries or results of one event loop turn in one frame.
  *
  *   commands, forward                      { uint tag, uint length, command }*
  *   results, forwardResult, queryResults   { uint tag, uint length, result }*
  *   queries                                { uint tag, u8 consistency, uint timeoutMs, latin1 program, latin1 method,
  *                                            uint length, args }*
  *
- * A tag is the sender's own number for the request; the answer carries the same tag back. When a batch is read, nothing is allocated
- * per item: a visitor gets offsets into the frame.
+ * A tag is the sender's id for a request, and the response carries the same tag. Reading a batch allocates nothing per
+ * item: a visitor gets offsets into the frame.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { writeAnswer } from '../../execution/codec.ts'
@@ -17,8 +17,8 @@ import type { Consistency } from '../api/index.ts'
 const firstCapacity = 4096
 
 /**
- * Memory of writers that were cleared. The memory given back last is used first, because it is mostly still in the processor's cache. A few
- * are enough: of a thousand connections, hardly any two gather a batch at the same time.
+ * A pool of buffers from cleared writers. The most recently returned one is reused first, because it is probably still
+ * in the CPU cache. A few are enough: even among a thousand connections, two rarely build a batch at the same time.
  */
 const spares: ByteWriter[] = []
 const sparesMax = 16

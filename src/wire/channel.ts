@@ -1,15 +1,16 @@
 /**
- * Channels carry commands and queries towards the machine. This file describes them for the side that retries.
+ * The interfaces through which the retry layer submits commands and queries to the state machine, over a connection or
+ * to a local replica.
  *
- * A channel is unreliable but honest: for each submission it calls the owner exactly once, with the machine's outcome or
- * with an error whose `executed` says what is known about this one submission. It delivers a submission at most once.
- * It may call the owner before `submit` has returned.
+ * A channel may fail, but always reports the outcome. For each submission it calls the owner exactly once, with the
+ * result or with an error whose `executed` describes that one submission. It delivers a submission at most once, and
+ * may call the owner before `submit` has returned.
  */
 import type { NitroError } from '../../base/index.ts'
 import type { Answer, Caller } from '../../execution/codec.ts'
 import type { Consistency } from '../api/index.ts'
 
-/** Hears of the end of each of its submissions, by the tag that it gave. */
+/** Receives the outcome of each of its submissions, identified by the tag that it chose. */
 export interface CommandOwner {
   /** The outcome, encoded as in `execution/format/result.ts`. The bytes belong to the owner. */
   completed(tag: number, result: Uint8Array): void
@@ -25,7 +26,7 @@ export interface CommandOwner {
   readonly isFull?: boolean
   /** Calls `run` when there is room again; never calls it if the receiver of the answers is gone by then. */
   whenRoom?(run: () => void): void
-  /** Several outcomes came one after the other, and no more come for the moment: an owner that gathers outcomes may send them. */
+  /** Marks the end of a burst of outcomes. An owner that batches outcomes may send them now. */
   runEnded?(): void
 }
 

@@ -1,19 +1,24 @@
 /**
- * A session of numbered commands: each is executed exactly once, over a channel that may lose or delay it or leave its outcome open.
+ * Executes commands exactly once over a channel that may lose or delay them, by giving each a sequence number in a
+ * client session.
  *
- * For each session, the machine keeps the answers to the numbers above `answeredUpTo`. This gives the rules:
- *  - A command keeps its number and its exact bytes for all attempts. The attempt that arrives first is executed, and the
- *    other attempts get the same answer again.
- *  - `answeredUpTo` passes a number only when the promise of that command is settled. An aborted or late command counts as answered: an
- *    attempt that arrives after that is `Superseded` and does nothing.
- *  - A number is at most `window` above the `answeredUpTo` sent with it. Further commands wait in a queue.
+ * For each session, the state machine stores the results of the numbers above `answeredUpTo`. The rules are:
+ * - A command keeps its number and its exact bytes for all attempts. The first attempt to arrive is executed, and the
+ *   others get the stored result.
+ * - `answeredUpTo` passes a number only when that command's promise is settled. An aborted or timed-out command counts
+ *   as answered: an attempt that arrives afterwards is `Superseded` and has no effect.
+ * - A number is at most `window` above the `answeredUpTo` sent with it. Further commands wait in a queue.
  *
- * A session can be evicted. The answer `SessionEvicted` says that *this attempt* did nothing. If no earlier attempt has an unknown
- * outcome, the command was never executed and gets a number in a new session. Otherwise nobody can know whether the command was executed,
- * and the caller gets `SessionEvicted {executed: 'maybe'}`.
+ * For example, commands 1, 2 and 3 are executed, but the response to 2 is lost. `answeredUpTo` stays at 1, so the
+ * machine keeps the results of 2 and 3. The retry of 2 gets its stored result, and command 4 then carries
+ * `answeredUpTo` 3.
  *
- * Every attempt to open a session uses a new random id. So a delayed second copy of an open command can never
- * revive a session whose answers are gone; in such a session, an old attempt would be executed again.
+ * A session can be evicted. `SessionEvicted` means that *this attempt* had no effect. If no earlier attempt has an
+ * unknown outcome, the command was never executed and gets a number in a new session. Otherwise its outcome cannot be
+ * determined, and the caller gets `SessionEvicted {executed: 'maybe'}`.
+ *
+ * Every attempt to open a session uses a new random id. A delayed duplicate of the open command can therefore never
+ * revive a session whose results are gone, in which an old attempt would be executed again.
  */
 import { ByteWriter, NitroError, emptyBytes } from '../../base/index.ts'
 import type { Executed } from '../../base/index.ts'
@@ -69,7 +74,7 @@ class Command extends Request<unknown> {
 
 function nobody(): undefined {}
 
-/** Whether an error says that the machine keeps too many bytes of answers for the session, and so takes no further command. */
+/** Whether the machine rejected a command because the session's stored results exceed their size limit. */
 function lacksRoom({ code, details }: NitroError): boolean {
   return code === 'LimitExceeded' && details['name'] === 'sessionAnswerBytes'
 }
@@ -288,7 +293,7 @@ export class CommandSession extends MachineRequests<Command> {
     return !isNamed && !this.closed && this.caller(true) !== undefined
   }
 
-  /** The machine has answered the number without executing the command: sends the command again, under another number, with its user. */
+  /** Resends a command that the machine rejected for lack of a user, with the user and under a new number. */
   private name(command: Command): void {
     command.needsName = true
     if (command.epoch === this.epoch) this.markAnswered(command.seq)
@@ -298,8 +303,9 @@ export class CommandSession extends MachineRequests<Command> {
   }
 
   /**
-   * The machine did nothing, because it keeps too many bytes of answers for the session. Later commands tell it which answers have arrived,
-   * so another attempt makes sense. It needs a new number: while the old one is open, the machine keeps the answers to all later numbers.
+   * Retries a command that was rejected because the session's stored results are too large. Later commands acknowledge
+   * results, which frees space. The retry needs a new number: while the old one is unanswered, the machine keeps the
+   * results of all later numbers.
    */
   private makeRoom(command: Command, error: NitroError): void {
     if (command.epoch === this.epoch) this.markAnswered(command.seq)

@@ -1,10 +1,13 @@
 /**
- * Envelopes: calls, their replies, and streams. They are few and small compared to commands, so they are msgpack maps. Every shape
- * is checked by hand, and only plain data is accepted. No envelope is persisted, hashed or replicated.
+ * Encodes the messages of a node's control interface: calls, replies and streams. They are rare and small compared to
+ * commands, so they are MessagePack maps. Every shape is validated explicitly, and only plain data is accepted. No
+ * envelope is persisted, hashed or replicated.
  *
  *   call    {id, method, params}                client -> node
  *   reply   {id, ok: true, value} | {id, ok: false, error}
- *   stream  {id, seq, data?, end?, error?}      node -> client; `seq` counts from 0 without gaps, the last chunk has `end`
+ *   stream  {id, seq, data?, end?, error?}      node -> client
+ *
+ * `seq` counts from 0 without gaps, and the last chunk has `end`.
  */
 import { NitroError } from '../../base/index.ts'
 import { decodeError, encodeError } from './errors.ts'
@@ -25,13 +28,13 @@ export type CallParams = { readonly [key: string]: CallValue }
 
 /** A request to a node's control interface. */
 export interface Call {
-  /** Chosen by the caller; unique among the caller's calls under way. */
+  /** Chosen by the caller; unique among its calls in flight. */
   readonly id: number
   readonly method: string
   readonly params: CallParams
 }
 
-/** The end of a call. */
+/** The response to a call. */
 export type Reply =
   | { readonly id: number; readonly ok: true; readonly value: CallValue }
   | { readonly id: number; readonly ok: false; readonly error: NitroError }

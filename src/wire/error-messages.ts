@@ -1,4 +1,7 @@
-/** Results carry the message of an error only to a side that has asked for it: releases up to 0.2.0 take such a result for malformed. */
+/**
+ * Decides whether error results sent to a peer may include a message text. The peer must have announced that
+ * capability, because releases up to 0.2.0 treat such results as malformed.
+ */
 import { capabilities } from '../../base/index.ts'
 import type { Hello } from '../../net/index.ts'
 

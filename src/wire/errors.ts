@@ -1,4 +1,7 @@
-/** Errors in envelopes. An error code that this version does not know becomes `Unavailable`, with the code in its details. */
+/**
+ * Converts errors to and from the plain data in replies to control calls. An error code that this version does not know
+ * becomes `Unavailable`, with the original code in its details.
+ */
 import { isErrorCode, NitroError } from '../../base/index.ts'
 import type { ErrorDetails, Executed } from '../../base/index.ts'
 

@@ -1,5 +1,5 @@
 /**
- * The kinds of messages on a session, and the codec of the smallest message.
+ * The numbers of the message kinds on a session, and the codec of the leader hint that nodes send to clients.
  *
  * Kinds 0-15 belong to net/. Peers use 16-31, clients 32-47.
  */

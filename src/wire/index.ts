@@ -1,4 +1,7 @@
-/** The messages between clients, nodes and peers, and the two classes that make an unreliable channel reliable. */
+/**
+ * Entry point for the client protocol: message codecs, and the classes that retry commands, queries and watches over an
+ * unreliable channel.
+ */
 export {
   CommandBatchWriter,
   forEachCommand,

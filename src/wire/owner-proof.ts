@@ -1,4 +1,7 @@
-/** How whoever can read a member's data directory proves it to a node, and so gets the rights of the cluster's owner. */
+/**
+ * The challenge-response protocol of the owner login. A client proves that it can read a member's data directory by
+ * signing with that member's key, and gets the permissions of the cluster's owner.
+ */
 import { concatBytes, emptyBytes, utf8 } from '../../base/index.ts'
 import type { NitroError } from '../../base/index.ts'
 import type { OtherEnd } from '../../net/index.ts'
@@ -9,21 +12,27 @@ export interface OwnerProof {
   readonly member: string
   /** 32 bytes: the cluster that it belongs to. */
   readonly clusterId: Uint8Array
-  /** Why the other end of an encrypted link is not taken for a member; undefined if it is. Plain links prove nothing. */
+  /**
+   * Verifies that the other end of an encrypted link is a member. Returns the error, or undefined on success. Plaintext
+   * links are not verified.
+   */
   refusalOf(other: OtherEnd): NitroError | undefined
   /** Signs with the member's key. */
   sign(message: Uint8Array): Uint8Array
 }
 
-/** What an owner answers. */
+/** The values that an owner signs. */
 export interface OwnerChallenge {
   readonly clusterId: Uint8Array
   readonly challenge: Uint8Array
-  /** What only the two ends of an encrypted connection have; undefined for a plain one. */
+  /** The TLS channel binding; undefined for a plaintext connection. */
   readonly binding: Uint8Array | undefined
 }
 
-/** What is signed: it counts for one cluster and for the one connection that the challenge was made for. */
+/**
+ * Returns the bytes to sign. They are valid only for one cluster and for the connection on which the challenge was
+ * issued.
+ */
 export function ownerMessage({ clusterId, challenge, binding = emptyBytes }: OwnerChallenge): Uint8Array {
   return concatBytes([utf8('nitrostate owner login'), clusterId, challenge, binding])
 }

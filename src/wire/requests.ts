@@ -1,9 +1,9 @@
 /**
- * Requests that are repeated until they are answered. Commands and queries share this code: deadlines, aborting, waiting between
- * attempts, bounds, and one promise for each request.
+ * The base class for requests that are retried until they are answered. Commands, queries and control calls share its
+ * deadlines, abort handling, backoff and limits. Each request has one promise.
  *
- * A request is in exactly one place: under way (then it has a tag), waiting for its next attempt, in a subclass's own queue,
- * or settled. A settled request stays settled: code that still finds one in a list skips it.
+ * A request is in exactly one state: in flight (it then has a tag), waiting for its next attempt, in a subclass's own
+ * queue, or settled. A settled request stays settled, and code that still finds one in a list skips it.
  */
 import { AssertionError, NitroError, briefCopy, checkTimeout, messageOf } from '../../base/index.ts'
 import type { Backoff, Clock, Executed, Random, Scheduler, Timer } from '../../base/index.ts'
@@ -26,7 +26,7 @@ export interface RequestsOptions {
 const liveMax = 65_536
 const liveBytesMax = 64 * 1024 * 1024
 
-/** Hears of requests whose signal was aborted. */
+/** Is notified when a request's signal aborts. */
 interface Aborter<V> {
   abort(request: Request<V>): void
 }
@@ -44,7 +44,7 @@ export abstract class Request<V = Uint8Array> {
   deadlineMs = 0
   signal: AbortSignal | undefined = undefined
   owner: Aborter<V> | undefined = undefined
-  /** The tag of the attempt under way; -1 if there is none. */
+  /** The tag of the attempt in flight; -1 if there is none. */
   tag = -1
   /** Whether some earlier attempt may have been executed. */
   uncertain = false
@@ -68,7 +68,10 @@ export abstract class Request<V = Uint8Array> {
 
 function unset(): void {}
 
-/** The functions that settle the promise made last. They are passed on by these variables, so that making a promise needs no closure. */
+/**
+ * The resolvers of the most recently created promise. Passing them through these variables avoids a closure per
+ * promise.
+ */
 let resolveLast: (value: never) => void = unset
 let rejectLast: (reason: unknown) => void = unset
 
@@ -77,7 +80,7 @@ function takeSettlers(resolve: (value: never) => void, reject: (reason: unknown)
   rejectLast = reject
 }
 
-/** Checks arguments before the request enters anything: a half-written item could not be taken back out of a batch. */
+/** Validates arguments up front, because a half-written item could not be removed from a batch. */
 function checkArgs(args: unknown): void {
   if (!(args instanceof Uint8Array)) throw new NitroError('InvalidArgument', 'the arguments must be a Uint8Array')
 }
@@ -121,7 +124,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
 
   /** Sends a new request, or queues it. */
   protected abstract enter(request: R): void
-  /** Makes another attempt: the time for it has come. */
+  /** Makes the next attempt, after the backoff. */
   protected abstract again(request: R): void
   /** The request is settled and is in no list of this class any more. */
   protected abstract ended(request: R): void
@@ -186,7 +189,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
     if (this.names.size < 1024) this.names.add(name)
   }
 
-  /** An attempt has an outcome, encoded as this kind of request has it. */
+  /** Handles the result of an attempt. Its encoding depends on the kind of request. */
   abstract completed(tag: number, result: Uint8Array): void
 
   failed(tag: number, error: NitroError): void {
@@ -259,7 +262,8 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
       if (request.deadlineMs <= nowMs) late.push(request)
       else if (request.deadlineMs < earliestMs) earliestMs = request.deadlineMs
     }
-    // Thousands of requests may be late at once, mostly for the same reason. They share an error: making one costs more than all the rest.
+    // Thousands of requests may expire at once, mostly for the same reason. They share an error object, whose creation
+    // costs more than everything else here.
     let error: NitroError | undefined
     for (const request of late) {
       if (request.settled) continue
@@ -357,7 +361,7 @@ export abstract class MachineRequests<R extends Request<unknown>> extends Reques
  * that one. When this end is closed, nothing is repeated anyway.
  */
 export function worthRepeating(error: NitroError): boolean {
-  // The machine has decided, and gives the same answer to the same command: only its caller can make another one.
+  // The machine has decided, and would give the same answer to a retry. Only the caller can issue a new command.
   if (error.code === 'Conflict' || (error.code === 'Overloaded' && error.details['reason'] !== undefined)) return false
   return (error.retryable || error.code === 'Closed') && error.executed !== 'yes'
 }

@@ -1,8 +1,8 @@
 /**
- * A table of requests under way, by tag.
+ * Maps tags (request ids on the wire) to the requests in flight.
  *
- * A tag consists of a slot number and the generation of that slot. So finding an item is one array access, tags stay small integers, and
- * an answer for an earlier item of the slot finds nothing.
+ * A tag consists of a slot number and that slot's generation. A lookup is therefore one array access, tags stay small
+ * integers, and a late response for an earlier occupant of the slot finds nothing.
  */
 import { assert } from '../../base/index.ts'
 

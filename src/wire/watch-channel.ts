@@ -1,8 +1,9 @@
 /**
- * Watches over a channel that may break. The interfaces here are about one attempt of a watch, on one node.
+ * The interfaces between the layer that resumes watches and the channel to a node. They describe one attempt of a watch
+ * on one node.
  *
- * A channel calls the sink of an attempt in the order of the event log, never while `watch` runs, and not after `ended` or after
- * the attempt was closed.
+ * A channel calls an attempt's sink in event order. It never does so from inside `watch`, after `ended`, or after the
+ * attempt was closed.
  */
 import type { NitroError } from '../../base/index.ts'
 import { decodeEvents } from '../../execution/codec.ts'
@@ -35,14 +36,14 @@ export class WatchChunk implements WatchDelivery {
   }
 }
 
-/** Hears the events of one attempt. */
+/** Receives the events of one attempt. */
 export interface WatchSink {
   /** The watch is open: the events after this revision will come. */
   opened(revision: number): void
   chunk(chunk: WatchChunk): void
   /** Everything up to this revision has arrived; `asked` if this answers a request for progress. */
   progress(revision: number, asked: boolean): void
-  /** This attempt is over. */
+  /** This attempt has ended. */
   ended(error: NitroError): void
 }
 

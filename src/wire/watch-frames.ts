@@ -1,15 +1,18 @@
 /**
- * Frames of watches: one frame holds all that a client asks of its watches in a turn, or all that a node tells them.
+ * Encodes and decodes the frames of the watch protocol. One frame holds all of a client's watch requests from one event
+ * loop turn, or all of a node's updates to them.
  *
  *   watch        { u8 0 open, uint id, key range, u8 options, uint fromRevision, uint credit
  *                | u8 1 close, uint id  |  u8 2 credit, uint id, uint bytes  |  u8 3 progress, uint id }*
  *   watchEvents  { u8 0 opened, uint id, uint revision
- *                | u8 1 events, u8 more, uint n, n ids, uint through, blob events  |  u8 2 progress, uint id, uint revision
- *                | u8 3 progress of all, uint revision, uint n, n ids it is not for  |  u8 4 ended, uint id, blob error }*
+ *                | u8 1 events, u8 more, uint n, n ids, uint through, blob events
+ *                | u8 2 progress, uint id, uint revision
+ *                | u8 3 progress of all, uint revision, uint n, n excluded ids  |  u8 4 ended, uint id, blob error }*
  *   options      bit 0 puts, 1 deletes, 2 emits, 3 previous records
  *
- * Ids are chosen by the client, and used only once in a connection. Events are encoded as in `execution/format/event-codec.ts`; with
- * `more`, the last revision goes on in the next events of the same watch. Errors are results as in `execution/format/result.ts`.
+ * The client chooses the ids, and uses each only once per connection. Events are encoded as in
+ * `execution/format/event-codec.ts`; with `more`, the last revision continues in the watch's next `events` message.
+ * Errors are encoded as in `execution/format/result.ts`.
  */
 import { ByteReader, ByteWriter, NitroError } from '../../base/index.ts'
 import { decodeResult, errorResult, explainedResult, readKeyRange, writeKeyRange } from '../../execution/codec.ts'

@@ -1,11 +1,13 @@
 /**
- * Watches that go on when connections break and nodes stop.
+ * Resumes watches when connections break or nodes stop, without losing or repeating events.
  *
- * The state of a watch is the next revision that it has not delivered. When an attempt ends for a temporary reason, another one begins at
- * that revision, on the node that is connected then. The rules are:
- *  - Only whole revisions are delivered. If an attempt ends inside a revision, the pieces of that revision are dropped, and come again.
- *  - Only deliveries and progress move the cursor; an older or slower node can't move it back.
- *  - Bytes that the owner has received and not consumed are subtracted from the credit of the next attempt, too.
+ * A watch's cursor is the first revision that it has not delivered. When an attempt ends with a transient error,
+ * another starts at that revision, on whichever node is connected then. The rules are:
+ * - Only whole revisions are delivered. If an attempt ends inside a revision, its partial chunks are dropped and
+ *   fetched again.
+ * - Only deliveries and progress marks move the cursor; a lagging node cannot move it back.
+ * - Bytes that the consumer has received but not consumed also count against the flow-control credit of the next
+ *   attempt.
  */
 import { isNitroError, NitroError } from '../../base/index.ts'
 import type { Backoff, Random, Scheduler, Timer } from '../../base/index.ts'
@@ -81,18 +83,18 @@ export class WatchSession {
     for (const watch of waiting) watch.attempt()
   }
 
-  /** A node can be asked again: watches that wait for one make their next attempt at once. */
+  /** Retries all waiting watches immediately, because a node is available again. */
   retryNow(): void {
     this.backoff.reset()
     if (this.retryTimer !== undefined) this.attemptAll()
   }
 
-  /** For {@link ResumingWatch} only: an attempt went well. */
+  /** For {@link ResumingWatch} only: resets the backoff after a watch has opened. */
   wentWell(): void {
     this.backoff.reset()
   }
 
-  /** For {@link ResumingWatch} only: the watch is over. */
+  /** For {@link ResumingWatch} only: removes a watch that has ended. */
   over(watch: ResumingWatch): void {
     this.live.delete(watch)
   }
@@ -142,7 +144,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
   private heldBytes = 0
   /** Bytes that were delivered and that the owner has not consumed. */
   private unusedBytes = 0
-  /** Bytes that the owner has consumed and that the node has not been told of. */
+  /** Consumed bytes that have not been returned to the node as credit yet. */
   private untoldBytes = 0
   private asked = false
   private silence: Timer | undefined
@@ -233,7 +235,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
     this.port?.progress()
   }
 
-  /** Starts to measure silence anew: after `progressMs` without a delivery, progress is asked for. */
+  /** Restarts the idle timer: after `progressMs` without a delivery, a progress mark is requested. */
   private listen(): void {
     const { progressMs } = this.request
     if (progressMs === 0) return
