@@ -21,9 +21,9 @@ export const unsentBytesMax = 1 << 20
 export interface CallWire<In = Buffer, Out = Uint8Array> {
   /** Sets the callbacks. It must be called once; messages that come earlier wait for it. */
   receive(handlers: WireHandlers<In>): void
-  /** Calls `run` once if the caller leaves before the call is over; at once if the caller has already left. */
+  /** Calls `run` once if the caller leaves before the call has ended; at once if the caller has already left. */
   closed(run: () => void): void
-  /** Whether the caller has left or the call is over. */
+  /** Whether the caller has left or the call has ended. */
   readonly isGone: boolean
   /**
    * Sends a message. If the caller does not read its messages, the server stops reading from the caller until it does.
@@ -38,7 +38,7 @@ export interface CallWire<In = Buffer, Out = Uint8Array> {
   finish(error: RpcError | undefined): void
   /** Whether the send buffer is full. Use {@link drained} to learn when to send more. */
   readonly isFull: boolean
-  /** Calls `run` once, when all messages have been sent or the call is over. */
+  /** Calls `run` once, when all messages have been sent or the call has ended. */
   drained(run: () => void): void
 }
 

@@ -56,7 +56,7 @@ export interface RestoreResult {
   readonly revision: number
   /** The number of stored records in the backup. */
   readonly records: number
-  /** Users and services that must be invited anew, because no keys of an old member were given. */
+  /** Users and services that must be invited again, because no keys of an old member were given. */
   readonly inviteAnew: readonly string[]
   /**
    * Whether the backup has a key for draws. Backups do not contain its shares, so the new cluster generates another
