@@ -34,8 +34,9 @@ export function normalEndpoint(text: string): string {
   }
   const scheme = schemes[typed.toLowerCase()]
   const url = URL.canParse(text) ? new URL(text) : undefined
-  if (url === undefined || scheme === undefined) throw refused(text, 'is no URL of a node')
-  if (url.username !== '' || url.password !== '') throw refused(text, 'names a user, who belongs into the option user')
+  if (url === undefined || scheme === undefined) throw refused(text, 'is not a valid node URL')
+  if (url.username !== '' || url.password !== '')
+    throw refused(text, 'contains a user name; use the option user instead')
   if (url.hash !== '') throw refused(text, 'has a part behind #, which servers never see')
   const port = url.port === usualPorts[scheme] ? '' : url.port
   const path = url.pathname === '/' ? linkPath : url.pathname
@@ -46,7 +47,7 @@ export function normalEndpoint(text: string): string {
 export function readEndpoint(endpoint: string): Endpoint {
   if (!isUrl(endpoint)) return { ...parseAddress(endpoint), isSecure: undefined, path: linkPath }
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined
-  if (url === undefined) throw refused(endpoint, 'is no URL of a node')
+  if (url === undefined) throw refused(endpoint, 'is not a valid node URL')
   const isSecure = url.protocol === 'wss:'
   const port = url.port === '' ? usualPorts[isSecure ? 'wss' : 'ws'] : url.port
   return { ...parseAddress(`${url.hostname}:${port}`), isSecure, path: url.pathname + url.search }

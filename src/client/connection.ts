@@ -145,7 +145,7 @@ export class Connection {
     owner.failed(
       tag,
       this.open
-        ? new NitroError('Overloaded', 'too many requests are under way on this connection')
+        ? new NitroError('Overloaded', 'too many requests are in flight on this connection')
         : new NitroError('ConnectionClosed', `the connection to ${this.address} is closed`, { executed: 'no' }),
     )
     return false

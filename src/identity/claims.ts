@@ -8,7 +8,7 @@ export function userOf(claims: Claims, claim: string): string {
   const user = claimAt(claims, claim)
   if (typeof user !== 'string' || user === '') throw refusedLogin(`its claim ${claim} is missing or is not a name`)
   if (claim === 'email' && !isTrue(claims['email_verified'] ?? true)) throw refusedLogin('its email was not verified')
-  if (user === 'root' || isReservedForServices(user)) throw refusedLogin(`nobody becomes ${user} by a company login`)
+  if (user === 'root' || isReservedForServices(user)) throw refusedLogin(`an OIDC login cannot be used for ${user}`)
   return user
 }
 
@@ -42,5 +42,5 @@ function isTrue(value: unknown): boolean {
 }
 
 export function refusedLogin(why: string): NitroError {
-  return new NitroError('InvalidAuthToken', `the company login is refused: ${why}`)
+  return new NitroError('InvalidAuthToken', `the OIDC login is refused: ${why}`)
 }

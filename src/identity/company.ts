@@ -59,8 +59,8 @@ export class CompanyTokens {
 
   /** `load` is untyped so that the published types do not depend on `jose`. Throws `InvalidArgument`. */
   constructor(service: CompanyService, wallMs: () => number, load: () => Promise<unknown> = () => import('jose')) {
-    safeUrl(service.issuer, 'the issuer of company logins')
-    if (service.audience === '') throw new NitroError('InvalidArgument', 'the audience of company logins is empty')
+    safeUrl(service.issuer, 'the OIDC issuer')
+    if (service.audience === '') throw new NitroError('InvalidArgument', 'the OIDC audience is empty')
     this.service = service
     this.wallMs = wallMs
     this.load = load
@@ -118,14 +118,14 @@ export class CompanyTokens {
 
   private async loaded(): Promise<Jose> {
     const jose = (await this.load().catch((cause: unknown) => {
-      const message = 'company logins need the package jose: install it beside nitrostate, with "npm install jose"'
+      const message = 'OIDC logins need the package jose: install it beside nitrostate, with "npm install jose"'
       throw new NitroError('Unavailable', message, { retryable: false, cause })
     })) as Jose
     // The peer dependency allows any version, and jose does not expose its own, so detect the feature. Creating a key
     // set fetches nothing.
     if (typeof jose.createRemoteJWKSet?.(new URL(this.service.issuer)).reload === 'function') return jose
     const message =
-      'company logins need a newer jose: run "npm install jose@6" beside nitrostate, and start the member again. ' +
+      'OIDC logins need a newer jose: run "npm install jose@6" beside nitrostate, and start the member again. ' +
       'If your own code needs the old one, give that another name: "npm install jose4@npm:jose@4"'
     throw new NitroError('Unavailable', message, { retryable: false })
   }

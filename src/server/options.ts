@@ -152,7 +152,7 @@ function readCompany(
   const oidcRoles = readText(given.oidcRoles)
   const isWhole = oidcIssuer !== undefined && oidcAudience !== undefined
   const some = given.oidcIssuer ?? given.oidcAudience ?? given.oidcUser ?? given.oidcRoles
-  if (some !== undefined && !isWhole) throw invalid(some, 'company logins need both --oidc-issuer and --oidc-audience')
+  if (some !== undefined && !isWhole) throw invalid(some, 'OIDC logins need both --oidc-issuer and --oidc-audience')
   return { oidcIssuer, oidcAudience, oidcUser, oidcRoles }
 }
 

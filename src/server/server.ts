@@ -40,7 +40,7 @@ export type ServedNode = Pick<Node, 'address' | 'status' | 'ready' | 'stopped' |
 export async function runServer(options: ServerOptions, host: ServerHost, parts: ServerParts = {}): Promise<number> {
   const scheduler = parts.scheduler ?? systemScheduler
   const logger = serverLogger(options, host)
-  host.onDropped((lines) => logger.warn({ lines }, 'log lines were dropped: their reader was late'))
+  host.onDropped((lines) => logger.warn({ lines }, 'log lines were dropped: their reader was too slow'))
   const metrics = prometheusMetrics()
   const allowOrigins = new Set(options.allowOrigin)
   let node: ServedNode | undefined

@@ -81,7 +81,8 @@ export function readPeers(given: Given | undefined): Readonly<Record<string, str
   for (const [name, address] of pairs) {
     if (typeof address !== 'string') throw refuse(given, 'name=host:port pairs')
     parseAddress(address, given.origin)
-    if (Object.hasOwn(peers, name)) throw new NitroError('InvalidArgument', `${given.origin}: "${name}" stands twice`)
+    if (Object.hasOwn(peers, name))
+      throw new NitroError('InvalidArgument', `${given.origin}: "${name}" is listed twice`)
     const other = names.get(address)
     if (other !== undefined) {
       throw new NitroError(

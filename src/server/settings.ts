@@ -88,19 +88,19 @@ export const settings = {
     'text',
     '--cert-file <file>',
     'NITROSTATE_CERT_FILE',
-    'certificate that browsers know, PEM; shown for its host names, and read again every 10 s',
+    'certificate that browsers trust, PEM; presented for its host names, and reloaded every 10 s',
   ),
   keyFile: setting(
     'text',
     '--key-file <file>',
     'NITROSTATE_KEY_FILE',
-    'its private key, PEM (default: it stands in the same file)',
+    'its private key, PEM (default: read from the certificate file)',
   ),
   trustedCaFile: setting(
     'text',
     '--trusted-ca-file <file>',
     'NITROSTATE_TRUSTED_CA_FILE',
-    'authorities whose certificates count, too, PEM; their common name is the user',
+    'additional authorities for client certificates, PEM; the common name is the user',
   ),
   insecure: setting(
     'boolean',
@@ -118,13 +118,13 @@ export const settings = {
     'text',
     '--oidc-issuer <url>',
     'NITROSTATE_OIDC_ISSUER',
-    "also accept tokens of this login service (OpenID Connect), such as a company's; needs --oidc-audience",
+    'also accept tokens of this OpenID Connect provider; needs --oidc-audience',
   ),
   oidcAudience: setting(
     'text',
     '--oidc-audience <id>',
     'NITROSTATE_OIDC_AUDIENCE',
-    'accept those of its tokens that are meant for this id',
+    'the audience (aud claim) that its tokens must have',
   ),
   oidcUser: setting(
     'text',
@@ -136,7 +136,7 @@ export const settings = {
     'text',
     '--oidc-roles <claim>',
     'NITROSTATE_OIDC_ROLES',
-    "the claim with the user's groups: makes users at their first login, with those groups that are roles",
+    "the claim with the user's groups: creates users at their first login, with the roles that match their groups",
   ),
   programs: setting(
     'list',
@@ -148,7 +148,7 @@ export const settings = {
     'text',
     '--consensus <protocol>',
     'NITROSTATE_CONSENSUS',
-    'raft, or bft: four members bear one that lies, seven bear two; the same on all members, for good (default: raft)',
+    'raft, or bft: four members tolerate one Byzantine member, seven tolerate two; the same on all members, and permanent (default: raft)',
   ),
   operator: setting(
     'text',

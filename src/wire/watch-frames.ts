@@ -94,7 +94,7 @@ export function readWatchAsks(payload: Uint8Array, to: WatchAsks): void {
     else if (kind === asks.close) to.close(id)
     else if (kind === asks.credit) to.credit(id, from.uint())
     else if (kind === asks.progress) to.progress(id)
-    else throw malformed(`a watch is asked ${kind}`)
+    else throw malformed(`unknown request kind ${kind}`)
   }
 }
 
@@ -190,7 +190,7 @@ export function readWatchTells(payload: Uint8Array, to: WatchTells): void {
     } else if (kind === tells.progress) to.progress(from.uint(), from.uint())
     else if (kind === tells.progressAll) to.progressAll(from.uint(), readIds(from))
     else if (kind === tells.ended) to.ended(from.uint(), readError(from.blob()))
-    else throw malformed(`a watch tells ${kind}`)
+    else throw malformed(`unknown update kind ${kind}`)
   }
 }
 

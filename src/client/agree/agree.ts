@@ -167,7 +167,7 @@ function checkSettings({ credentials, endpoints, storage }: ClientSettings): voi
 }
 
 function onRaft(): NitroError {
-  const message = 'agree is for BFT clusters, whose members may lie, and this one runs Raft: leave out agree'
+  const message = 'agree is for BFT clusters, and this one runs Raft: leave out agree'
   return new NitroError('ProtocolMismatch', message)
 }
 

@@ -90,7 +90,7 @@ export class Identity {
   judge(user: string, certificate: Uint8Array): NitroError | undefined {
     const found = this.userOf(certificate)
     if (user.endsWith('/') ? found?.startsWith(user) !== true : found !== user) {
-      const message = `the other end is ${found ?? 'nobody of this cluster'}, not ${user}`
+      const message = `the other end is ${found ?? 'unknown to this cluster'}, not ${user}`
       return new NitroError('CertificateInvalid', message)
     }
     if (isValid(this.ports.certificates.read(certificate), this.ports.wallMs())) return undefined
@@ -187,7 +187,7 @@ function judgeMember(
 ): NitroError | undefined {
   const facts = own === undefined ? undefined : certificates.read(own)
   if (own === undefined || facts?.holder?.startsWith('member/') !== true || !certificates.isIssuedBy(own, authority)) {
-    return new NitroError('CertificateInvalid', 'whoever answers there is no member of the cluster of this identity')
+    return new NitroError('CertificateInvalid', 'the server is not a member of the cluster of this identity')
   }
   if (isValid(facts, wallMs())) return undefined
   return new NitroError('CertificateInvalid', "the member's certificate is not valid at this time; compare the clocks")
@@ -216,6 +216,6 @@ export function encryptionFor(
 function notTrusted(): NitroError {
   return new NitroError(
     'CertificateInvalid',
-    'whoever answers there is no member of the cluster that is trusted; compare its id with "nitrostate trust status"',
+    'the server is not a member of the trusted cluster; compare its id with "nitrostate trust status"',
   )
 }

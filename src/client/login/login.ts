@@ -181,7 +181,10 @@ export class ClientLogin {
 
   private async prove(connection: Connection, owner: OwnerProof): Promise<void> {
     if (connection.session.remote.capabilities?.includes(capabilities.ownerLogin) !== true) {
-      throw new NitroError('PermissionDenied', `${connection.address} runs a release that knows no login of the owner`)
+      throw new NitroError(
+        'PermissionDenied',
+        `${connection.address} runs a release that does not support owner logins`,
+      )
     }
     const { challenge } = Object(await this.call(connection, 'auth.challenge', {})) as CallParams
     if (!(challenge instanceof Uint8Array)) throw malformed()

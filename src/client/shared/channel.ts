@@ -50,7 +50,7 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   private lastWriter: Sharer | undefined
   private readonly acting = new WeakMap<Connection, number>()
   private readonly header = new CommandHeader()
-  private readonly notYet = new NitroError('Unavailable', 'the node has not taken the login yet', { executed: 'no' })
+  private readonly notYet = new NitroError('Unavailable', 'the node has not accepted the login yet', { executed: 'no' })
 
   constructor(connector: Connector, ports: SharedPorts) {
     this.connector = connector

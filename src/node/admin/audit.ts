@@ -112,7 +112,7 @@ export class Audit {
         // `UnknownProgram` is expected until all members support streams. Events then appear only in the members' own
         // logs.
         if (!isNitroError(error, 'UnknownProgram'))
-          logger.warn({ reason: messageOf(error) }, 'acts are missing in the audit stream')
+          logger.warn({ reason: messageOf(error) }, 'events could not be written to the audit stream')
       }
       this.waiting.splice(0, events.length)
       if (this.refusals === undefined) this.tellMissed()

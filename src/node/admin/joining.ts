@@ -87,11 +87,11 @@ function mustBeFree(configuration: Configuration, request: Founder): void {
 /** Throws unless a process may join without an invite. */
 function mustBeReserved(replica: Replica, group: Group, request: Founder): void {
   if (replica.ports.mustEncrypt?.() === true) {
-    const message = 'this cluster lets machines in by invite alone: run "nitrostate invite" on a member'
+    const message = 'joining this cluster requires an invite: run "nitrostate invite" on a member'
     throw new NitroError('InviteInvalid', message, { details: { reason: 'missing' } })
   }
   if (group.applier.machine?.auth.enabled !== true || reservedPlace(group.configuration, request) !== undefined) return
-  const message = `permissions are in force: root must reserve a place for ${request.name} first`
+  const message = `authentication is enabled: root must first add ${request.name} as a member`
   throw new NitroError('PermissionDenied', message)
 }
 

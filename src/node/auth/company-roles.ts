@@ -58,7 +58,7 @@ export class CompanyRoles {
     }
     if (this.hasExactly(user, [])) return
     const message =
-      `the company login is refused: the token has no claim ${this.claim}, so it does not confirm the roles of ${user}; ` +
+      `the OIDC login is refused: the token has no claim ${this.claim}, so it does not confirm the roles of ${user}; ` +
       'request a token with that claim, or remove the roles with "nitrostate user revoke-role"'
     throw new NitroError('InvalidAuthToken', message)
   }

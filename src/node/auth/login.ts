@@ -191,7 +191,7 @@ export class ConnectionLogin {
     if (caller !== 'owner' && caller.user === this.certified?.user && this.knowsLess) {
       // Another member already knows that authentication is enabled, and has logged the client in. The client will
       // retry this command.
-      return new NitroError('Unavailable', 'this node does not know yet that permissions are in force')
+      return new NitroError('Unavailable', 'this node does not know yet that authentication is enabled')
     }
     if (caller === 'owner' || caller.user !== user) {
       return new NitroError('InvalidAuthToken', 'the connection is not logged in as that user')

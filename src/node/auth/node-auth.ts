@@ -421,5 +421,5 @@ function wrongLogin(): NitroError {
 }
 
 function invalidToken(): NitroError {
-  return new NitroError('InvalidAuthToken', 'the token is not valid, or no longer')
+  return new NitroError('InvalidAuthToken', 'the token is invalid or has expired')
 }

@@ -54,7 +54,7 @@ export function unguarded(
 ): NitroError | undefined {
   if (!isPublic || auth.enabled) return undefined
   if (!auth.hasState) return new NitroError('Unavailable', 'this node has no state at present')
-  const message = 'the dashboard serves other machines only while permissions are in force: "nitrostate auth enable"'
+  const message = 'the dashboard serves other machines only while authentication is enabled: "nitrostate auth enable"'
   return new NitroError('AuthNotEnabled', message)
 }
 

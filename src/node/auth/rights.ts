@@ -58,7 +58,7 @@ export class Rights {
   namespaceKey(caller: Principal | 'owner', namespace: string): Uint8Array {
     const start = `\0${keyTags.product}${latin1(utf8(namespace))}/`
     if (caller !== 'owner' && !this.may(caller.user, 'read', start, prefixEnd(start))) {
-      throw new NitroError('PermissionDenied', `only who may read the settings of ${namespace} gets its key`)
+      throw new NitroError('PermissionDenied', `the key of ${namespace} requires permission to read its settings`)
     }
     const secret = this.options.secret()
     if (this.options.machine().trust.authority === undefined) {

@@ -223,5 +223,5 @@ function spanOf(ms: number): string {
 }
 
 export function revoked(holder: string): NitroError {
-  return new NitroError('CertificateRevoked', `what was issued to ${holder.replace('user/', '')} is void`)
+  return new NitroError('CertificateRevoked', `the certificate of ${holder.replace('user/', '')} was revoked`)
 }

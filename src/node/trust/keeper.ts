@@ -74,7 +74,7 @@ export class TrustKeeper {
         if (this.own !== undefined)
           pauseMs = Math.min(lookAgainMs, Math.max(1, this.own.renewMs - this.options.wallMs()))
       } catch (error) {
-        logger.debug({ reason: messageOf(error) }, 'trust is not kept yet')
+        logger.debug({ reason: messageOf(error) }, 'certificate maintenance failed and will be retried')
         pauseMs = afterFailureMs
         hasFailed = true
       }

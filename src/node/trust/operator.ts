@@ -90,13 +90,13 @@ export class OperatorCertificates {
       source.content = content
       await take(contents)
       source.reason = undefined
-      logger.info({ files: names }, 'took the certificates of the operator')
+      logger.info({ files: names }, 'loaded the certificate files')
       this.changed()
     } catch (error) {
       const reason = messageOf(error)
       if (reason === source.reason) return
       source.reason = reason
-      logger.warn({ files: names, reason }, 'did not take the certificates of the operator; what counted before stays')
+      logger.warn({ files: names, reason }, 'could not load the certificate files; any previous ones stay in use')
     }
   }
 }

@@ -65,7 +65,7 @@ export async function refusals(report: Report, scenery: Scenery): Promise<void> 
     expect(invited.test(told), told)
     const { code, err } = await files.ctl(['get', 'app/eve'])
     expect(
-      code !== 0 && err.includes('Unauthenticated desc = etcdserver: what was issued to eve is void'),
+      code !== 0 && err.includes('Unauthenticated desc = etcdserver: the certificate of eve was revoked'),
       `etcdctl ended with ${code}: ${err}`,
     )
   })

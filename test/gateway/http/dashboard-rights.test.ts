@@ -156,7 +156,7 @@ test('pages of other machines are served only while permissions are in force', a
   const url = await behind('192.0.2.10')
   const open = await page(url)
   await world.node.auth.disable()
-  await expect(open.auth.roleAdd('mine')).rejects.toThrow(/only while permissions are in force/)
+  await expect(open.auth.roleAdd('mine')).rejects.toThrow(/only while authentication is enabled/)
   const options = { scheduler: systemScheduler, timeoutMs: 5_000, verify: () => undefined }
   const link = await wsTransport(options).dial(`${url}/v1/link`, options)
   const hello = clientHello('page', new Uint8Array(16))

@@ -152,7 +152,7 @@ test('the subject of GitHub Actions is a user, without the privileges of a servi
   const principal = await node.auth.principalOf(await issuer.token(subject))
   expect(principal.user).toBe(subject)
   expect(await codeOf(node.as(principal).auth.allows('ada', 'read', 'app/x'))).toBe('PermissionDenied')
-  await expect(logIn(node, { sub: 'nitro/a:b' })).rejects.toThrow('nobody becomes')
+  await expect(logIn(node, { sub: 'nitro/a:b' })).rejects.toThrow('an OIDC login cannot be used for')
 })
 
 test('a new signing key gives a retryable error until the keys are fetched again, and a retired key is refused', async () => {

@@ -79,7 +79,7 @@ describe('the files', () => {
     lines = []
     await write('tls.key', 'oops')
     await pass(35_000)
-    expect(lines).toEqual([expect.stringMatching(/^did not take .* stays: there is no private key/)])
+    expect(lines).toEqual([expect.stringMatching(/^could not load .* stay in use: there is no private key/)])
     await files.remove('tls/tls.crt')
     await pass(25_000)
     expect(lines.slice(1)).toEqual([expect.stringMatching(/: there is no file tls\/tls.crt$/)])
@@ -110,7 +110,7 @@ describe('the files', () => {
     await renew()
     await write('ca.crt', '')
     await operator.read()
-    expect(lines).toContainEqual(expect.stringMatching(/^did not take .*: there is no certificate in PEM form/))
+    expect(lines).toContainEqual(expect.stringMatching(/^could not load .*: there is no certificate in PEM form/))
   })
 
   test('may take authorities away', async () => {

@@ -57,7 +57,7 @@ test('a member that repairs its state knows whose certificates were revoked, and
   await world.answer(first.trust.revoke('eve'))
   const last = await damaged(world, first)
   for (const name of ['ada', 'eve']) world.partition(name, ['n1', 'n2'])
-  await expect(world.answer(eve.store.get('k'))).rejects.toThrow('what was issued to eve is void')
+  await expect(world.answer(eve.store.get('k'))).rejects.toThrow('the certificate of eve was revoked')
   await expect(world.answer(ada.store.get('k', { timeoutMs: 2_000 }))).rejects.toThrow('no answer')
   expect(last.status().waiting).toBe(waiting)
   world.heal('n3', ['n1', 'n2'])
