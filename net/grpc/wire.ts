@@ -1,4 +1,7 @@
-/** The connection between a caller and the code that answers its call: gRPC on a stream of HTTP/2, or an equivalent such as JSON. */
+/**
+ * The transport interface of one RPC, as its handler sees it. Implemented by gRPC over HTTP/2, and by equivalents such
+ * as JSON over HTTP.
+ */
 import type { RpcError } from './rpc-error.ts'
 
 /** Callbacks for what a caller sends. */
@@ -18,19 +21,24 @@ export const unsentBytesMax = 1 << 20
 export interface CallWire<In = Buffer, Out = Uint8Array> {
   /** Sets the callbacks. It must be called once; messages that come earlier wait for it. */
   receive(handlers: WireHandlers<In>): void
-  /** Calls `run` once if the caller leaves before the call is over; at once if the caller has already left. */
+  /** Calls `run` once if the caller leaves before the call has ended; at once if the caller has already left. */
   closed(run: () => void): void
-  /** Whether the caller has left or the call is over. */
+  /** Whether the caller has left or the call has ended. */
   readonly isGone: boolean
-  /** Sends a message. If the caller does not read its messages, the server stops reading from the caller until it does. */
+  /**
+   * Sends a message. If the caller does not read its messages, the server stops reading from the caller until it does.
+   */
   send(message: Out): void
-  /** Sends the last message, and ends the call without an error. Lent bytes may change after this method returns. */
+  /**
+   * Sends the last message and ends the call successfully. With `isLent`, the message's buffer may be reused after this
+   * method returns.
+   */
   answer(message: Out, isLent?: boolean): void
   /** Ends the call, with an error if there is one. */
   finish(error: RpcError | undefined): void
-  /** Whether much is unsent. Then {@link drained} tells when to send more. */
+  /** Whether the send buffer is full. Use {@link drained} to learn when to send more. */
   readonly isFull: boolean
-  /** Calls `run` once, when all messages have been sent or the call is over. */
+  /** Calls `run` once, when all messages have been sent or the call has ended. */
   drained(run: () => void): void
 }
 

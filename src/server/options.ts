@@ -152,7 +152,7 @@ function readCompany(
   const oidcRoles = readText(given.oidcRoles)
   const isWhole = oidcIssuer !== undefined && oidcAudience !== undefined
   const some = given.oidcIssuer ?? given.oidcAudience ?? given.oidcUser ?? given.oidcRoles
-  if (some !== undefined && !isWhole) throw invalid(some, 'company logins need both --oidc-issuer and --oidc-audience')
+  if (some !== undefined && !isWhole) throw invalid(some, 'OIDC logins need both --oidc-issuer and --oidc-audience')
   return { oidcIssuer, oidcAudience, oidcUser, oidcRoles }
 }
 
@@ -261,8 +261,8 @@ function checkMembership(
 }
 
 /**
- * Refuses a node that would listen where the list has another one: its name was left as it is in a copied command line. Its data directory
- * would belong to the wrong member for good.
+ * Rejects a node whose address belongs to another name in `--peers`, which happens when a command line is copied
+ * without changing `--name`. Its data directory would be bound to the wrong member permanently.
  */
 function checkOwnAddress(
   given: GivenSettings,

@@ -1,4 +1,7 @@
-/** Reads single values of settings. A value may be text (flag, environment) or already typed (configuration file). */
+/**
+ * Parses and validates individual server settings. A value is either text (from a flag or the environment) or already
+ * typed (from the configuration file).
+ */
 import { NitroError } from '../../base/index.ts'
 
 /** A value, and its origin for error messages. */
@@ -78,7 +81,8 @@ export function readPeers(given: Given | undefined): Readonly<Record<string, str
   for (const [name, address] of pairs) {
     if (typeof address !== 'string') throw refuse(given, 'name=host:port pairs')
     parseAddress(address, given.origin)
-    if (Object.hasOwn(peers, name)) throw new NitroError('InvalidArgument', `${given.origin}: "${name}" stands twice`)
+    if (Object.hasOwn(peers, name))
+      throw new NitroError('InvalidArgument', `${given.origin}: "${name}" is listed twice`)
     const other = names.get(address)
     if (other !== undefined) {
       throw new NitroError(
