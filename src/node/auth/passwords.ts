@@ -53,7 +53,7 @@ export class Passwords {
     this.known = new KnownPasswords({ secrets, random, clock, ...known })
   }
 
-  /** A new credential of a password. Throws `InvalidArgument`, and what {@link FairQueue.run} throws. */
+  /** Hashes a password into a new credential. Throws `InvalidArgument`, and what {@link FairQueue.run} throws. */
   async credential(password: string, options?: RequestOptions): Promise<Uint8Array> {
     checkLength(password)
     const salt = this.random.bytes(saltBytes)
@@ -69,8 +69,9 @@ export class Passwords {
   }
 
   /**
-   * Whether a password matches a credential; false without a credential. Turns are shared out by the given user name. Whoever was wrong too
-   * often waits first. Throws `InvalidArgument`, `UnsupportedFormat`, and what {@link FairQueue.run} and {@link Guesses.turn} throw.
+   * Whether a password matches a credential; false without a credential. The hashing queue is fair across user names,
+   * and callers with too many failures are throttled first. Throws `InvalidArgument`, `UnsupportedFormat`,
+   * `Overloaded`, `Timeout` or `signal.reason`.
    */
   async matches(
     user: string,

@@ -24,7 +24,7 @@ export async function signedChanges({ report, directory }: Scene): Promise<void>
         const all = await Promise.all(names.map((name) => cluster.status(name)))
         return all.every((one) => one?.ready === true) ? true : undefined
       },
-      { timeoutMs: 30_000, why: () => cluster.tails(names) },
+      { why: () => cluster.tails(names) },
     )
   const member = async (...words: readonly string[]): Promise<string> => {
     const endpoints = cluster.endpoints(['n2', 'n3']).join()
