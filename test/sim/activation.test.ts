@@ -1,4 +1,7 @@
-/** A program is changed while the cluster works: one node after the other, no stop, one switch. */
+/**
+ * Tests the rolling upgrade of a program on a virtual cluster: nodes are upgraded one by one without downtime, and the
+ * version switches once.
+ */
 import { describe, expect, test } from 'vitest'
 import type { Program } from '../../execution/index.ts'
 import { cluster } from '../../src/testing/index.ts'
@@ -7,7 +10,7 @@ import type { Cluster } from '../../src/testing/index.ts'
 
 const text = new TextDecoder()
 
-/** Appends its version to a list, so that the list tells which version ran when. */
+/** A program that appends its version to a list, so that the list shows which version ran when. */
 const tally = (version: number): Program => ({
   name: 'tally',
   version,
@@ -30,7 +33,7 @@ async function outcome<T>(world: Cluster, promise: Promise<T>, limitMs = 20_000)
   return await settled
 }
 
-/** The programs in force on each node; flags are not what this is about. */
+/** The active programs of each node, without flags. */
 const running = (world: Cluster, names = world.names): string[] =>
   names.map((name) => {
     const active = world.node(name)?.status().active
@@ -67,7 +70,7 @@ describe('a rolling upgrade from version 1 to versions 1 and 2', () => {
       const under = [call(), call(), call()]
       await upgrade(world, name, [v1, v2])
       for (const one of under) await outcome(world, one)
-      // One that has it leads, and must wait for the others all the same.
+      // An upgraded node leads, and must still wait for the others.
       await outcome(world, client.admin.transferLeadership(name))
     }
     expect(
@@ -81,7 +84,7 @@ describe('a rolling upgrade from version 1 to versions 1 and 2', () => {
     expect(await world.until(() => world.converged(), 5_000)).toBe(true)
     expect(world.violations.found).toEqual([])
 
-    // Version 1 is needed no more once the switch is in the state on every disk: it can go, one node after the other.
+    // Once the switch is in the state on every disk, version 1 can be removed, one node after the other.
     const { appliedIndex = Infinity } = world.node('n1')?.status() ?? {}
     const isDurable = (name: string): boolean => (world.node(name)?.status().durableAppliedIndex ?? 0) >= appliedIndex
     expect(await world.until(() => world.names.every(isDurable), 5_000)).toBe(true)

@@ -10,7 +10,7 @@ async function formed(seed: number): Promise<Cluster> {
   return three
 }
 
-/** An instance of the service `greeter` that says where it runs. */
+/** An instance of the service `greeter` whose responses name its process. */
 function greeter(three: Cluster, name: string): AppProcess {
   return three.app(name, {
     name: 'greeter',

@@ -1,4 +1,7 @@
-/** Users and permissions change while nodes crash and clients work: nobody gets in who may not, and all members agree. */
+/**
+ * Tests authorization on a virtual cluster. Users and permissions change while nodes crash and clients work; no
+ * forbidden request succeeds, and all members agree.
+ */
 import { expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -54,7 +57,7 @@ test.each([1, 2, 3])(
         note('mallory', mallory.store.put('app/mallory', `${round}`)),
         note('mallory', mallory.store.get('app/ada')),
         note('nobody', nobody.store.put('app/nobody', `${round}`)),
-        // Calls are made once: with a leader that dies, what became of them is not known.
+        // These calls are not retried, so their outcome is unknown if the leader dies.
         codeOf(admin.auth.userAdd(`user ${round}`, { noPassword: true })),
         codeOf(admin.auth.roleGrantPermission('mallory', { access: 'readwrite', key: `own/${round}` })),
       ]

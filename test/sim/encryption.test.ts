@@ -1,4 +1,4 @@
-/** Encrypted clusters under virtual time: who gets in, and who is noticed. */
+/** Tests encrypted virtual clusters: clients and nodes join by invites, and a man in the middle is detected. */
 import { expect, test } from 'vitest'
 import { present } from '../../base/index.ts'
 import { cluster } from '../../src/testing/index.ts'

@@ -1,6 +1,7 @@
 /**
- * The bound of leases on whole clusters whose clocks are wrong by a fifth: never before TTL / (1 + rho) of true time since the
- * last acknowledged renewal was sent, and late by no more than the table in docs/concepts/leases.md says.
+ * Tests lease expiry on virtual clusters whose clocks are wrong by a fifth. A lease never expires before TTL / (1 +
+ * rho) of true time since the last acknowledged renewal was sent, and no later than the table in
+ * docs/concepts/leases.md allows.
  */
 import { describe, expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
@@ -10,10 +11,13 @@ import type { Cluster } from '../../src/testing/index.ts'
 const rho = 0.2
 const ttlMs = 5_000
 const hourMs = 3_600_000
-/** Two heartbeats until the leader looks, one that a new leader has not heard of, and rounds of log and network. */
+/**
+ * Two heartbeats until the leader checks for expiry, one that a new leader has missed, and round trips of log and
+ * network.
+ */
 const looksMs = 100 + 50 + 100
 const least = (ttlMs - 1) / (1 + rho)
-/** What slow clocks add. */
+/** The upper bound, with slow clocks. */
 const most = ttlMs / (1 - rho) + looksMs
 
 interface World {
@@ -43,7 +47,7 @@ async function renew(one: World): Promise<void> {
   one.sentAtMs = sentAtMs
 }
 
-/** Lets time pass until the first node has seen the lease end; how long after the last renewal that was. */
+/** Lets time pass until the lease has expired on some node. Resolves with the time since the last renewal. */
 async function ended({ world, sentAtMs }: World, limitMs = 10 * ttlMs): Promise<number> {
   expect(await world.until(() => world.watched.leases.attached().length === 0, limitMs)).toBe(true)
   return world.clock.nowMs() - sentAtMs
@@ -71,7 +75,7 @@ describe.each([1, 2, 3])('with clocks that are wrong by a fifth, seed %i', (seed
     for (const name of one.world.names) one.world.crash(name)
     await one.world.run(60_000)
     for (const name of one.world.names) one.world.start(name)
-    // The time between the newest entry and the end passes again; what lies before it does not.
+    // The time between the newest entry and the crash has to pass again; the time before that entry does not.
     const upAtMs = one.world.clock.nowMs()
     expect(one.world.watched.leases.attached()).toHaveLength(1)
     expect(await one.world.until(() => one.world.leader() !== undefined, 10_000)).toBe(true)

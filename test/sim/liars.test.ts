@@ -1,4 +1,4 @@
-/** Clusters of which some members lie. `npm run sim -- --consensus bft` has many more runs. */
+/** Tests virtual BFT clusters with Byzantine members. `npm run sim -- --consensus bft` has many more runs. */
 import { expect, test } from 'vitest'
 import { flagNumbers } from '../../base/index.ts'
 import { cluster, simulate } from '../../src/testing/index.ts'

@@ -1,4 +1,4 @@
-/** Each way to lie really is one: what leaves such a member is not what an honest one would have said. */
+/** Tests that each simulated Byzantine behaviour really sends something other than an honest member would. */
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, latin1 } from '../../base/index.ts'
 import { encodeBlock, excludeEachOther, voteText, writeMessage } from '../../consensus/simplex/index.ts'
@@ -38,7 +38,7 @@ function blockOf(view: number, parent?: Block): Block {
   return { ...place, index: 2 * view, logTime: 1_000, wallTime: 1_000, batches, change: undefined }
 }
 
-/** A liar that is member 1, with links to three others. */
+/** A Byzantine member with the id 1 and links to three peers. */
 class Scene {
   lies = 0
   readonly postponed: (() => void)[] = []
@@ -49,7 +49,7 @@ class Scene {
     favourLiars: () => undefined,
     after: (_delayMs: number, run: () => void) => this.postponed.push(run),
   }
-  /** What has left, by who got it. */
+  /** The sent messages, by receiver. */
   readonly told = new Map<string, Message[]>(peers.map((name) => [name, []]))
   readonly given = new Map<string, Uint8Array[]>(peers.map((name) => [name, []]))
   private readonly liar: Liar
@@ -86,7 +86,7 @@ class Scene {
     return { block, proof: [], vote: this.vote('notarize', block.view, idOf(block), signer) }
   }
 
-  /** What an honest member would tell everybody. */
+  /** Broadcasts an honest message through the interceptor. */
   say(message: Message): void {
     const writer = new ByteWriter()
     writer.u8(posts.messages)
@@ -255,7 +255,7 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
     honest.u64(1_000)
     scene.send(honest.take())
     const [told] = scene.given.get('n2') ?? []
-    // Whoever says that its state is the shortest is asked first.
+    // The member that reports the smallest state is asked first.
     expect(new ByteReader(told as Uint8Array, 1).u64()).toBe(750)
   },
 }

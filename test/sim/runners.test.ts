@@ -1,4 +1,4 @@
-/** The planner and the hosts of the product together, on simulated machines. */
+/** Tests the runner's real planner and hosts together, on simulated machines. */
 import { expect, test } from 'vitest'
 import {
   bytesOf,

@@ -1,4 +1,4 @@
-/** Checkers of documents, on logs and reports that keep the promises and on ones that break them. */
+/** Tests the document checkers with logs and facts that satisfy their properties, and with ones that violate them. */
 import { expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
@@ -34,7 +34,7 @@ const anchored = (change: string, created = 1): DocumentFact => ({
   change,
 })
 
-/** A log with one document, all its checkers, and somebody who writes. */
+/** A log with one document, all its checkers, and one writer. */
 class World {
   readonly found: string[] = []
   readonly log = new DocumentLog()
@@ -55,7 +55,7 @@ class World {
     for (const fact of facts) for (const each of [this.anchored, this.refused, this.deleted]) each.told(fact)
   }
 
-  /** What the writer does under a number; not sent yet. */
+  /** Makes a change with this id on the writer's copy, and returns the update without sending it. */
   made(change: string, run: (doc: Doc) => void = () => undefined): Uint8Array {
     return must(
       this.writer.transact((doc) => {
@@ -81,7 +81,7 @@ class World {
     this.apply([{ kind: 'delete', key: start, value: () => new Uint8Array() }])
   }
 
-  /** Puts a base in the place of the updates. */
+  /** Replaces the updates by a new base. */
   fold(document: Uint8Array, upTo = this.revision): void {
     this.apply([], () => {
       this.base = { value: encodeDocumentBase({ kind: 1, upTo, document }), upTo, mod: this.revision }
@@ -89,7 +89,7 @@ class World {
     })
   }
 
-  /** Two changes and a fold that lets nobody hear of them any more come in one entry. */
+  /** Applies one entry with two changes and a fold that compacts them, so the checkers never see them. */
   skip(): void {
     this.revision += 2
     this.apply([], undefined, this.revision + 1)

@@ -7,7 +7,7 @@ import { PromisesBeforeAnswers } from '../../../src/testing/checkers/promises-be
 import { StableLeader } from '../../../src/testing/checkers/stable-leader.ts'
 import { entries, entry, machine, member, message, ready } from './reports.ts'
 
-/** Members who voted like this in a term, by id. */
+/** Creates members 1, 2, ... with these votes in `term`. */
 function voted(term: number, ...votes: number[]): { logs: MemberLogs; checker: ElectionSafety; found: string[] } {
   const found: string[] = []
   const logs = new MemberLogs()

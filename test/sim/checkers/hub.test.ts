@@ -47,16 +47,16 @@ test('each promise about nodes and clients has a checker', () => {
   const run = { nowMs: () => 0, recentMs: 400, skew: 0, violations: new Violations() }
   for (const consensus of ['raft', 'bft'] as const) addStandardCheckers(checkers, { consensus, ...run })
   addBftCheckers(checkers, { nowMs: run.nowMs, isHonest: () => true, answerBytesPerSecond: undefined })
-  // Those of draws are functions, which are known by what they may report.
+  // The checkers of draws have no `property` field, so they are identified by the reporters that they request.
   const reports = vi.spyOn(checkers, 'reportOf')
   addDrawCheckers(checkers)
   names.push(...reports.mock.calls.map(([property]) => property))
-  // Some look at the log of locks or documents only, and get no report.
+  // Some checkers listen only to the log of locks or documents, and are not added to `checkers`.
   for (const log of hears) {
     for (const [one] of log.mock.calls) if ('property' in one) names.push(String(one.property))
     log.mockRestore()
   }
-  // These are judged by the run itself, which knows what it asked for.
+  // The simulation and its workloads check these directly.
   const byTheRun = [
     'progress',
     'convergence',

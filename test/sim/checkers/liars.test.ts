@@ -73,7 +73,7 @@ function entryOf(commands: number): Uint8Array {
   return builder.finish(0, 0)
 }
 
-/** Reports that keep a promise, or just break it. */
+/** For each property, events that satisfy it, or with `breaks` barely violate it. */
 const reports: Record<string, (checkers: Checkers, breaks: boolean) => void> = {
   'final blocks are durable'(checkers, breaks) {
     const vote = { kind: 'finalize', view: 5, hash: 'h' } as Vote

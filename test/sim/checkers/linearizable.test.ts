@@ -132,7 +132,7 @@ test('a search that takes too long says so', () => {
   expect(linearize(never, operations, 100)).toEqual({ kind: 'linearizable' })
 })
 
-/** The obvious way: every order of every choice of the open operations. */
+/** The brute-force oracle: tries every order, with every subset of the unanswered operations. */
 function bruteForce(operations: readonly Timed<Operation>[]): boolean {
   const extend = (left: readonly Timed<Operation>[], state: Register): boolean => {
     if (left.every((one) => one.returned === Infinity)) return true

@@ -62,8 +62,8 @@ test('an entry that a core hands out is compared, too', () => {
 })
 
 /**
- * n1 leads in `term` and commits its last entry; the members have these terms on disk. With `deposed` it has heard of the
- * next term when it hands that out.
+ * n1 leads in `term` and commits its last entry; the members have these terms on disk. With `deposed`, n1 has already
+ * seen the next term when it emits that `Ready`.
  */
 function commits(
   term: number,

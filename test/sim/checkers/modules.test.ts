@@ -6,7 +6,10 @@ import { ModuleLog } from '../../../src/testing/checkers/modules/log.ts'
 import { probe } from '../../../src/testing/modules/probe.ts'
 import type { Found } from '../../../src/testing/modules/probe.ts'
 
-/** Edition 1 is in force from 1,000 on and edition 2 from 3,000; call 1 has counted at revision 2, and the log is at revision 3. */
+/**
+ * Edition 1 is active from 1,000 on and edition 2 from 3,000; call 1 took effect at revision 2, and the log is at
+ * revision 3.
+ */
 class Story {
   readonly found: string[] = []
   readonly log = new ModuleLog((property, what) => this.found.push(`${property}: ${what}`))

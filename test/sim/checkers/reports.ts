@@ -1,4 +1,4 @@
-/** Reports of a run made by hand, for tests of checkers. */
+/** Builds fake log entries, members, messages and state machines for the tests of checkers. */
 import type { Entry, Message, Ready, Role } from '../../../consensus/index.ts'
 import { newMessage } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
@@ -18,11 +18,11 @@ export function entries(...terms: number[]): Entry[] {
 export interface FakeVoters {
   readonly incoming: readonly number[]
   readonly outgoing?: readonly number[]
-  /** How far a leader counts each follower. */
+  /** A leader's match index for each follower. */
   readonly match?: ReadonlyMap<number, number>
 }
 
-/** A member as it opens, with what is on its disk. */
+/** A member that has just opened with this disk content. */
 export function member(
   raftId: number,
   disk: { term?: number; vote?: number; entries?: readonly Entry[]; base?: number; baseTerm?: number } = {},
@@ -43,7 +43,7 @@ export function member(
   return { raftId, log, core } as unknown as ObservedMember
 }
 
-/** What a core hands out. */
+/** A `Ready` of a Raft core. */
 export function ready(parts: Partial<Ready> & { readonly role?: Role; readonly lead?: number } = {}): Ready {
   const { role, lead = 0 } = parts
   return {
@@ -59,12 +59,11 @@ export function ready(parts: Partial<Ready> & { readonly role?: Role; readonly l
   }
 }
 
-/** A message. */
 export function message(type: Message['type'], parts: Partial<Message> = {}): Message {
   return { ...newMessage(type), ...parts }
 }
 
-/** A machine that stands somewhere. */
+/** A fake state machine at this applied index. */
 export function machine(
   appliedIndex: number,
   parts: { term?: number; hash?: number; revision?: number } = {},

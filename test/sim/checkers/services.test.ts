@@ -1,4 +1,4 @@
-/** Checkers of calls between apps, on reports that keep the promises and on reports that break them. */
+/** Tests the checkers of service calls with facts that satisfy their properties, and with facts that violate them. */
 import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import type { CallEnded, ServiceFact } from '../../../src/testing/checkers/services/facts.ts'
@@ -29,7 +29,7 @@ const failed = (call: string, executed: 'no' | 'maybe'): CallEnded => ({
   outcome: { how: 'failed', code: 'Unavailable', executed, message: 'gone' },
 })
 
-/** What a checker says about these facts. */
+/** Returns the violations that a checker reports for these facts. */
 function judged(make: (report: (what: string) => void) => { told(fact: ServiceFact): void }, facts: ServiceFact[]) {
   const found: string[] = []
   const checker = make((what) => found.push(what))

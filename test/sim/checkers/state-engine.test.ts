@@ -47,7 +47,7 @@ interface World {
   nowMs: number
 }
 
-/** A history that `node` has applied, one revision an entry. */
+/** A history that n1 has applied, with one revision per entry. */
 function world(revisions: readonly (readonly TrueEvent[])[]): World {
   const found: string[] = []
   const made: World = {

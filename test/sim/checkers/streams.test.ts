@@ -1,4 +1,7 @@
-/** Checkers of streams, broadcasts and settings, over a real machine: on reports that keep the promises and on reports that break them. */
+/**
+ * Tests the checkers of streams, broadcasts and settings over a real state machine, with facts that satisfy their
+ * properties and facts that violate them.
+ */
 import { expect, test } from 'vitest'
 import { present } from '../../../base/index.ts'
 import { put } from '../../../src/store/index.ts'

@@ -1,4 +1,4 @@
-/** A history of locks and elections made by hand, for tests of checkers: one entry of the log for each step. */
+/** Builds a scripted history of locks and elections for the tests of their checkers. Each step is one log entry. */
 import { fromLatin1, utf8 } from '../../../base/index.ts'
 import type { Machine, SyncMode } from '../../../execution/index.ts'
 import { syncKinds } from '../../../execution/index.ts'
@@ -22,7 +22,7 @@ interface Given {
   readonly value?: string
 }
 
-/** Somebody who wants something. */
+/** One acquisition, waiting or granted. */
 export interface Party {
   readonly key: string
   readonly given: Given
@@ -38,14 +38,14 @@ export class SyncHistory {
   revision = 0
   private index = 0
 
-  /** Comes, and waits until it is granted. */
+  /** Adds an acquisition that waits in the queue. */
   queue(given: Given): Party {
     const [party, event] = this.coming(given)
     this.apply([[event]])
     return party
   }
 
-  /** Comes and is granted at once. Returns it with its token, which is `token` if that is given. */
+  /** Adds an acquisition that is granted at once, by default with its revision as the token. */
   grantAtOnce(given: Given, token = this.revision + 1): Party {
     const [party] = this.coming(given)
     party.token = token
@@ -118,7 +118,7 @@ export class SyncHistory {
   }
 }
 
-/** What a holder of a party reads. */
+/** The fact that a holder has read this state. */
 export function holderStep(
   { given, token }: Party,
   state: 'held' | 'uncertain' | 'lost' | 'released',

@@ -1,4 +1,4 @@
-/** Checkers that compare what holders, waiters and observers believe with the log. */
+/** Tests the checkers that compare the beliefs of lock holders, waiters and election observers with the log. */
 import { describe, expect, test } from 'vitest'
 import { EveryAcquireEnds } from '../../../src/testing/checkers/sync/acquires-end.ts'
 import { ElectionsInOrder } from '../../../src/testing/checkers/sync/elections-in-order.ts'

@@ -1,4 +1,4 @@
-/** Checkers of locks that look at the log only. */
+/** Tests the checkers of locks that need only the log. */
 import { describe, expect, test } from 'vitest'
 import { FirstComeFirstServed } from '../../../src/testing/checkers/sync/first-come-first-served.ts'
 import { GrantsExclude } from '../../../src/testing/checkers/sync/grants-exclude.ts'

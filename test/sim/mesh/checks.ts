@@ -1,4 +1,7 @@
-/** The promises of a mesh. Members are named by their ids. */
+/**
+ * Checks the properties of a simulated gossip mesh: delivery, convergence, failure detection and idle traffic. Members
+ * are named by their ids.
+ */
 import type { Message } from '../../../net/gossip/messages.ts'
 
 export const meshProperties = [
@@ -15,7 +18,7 @@ export const meshProperties = [
 ] as const
 export type MeshProperty = (typeof meshProperties)[number]
 
-/** What a member has done, and what it was told. */
+/** What one member has published and received. */
 export class View {
   readonly id: string
   published = 0
@@ -38,7 +41,7 @@ const violationsMax = 3
 export class MeshChecks {
   readonly violations: string[] = []
   readonly facts = { due: 0, arrived: 0, falseDeaths: 0, kills: 0, foundMs: 0, idleRate: 0 }
-  /** The worst that the faults of the moment let anybody think of a living member. */
+  /** The worst verdict about a live member that the current faults excuse. */
   excused: 'nothing' | 'suspicion' | 'death' = 'suspicion'
   private readonly counts = new Map<MeshProperty, number>()
   /** By receiver and sender: the rumors that have come, and when the sender has last asked for some. */
@@ -70,7 +73,7 @@ export class MeshChecks {
     this.facts.foundMs = Math.max(this.facts.foundMs, this.time.nowMs - killedMs)
   }
 
-  /** The time to find a death is over. */
+  /** Called when the time allowed for detecting a death has passed. */
   missed(dead: View, living: readonly View[]): void {
     this.facts.kills++
     for (const { id, members } of living)

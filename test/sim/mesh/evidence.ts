@@ -1,4 +1,4 @@
-/** What runs of meshes have shown, as lines for people. */
+/** Summarizes the results of mesh simulations as lines of text. */
 import type { MeshFacts } from './runs.ts'
 
 const titles = { loss: 'at 30 % loss', faults: 'with partitions, pauses and kills', hour: 'for an hour at 5 % loss' }

@@ -1,4 +1,7 @@
-/** What happens to a mesh in a run: it forms, meets mild faults, then those of its kind, and must be whole and quiet in the end. */
+/**
+ * Simulates a gossip mesh from a seed. The mesh forms, meets mild faults and then the faults of the seed's kind, and
+ * must finally converge and go quiet.
+ */
 import { messageOf } from '../../../base/index.ts'
 import { loudest } from '../../../examples/mesh/loudest.ts'
 import { foundMsMax } from './checks.ts'
@@ -92,7 +95,7 @@ async function hour(world: World): Promise<void> {
   world.checks.allArrived(world.living)
 }
 
-/** All is over early enough for the first message of the run to be still kept for a member that starts again. */
+/** Ends early enough that the run's first message is still retained for a member that restarts. */
 async function faults(world: World): Promise<void> {
   const { random, checks } = world
   checks.excused = 'death'

@@ -1,4 +1,7 @@
-/** Members of a mesh on links that keep their order, but may drop whole frames, and stall in one direction. */
+/**
+ * The processes and network of a mesh simulation. Links keep their order, but may drop whole frames and stall in one
+ * direction.
+ */
 import { assert, silentMetrics } from '../../../base/index.ts'
 import { loudest } from '../../../examples/mesh/loudest.ts'
 import { Gossip } from '../../../net/gossip/gossip.ts'
@@ -44,7 +47,7 @@ export class World {
   living: Member[] = []
   /** The share of frames that are dropped, and of dials that fail. */
   loss = 0
-  /** Until then frames are many and hold nothing that is checked, so only their receivers read them. */
+  /** While the mesh forms, its many frames contain nothing that is checked, so only their receivers decode them. */
   isFormed = false
   private readonly all = new Map<string, Member>()
   private cuts: { readonly untilMs: number; readonly hits: (from: Member, to: Member) => boolean }[] = []
@@ -104,7 +107,7 @@ export class World {
     host.outside(ms, () => host.resume())
   }
 
-  /** What is sent meanwhile comes afterwards, as with TCP. */
+  /** Stalls the matching links. Frames sent meanwhile arrive afterwards, as with TCP. */
   cut(ms: number, hits: (from: Member, to: Member) => boolean): void {
     this.cuts.push({ untilMs: this.time.nowMs + ms, hits })
   }

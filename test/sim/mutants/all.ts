@@ -1,4 +1,4 @@
-/** Every mutant. */
+/** Lists all mutants: the deliberate bugs that the simulator's checkers must catch. */
 import { disk } from './disk.ts'
 import { documents } from './documents.ts'
 import { draws } from './draws.ts'

@@ -7,7 +7,7 @@ import type { Mutant } from './mutant.ts'
 
 const root = join(import.meta.dirname, '../../..')
 
-/** Writes the bundle of `mutant`, or of the product as it is, to `outfile`. */
+/** Writes the bundle of `mutant`, or of the unpatched product, to `outfile`. */
 export async function bundle(mutant: Mutant | undefined, outfile: string): Promise<void> {
   const files = new Set(mutant?.patches.map((patch) => patch.file))
   await build({

@@ -1,6 +1,7 @@
 /**
- * The process that runs one bundle: `node BUNDLE CLIMATE FROM COUNT [PROPERTY...]`. It prints a line for each seed, `SEED` and
- * the violations as JSON, and stops after one of the properties.
+ * The child process of mutation testing, which runs one bundle: `node BUNDLE CLIMATE FROM COUNT [PROPERTY...]`. For
+ * each seed it prints a line with the seed and its violations as JSON. It stops once one of the given properties is
+ * violated.
  */
 import { openNode } from '../../../src/node/index.ts'
 import { simulate } from '../../../src/testing/simulation.ts'
@@ -29,7 +30,7 @@ const wanted = process.argv.slice(5)
 
 for (let seed = from; seed < from + count; seed++) {
   const violations = await run(climate, seed)
-  // Those that are wanted first: of the others there may be many.
+  // Put the expected violations first, because the list is truncated.
   const caught = violations.filter((text) => wanted.some((property) => text.startsWith(`${property}: `)))
   process.stdout.write(`${seed} ${JSON.stringify([...caught, ...violations].slice(0, 20))}\n`)
   if (caught.length > 0) break

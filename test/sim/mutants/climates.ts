@@ -1,6 +1,6 @@
 /**
- * Climates: runs that dwell on one kind of trouble. A mutant is looked for where it would do harm, with every seed in its climate,
- * and the product as it is has to pass the same seeds in the same climate.
+ * Climates: named presets of the simulator's knobs, each of which concentrates on one kind of fault. A mutant runs in
+ * the climate in which its bug does harm, and the unpatched product has to pass the same seeds in the same climate.
  */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { drawClimates } from './draw-climates.ts'
@@ -73,12 +73,12 @@ const founders: Partial<Knobs> = {
   electionTimeoutMs: 500,
 }
 
-/** The only faults that matter are those that the liar steers. */
+/** The only faults that matter are those that the Byzantine member controls. */
 const steered: Partial<Knobs> = { ...founders, formFirst: true, weights: only({ 'wall clock jump': 1 }) }
 
 /** All climates by name. */
 export const climates = {
-  /** Four members, of whom one lies in most runs. */
+  /** Four members, one of which is Byzantine in most runs. */
   liars: founders,
   /** One member signs two blocks in each of its views, while routes are slow and cut. */
   twins: {
@@ -87,7 +87,7 @@ export const climates = {
     delayMs: [2, 20],
     weights: only({ pair: 1, 'one way': 1, 'slow route': 1, pause: 1 }),
   },
-  /** Nobody lies, and power fails for all again and again while disks are slow. */
+  /** No member is Byzantine, and all lose power repeatedly while disks are slow. */
   blackouts: {
     ...founders,
     liars: {},
@@ -104,11 +104,11 @@ export const climates = {
     delayMs: [2, 20],
     weights: only({ pair: 1, 'one way': 1, 'slow route': 1, pause: 1 }),
   },
-  /** One member tells any time, and clients have leases. */
+  /** One member reports arbitrary times, and clients have leases. */
   untimely: { ...founders, liars: { n3: 'wrong clock' }, stateClients: 3, weights: only({ pause: 1 }) },
-  /** One member tells again what was long over. */
+  /** One member replays old messages. */
   replays: { ...founders, liars: { n4: 'replayer' }, weights: only({ pause: 1, crash: 1 }) },
-  /** One member names itself as the heir of its blocks, and views are quick. */
+  /** One member names itself as the sticky leader, and views are quick. */
   usurped: {
     ...founders,
     liars: { n2: 'usurper' },
@@ -138,7 +138,7 @@ export const climates = {
     sizes: { flushIntervalMs: 40, logRetainEntries: 4, logRetainBytes: 16 << 10, logSegmentBytes: 2 << 10 },
     weights: only({ crash: 1 }),
   },
-  /** Leaders die, stand still and are cut off, one after the other, while messages take long. */
+  /** Leaders die, pause and are cut off, one after the other, while messages take long. */
   turmoil: {
     ...steady,
     pauseMs: [200, 900],
@@ -177,7 +177,7 @@ export const climates = {
     aimAtLeader: 0.5,
     weights: only({ crash: 1, 'crash at a point': 1, blackout: 0.3, 'failed sync': 0.5, kill: 0.3 }),
   },
-  /** Disks change what was written long ago. */
+  /** Disks corrupt old data. */
   rot: {
     ...dense,
     faultsMs: 20_000,
@@ -194,7 +194,7 @@ export const climates = {
       'lost state record': 0.5,
     }),
   },
-  /** Files beside the log change, and members are replaced after that. */
+  /** Files other than the log are corrupted, and members are replaced after that. */
   files: {
     ...dense,
     faultsMs: 20_000,
@@ -204,13 +204,13 @@ export const climates = {
   },
   /** Members are upgraded one by one while others of them are down. */
   upgrade: { ...steady, weights: only({ crash: 1, stop: 1, kill: 1 }) },
-  /** Strangers stand between the members of an encrypted cluster, and knock at their doors. */
+  /** An intruder intercepts the links of an encrypted cluster, and tries to connect to its members. */
   strangers: { ...steady, tls: 'on', trustPauseMs: [50, 500], weights: only({ crash: 1, kill: 1 }) },
   /** The same while a cluster goes from plain text to encryption, and back. */
   moving: { ...steady, tls: 'both', trustPauseMs: [50, 500], weights: only({ crash: 1, kill: 1 }) },
-  /** Users with permissions work while leaders fall. It is a run of its own, without knobs. */
+  /** Users with permissions work while leaders crash. This is a separate scenario, without knobs. */
   users: {},
-  /** Routes are slow, one-sided, or doubled; processes stand still. */
+  /** Routes are slow or one-way, or duplicate messages; processes pause. */
   routes: {
     ...steady,
     everyMs: 120,
@@ -229,7 +229,10 @@ export const climates = {
       duplicates: 1,
     }),
   },
-  /** Leaders fall while their disks are slow and their followers quick: entries of old terms lie about (figure 8). */
+  /**
+   * Leaders fail while disks are slow and the network is fast, which leaves uncommitted entries of old terms (Raft
+   * paper, figure 8).
+   */
   tails: {
     ...steady,
     everyMs: 100,
@@ -249,7 +252,7 @@ export const climates = {
       'slow route': 1,
     }),
   },
-  /** Writes stand still for as long as it takes to apply much, and logs are kept short. */
+  /** Disk writes stall while many entries are applied, and logs are kept short. */
   stalls: {
     ...steady,
     workers: 4,
@@ -284,7 +287,7 @@ export const climates = {
     historyRevisions: 40,
     weights: only({ crash: 1, kill: 1, stop: 0.5, pause: 1, partition: 1, 'one way': 0.5, 'slow route': 0.5 }),
   },
-  /** A short history again, and flushes so rare that most of what is forgotten has not been written yet. */
+  /** A short history again, and flushes so rare that most compacted records were never written. */
   hoard: {
     ...steady,
     everyMs: 40,
@@ -295,7 +298,10 @@ export const climates = {
     sizes: { flushIntervalMs: 3_000, logRetainEntries: 60, logRetainBytes: 64 << 10, logSegmentBytes: 8 << 10 },
     weights: only({ crash: 1, kill: 1, stop: 0.5, pause: 1, partition: 1, 'slow route': 0.5 }),
   },
-  /** Many leases are over at once, after leaders have fallen, and are swept one by one while their owners go on renewing them. */
+  /**
+   * Many leases expire at once after leaders have failed, and are swept one by one while their owners keep renewing
+   * them.
+   */
   backlog: {
     ...steady,
     everyMs: 40,
@@ -307,7 +313,7 @@ export const climates = {
     leaseExpiries: 1,
     weights: only({ crash: 1, kill: 1, pause: 1, partition: 1, stall: 0.5 }),
   },
-  /** Clocks run badly wrong, and leaders fall all the time. */
+  /** Clocks drift badly, and leaders fail all the time. */
   clocks: {
     ...steady,
     faultsMs: 25_000,
@@ -319,13 +325,13 @@ export const climates = {
     electionTimeoutMs: 500,
     weights: only({ crash: 1, kill: 1, pause: 1.5, partition: 1, 'one way': 1, blackout: 0.2 }),
   },
-  /** Clients lock and elect with clocks that run badly wrong; they stand still, die and are cut off, and so do nodes. */
+  /** Clients lock and elect with clocks that drift badly; they pause, die and are cut off, and so do nodes. */
   holders: {
     ...lockers,
     skew: 0.2,
     weights: only({ crash: 1, kill: 1, pause: 1, partition: 1, 'one way': 0.5 }),
   },
-  /** The same with right clocks, while nodes come and go, with logs that are short. */
+  /** The same without clock drift, while nodes restart, with short logs. */
   heirs: {
     ...lockers,
     skew: 0,
@@ -333,7 +339,7 @@ export const climates = {
     aimAtLeader: 0.7,
     weights: only({ crash: 1, kill: 1, stop: 1, pause: 0.5 }),
   },
-  /** Nothing happens to nodes, clocks are right, and what clients say is lost while old answers still come. */
+  /** Nodes have no faults and clocks don't drift. Requests of clients are lost while old responses still arrive. */
   deaf: {
     ...lockers,
     skew: 0,
@@ -352,15 +358,17 @@ export const climates = {
   ...runnerClimates,
   ...drawClimates,
   ...moduleClimates,
-  /** Answers to clients are late or lost, and hardly any session is. */
+  /** Responses to clients are late or lost, but sessions rarely expire. */
   callers,
-  /** The machine keeps the answers of few clients. */
+  /** The state machine keeps the sessions of only a few clients. */
   forgetful: { ...steady, sessions: 4, weights: only({ pause: 1, partition: 1, crash: 1, 'slow route': 1 }) },
-  /** Many read from followers, who are far from the leader, and what is said comes twice, late and out of order. */
+  /**
+   * Many clients read from followers that are far from the leader, and messages are duplicated, delayed and reordered.
+   */
   far: { ...readers, delayMs: [10, 120] },
   /** The same at a distance at which most barriers need one attempt only. */
   near: { ...readers, delayMs: [3, 40] },
-  /** Leaders stand still or are cut off from the others, and those who read stay with them. */
+  /** Leaders pause or are cut off from the other members, and reading clients stay connected to them. */
   apart: {
     ...readers,
     delayMs: [1, 10],
@@ -369,7 +377,7 @@ export const climates = {
     aimAtLeader: 1,
     weights: only({ pause: 1, split: 1 }),
   },
-  /** The same where members may lie. */
+  /** The same on BFT. */
   aside: {
     ...founders,
     clients: 4,

@@ -1,4 +1,7 @@
-/** Mutants of the write-ahead log, the witness and the flush. */
+/**
+ * Mutants (deliberate bugs) of durability: the write-ahead log, the witness (hard-state file) and the flush of the
+ * state.
+ */
 import type { Mutant } from './mutant.ts'
 
 /** Broken disks. */
@@ -157,7 +160,7 @@ export const disk: readonly Mutant[] = [
       {
         file: 'src/storage/values/separated.ts',
         find: 'places[at])\n    await this.removeUnused()\n',
-        // Power is lost at named points only, and between the two there is none.
+        // Power is lost only at durability points, so the patch adds one between the two steps.
         replace:
           'places[at])\n    await this.removeUnused()\n' +
           "    this.ports.hook('state:after-values')\n    await this.kv.batch(stored, options)\n",

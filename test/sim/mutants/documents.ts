@@ -1,4 +1,4 @@
-/** Mutants of documents: of folds, of the check that updates pass, and of devices. */
+/** Mutants (deliberate bugs) of documents: of folding (compaction), of the validation of updates, and of devices. */
 import type { Mutant } from './mutant.ts'
 
 const sequenceFile = 'crdt/text/sequence.ts'
@@ -71,7 +71,7 @@ export const documents: readonly Mutant[] = [
         find: '    else if (upTo <= count) result.anchored.push(change)\n',
         replace: '    else if (upTo <= count && writer.sent === writer.anchored) result.anchored.push(change)\n',
       },
-      // A second guard against the same, which is enough by itself.
+      // Also removes a second guard, which would prevent the bug by itself.
       {
         file: 'crdt/doc/redo.ts',
         find: '    const first = Math.max(start, names.countOf(this.from.replica))\n',

@@ -1,8 +1,8 @@
-/** The climate in which members keep the key of draws under trouble. */
+/** The simulator's climate (preset of knobs) for draws, the random beacon. */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 
 export const drawClimates = {
-  /** Callers draw, and little else is done. Faults, changes of members and habits are those of the seed. */
+  /** Callers draw, and little else is done. The seed determines faults, membership changes and cheating. */
   draws: {
     syncClients: 0,
     instances: 0,

@@ -1,4 +1,4 @@
-/** Mutants of draws. */
+/** Mutants (deliberate bugs) of draws, the random beacon. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken holders and rounds. */

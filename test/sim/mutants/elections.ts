@@ -1,4 +1,4 @@
-/** Mutants of elections and votes. */
+/** Mutants (deliberate bugs) of Raft's elections and votes. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken elections. */

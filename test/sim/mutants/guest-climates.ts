@@ -1,4 +1,7 @@
-/** The climates in which apps and devices meet trouble. */
+/**
+ * The simulator's climates (presets of knobs) for services, streams and documents, in which faults hit apps and
+ * devices.
+ */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { only, steady } from './weather.ts'
 
@@ -27,7 +30,7 @@ const devices: Partial<Knobs> = {
 }
 
 export const guestClimates = {
-  /** Apps call each other, die, stand still, are cut off and restarted, while little happens to nodes. */
+  /** Apps call each other, die, pause, are cut off and restarted, while little happens to nodes. */
   services: {
     ...guests,
     instances: 2,
@@ -35,11 +38,14 @@ export const guestClimates = {
     callMs: 15_000,
     appPauseMs: [300, 2_500],
   },
-  /** Apps append, consume, broadcast and change settings; they die, stand still and are cut off, while little happens to nodes. */
+  /**
+   * Apps append, consume, broadcast and change settings; they die, pause and are cut off, while little happens to
+   * nodes.
+   */
   streams: { ...guests, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
   /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
   documents: devices,
-  /** The same on long ways, where devices often die while a change is under way. */
+  /** The same with high latency, so that devices often die while a change is in flight. */
   unanswered: {
     ...devices,
     delayMs: [30, 90],

@@ -1,4 +1,7 @@
-/** Mutants of what holders and waiters believe, and of what clients leave behind. */
+/**
+ * Mutants (deliberate bugs) of the client side of locks and elections: the state that holders see, waiting, and
+ * cleanup.
+ */
 import type { Mutant } from './mutant.ts'
 
 /** Broken holders, waiters and observers. */

@@ -1,4 +1,4 @@
-/** Mutants of leases and of log time. */
+/** Mutants (deliberate bugs) of leases and of log time. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken leases. */

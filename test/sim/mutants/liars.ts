@@ -1,7 +1,7 @@
-/** Mutants of BFT, where some members lie. */
+/** Mutants (deliberate bugs) of BFT consensus. */
 import type { Mutant } from './mutant.ts'
 
-/** What members that lie must not be able to use. */
+/** Bugs that Byzantine members or crashes can exploit. */
 export const liars: readonly Mutant[] = [
   {
     name: 'quorum-one-too-small',

@@ -1,4 +1,7 @@
-/** Mutants of who holds what by the log: the sync program of the machine, and the time that it goes by. */
+/**
+ * Mutants (deliberate bugs) of the server side of locks and elections: the state machine's sync program, and the log
+ * time that it uses.
+ */
 import type { Mutant } from './mutant.ts'
 
 const syncFile = 'execution/sync/sync.ts'

@@ -1,4 +1,4 @@
-/** Mutants of applying, of sessions, and of the client's side of exactly-once. */
+/** Mutants (deliberate bugs) of applying entries, of sessions, and of the client's side of exactly-once execution. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken machines and sessions. */

@@ -1,4 +1,4 @@
-/** Mutants of membership and identity. */
+/** Mutants (deliberate bugs) of cluster membership and member identity. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken membership. */

@@ -1,4 +1,4 @@
-/** Mutants of the mesh. */
+/** Mutants (deliberate bugs) of the gossip mesh. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken gossip. */

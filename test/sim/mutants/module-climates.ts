@@ -1,4 +1,4 @@
-/** The climates in which modules are deployed and called. */
+/** The simulator's climates (presets of knobs) in which WebAssembly modules are deployed and called. */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 
 /** Callers deploy and call, and little else is done. Faults and changes of members are those of the seed. */
@@ -24,6 +24,6 @@ const modules = {
 
 export const moduleClimates = {
   modules,
-  /** Each loop ends by itself, so that a variant which takes no fuel for loops is told by its answers. */
+  /** Every loop terminates, so that a mutant that charges no fuel for loops is caught by its responses. */
   loops: { ...modules, endlessLoops: false },
 } satisfies Record<string, Partial<Knobs>>

@@ -1,7 +1,7 @@
-/** Mutants of deployed programs. */
+/** Mutants (deliberate bugs) of deployed WebAssembly modules. */
 import type { Mutant } from './mutant.ts'
 
-/** Broken meters, wipes, switches and folders. */
+/** Broken fuel metering, memory resets, version switches and key isolation. */
 export const modules: readonly Mutant[] = [
   {
     name: 'loops-free',

@@ -1,4 +1,7 @@
-/** A deliberately broken variant of the product: what is changed, why that is wrong, and which promise it breaks. */
+/**
+ * Defines a mutant, a deliberately broken variant of the product: its source patches, why they are a bug, and which
+ * properties they violate.
+ */
 import type { Property } from '../../../src/testing/checkers/checker.ts'
 import type { MeshProperty } from '../mesh/checks.ts'
 import type { Climate } from './climates.ts'
@@ -17,12 +20,12 @@ export interface Mutant {
   readonly name: string
   /** Why this is a bug, in a sentence. */
   readonly why: string
-  /** Where it does harm. */
+  /** The climate in which the bug does harm. */
   readonly climate: Climate
   readonly patches: readonly Patch[]
-  /** The promises it breaks: the mutant is caught when a checker of one of them says so. */
+  /** The properties that it violates. The mutant is caught when a checker reports one of them. */
   readonly breaks: readonly (Property | MeshProperty)[]
-  /** Promises that hold all the same, because something else of the product stands behind them. */
+  /** Properties that must still hold, because another safeguard of the product protects them. */
   readonly keeps?: readonly Property[]
 }
 

@@ -1,10 +1,10 @@
-/** Runs seeds of a bundle in child processes, at low priority and a few at a time. */
+/** Runs the seeds of a mutant's bundle in child processes, at low priority and a few at a time. */
 import { spawn } from 'node:child_process'
 import { setPriority } from 'node:os'
 import { createInterface } from 'node:readline'
 import type { Climate } from './climates.ts'
 
-/** A seed that ran to its end, or broke its process. */
+/** The result of a seed that ran to its end or crashed its process. */
 export interface SeedResult {
   readonly seed: number
   /** Undefined when the process died or was ended. */
@@ -15,7 +15,7 @@ export interface SeedResult {
 const seedLimitMs = 120_000
 const niceness = Number(process.env['NICENESS'] ?? 10)
 
-/** Runs seeds [from, from + count) until one breaks one of `wanted`; each result as it comes. */
+/** Runs seeds [from, from + count) until one violates a property in `wanted`. Calls `each` with every result. */
 export async function runSeeds(
   bundle: string,
   climate: Climate,

@@ -1,4 +1,4 @@
-/** Mutants of linearizable reads. */
+/** Mutants (deliberate bugs) of linearizable reads. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken reads. */

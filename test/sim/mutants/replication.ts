@@ -1,4 +1,4 @@
-/** Mutants of replication and of the commit rule. */
+/** Mutants (deliberate bugs) of Raft's replication and commit rule. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken replication. */

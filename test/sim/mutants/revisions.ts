@@ -1,4 +1,4 @@
-/** Mutants of revisions: transactions, history, compaction, and reads of the past. */
+/** Mutants (deliberate bugs) of the store's revisions: transactions, history, compaction, and reads of the past. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken histories. */

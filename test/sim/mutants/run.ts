@@ -1,9 +1,9 @@
 /**
  * Mutation testing of the checkers: `npm run sim:mutants [-- --only NAME,NAME] [--jobs 2] [--seeds 200] [--list]`.
  *
- * Each mutant is run in its climate with seeds 0, 1, ... until a checker of a promise it breaks says so; a crash of the run or a node that
- * ends by itself is not enough. The product as it is has to pass all seeds up to the last one needed. Ends with a table
- * and `N passed, N failed`.
+ * Each mutant runs in its climate with seeds 0, 1, ... until a checker reports one of the properties that it should
+ * violate; a crash of the run or a node that ends by itself is not enough. The unpatched product has to pass all seeds
+ * up to the last one needed. Ends with a table and `N passed, N failed`.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -35,9 +35,9 @@ const shareSeeds = 10
 
 interface Outcome {
   readonly mutant: Mutant
-  /** The seed that caught it, and what was said there; undefined if none did. */
+  /** The seed that caught the mutant, and its violation; undefined if none did. */
   caught: { readonly seed: number; readonly what: string } | undefined
-  /** Seeds whose run broke, and other promises that were broken, by how often. */
+  /** How often runs crashed or violated other properties. */
   readonly others: Map<string, number>
   error: string | undefined
 }
@@ -88,7 +88,7 @@ async function hunt(mutant: Mutant, directory: string): Promise<Outcome> {
   return outcome
 }
 
-/** Seeds that the product itself fails, of those that were needed, by climate. */
+/** Runs the unpatched product on the seeds that the mutants needed. Returns the failing seeds by climate. */
 async function unpatched(directory: string, outcomes: readonly Outcome[]): Promise<ReadonlyMap<Climate, number[]>> {
   const outfile = join(directory, 'unpatched.mjs')
   await bundle(undefined, outfile)

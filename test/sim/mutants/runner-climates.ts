@@ -1,9 +1,11 @@
-/** The climates in which runners meet trouble. */
+/** The simulator's climate (preset of knobs) in which faults hit runners and their machines. */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { steady } from './weather.ts'
 
 export const runnerClimates = {
-  /** Runners die, stand still and are cut off, and their machines reboot, while somebody deploys and little happens to nodes. */
+  /**
+   * Runners die, pause and are cut off, and their machines reboot, while a user deploys and little happens to nodes.
+   */
   runners: {
     ...steady,
     formFirst: true,

@@ -1,4 +1,4 @@
-/** Mutants of planner and host. */
+/** Mutants (deliberate bugs) of the runner's planner and host. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken runners. */

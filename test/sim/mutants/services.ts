@@ -1,4 +1,4 @@
-/** Mutants of calls between apps. */
+/** Mutants (deliberate bugs) of service calls between apps. */
 import type { Mutant } from './mutant.ts'
 
 const claimFile = 'src/platform/service/once/claim.ts'

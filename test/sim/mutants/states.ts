@@ -1,4 +1,4 @@
-/** Mutants of whole states that members take from others who may lie. */
+/** Mutants (deliberate bugs) of state transfer on BFT, where the sender may be Byzantine. */
 import type { Mutant } from './mutant.ts'
 
 export const states: readonly Mutant[] = [

@@ -1,9 +1,9 @@
-/** Mutants of streams, their groups, broadcasts and settings. */
+/** Mutants (deliberate bugs) of streams, consumer groups and broadcasts. */
 import type { Mutant } from './mutant.ts'
 
 const streamsFile = 'execution/streams/streams.ts'
 
-/** Broken ways for apps to tell each other what has happened. */
+/** Broken streams and broadcasts. */
 export const streams: readonly Mutant[] = [
   {
     name: 'moves-before-the-handler',

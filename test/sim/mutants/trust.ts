@@ -1,4 +1,4 @@
-/** Mutants of upgrades, keys of members and permissions. */
+/** Mutants (deliberate bugs) of upgrades, member keys, permissions and encryption. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken trust. */

@@ -1,4 +1,7 @@
-/** Users with permissions work while leaders fall, and each of them gets what its roles allow: the answers are compared with the roles. */
+/**
+ * The scenario that catches mutants of authorization. Users write while leaders crash, and each response is compared
+ * with the user's roles.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { cluster } from '../../../src/testing/cluster.ts'

@@ -1,4 +1,4 @@
-/** Mutants of watches. */
+/** Mutants (deliberate bugs) of watches. */
 import type { Mutant } from './mutant.ts'
 
 /** Broken watches. */

@@ -1,4 +1,4 @@
-/** What climates are made of. */
+/** The base knobs and fault weights from which the simulator's climates (presets of knobs) are built. */
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { faultKinds } from '../../../src/testing/reached/rows.ts'
 import type { FaultKind } from '../../../src/testing/reached/rows.ts'
@@ -7,7 +7,7 @@ export function only(kinds: Partial<Record<FaultKind, number>>): Record<FaultKin
   return Object.fromEntries(faultKinds.map((kind) => [kind, kinds[kind] ?? 0])) as Record<FaultKind, number>
 }
 
-/** Short and dense; what is not said is drawn from the seed. */
+/** A short run with frequent faults. The other knobs come from the seed. */
 export const dense: Partial<Knobs> = {
   syncClients: 0,
   instances: 0,

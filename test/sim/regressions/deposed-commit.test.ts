@@ -10,7 +10,8 @@ test('what a leader commits in the turn that deposes it is committed, and acknow
   const node = world.node(leader)
   const store = recordStore(world, 'writer', node?.store ?? expect.unreachable('a leader runs'))
   await world.answer(store.put('key', 'before'))
-  // What the leader says to the far one takes longer than an election timeout, but comes without a gap as long as that.
+  // Raise the delay to the far follower above an election timeout, in two steps, so that no gap between messages is
+  // that long.
   for (const delayMs of [400, 800]) {
     world.network.delay(leader, far, delayMs)
     if (delayMs === 400) await world.run(1_000)
@@ -23,7 +24,8 @@ test('what a leader commits in the turn that deposes it is committed, and acknow
   world.network.delay(near, leader, 100)
   let acknowledged = false
   void store.put('key', 'value').then(() => (acknowledged = true))
-  // The entry is on both disks, and the leader finds the copy and the call for votes of a later term together.
+  // The entry is on both disks, and the leader receives the acknowledgement and a vote request of a later term in one
+  // turn.
   await world.run(50)
   world.pause(leader)
   expect(await world.until(() => (world.node(far)?.status().term ?? 0) > term, 1_000)).toBe(true)
@@ -31,7 +33,7 @@ test('what a leader commits in the turn that deposes it is committed, and acknow
   expect(node?.status()).toMatchObject({ role: 'leader', term, commitIndex })
   world.resume(leader)
   expect(await world.until(() => acknowledged, 20)).toBe(true)
-  // Nobody leads who could have committed it since.
+  // There is no new leader that could have committed it since.
   expect(node?.status()).toMatchObject({ role: 'follower', commitIndex: commitIndex + 1 })
   expect(world.leader()).toBe(undefined)
   expect(world.violations.found).toEqual([])

@@ -26,7 +26,7 @@ test('members that all lost their state do not pass leadership round without end
   const before = world.watched.elections.terms
   await world.run(10_000)
   expect(world.watched.elections.terms - before).toBeLessThan(60)
-  // With the state of the third they are whole again.
+  // They recover with the state of the third member.
   world.start('n3')
   expect(await world.until(() => world.converged(), 10_000)).toBe(true)
   expect(world.violations.found).toEqual([])

@@ -6,7 +6,7 @@ test('nodes that all lose power while they start still have their state at the n
   world.startAll()
   expect(await world.until(() => world.converged(), 10_000)).toBe(true)
   const client = await world.answer(world.client('alice').connect())
-  // Enough that the logs no longer begin at the beginning: they alone could not bring the state back.
+  // Enough writes that the logs are compacted, and can't rebuild the state by themselves.
   for (let i = 0; i < 60; i++) await world.answer(client.store.put(`key ${i % 7}`, `value ${i}`))
   for (let times = 0; times < 1; times++) {
     for (const name of world.names) {

@@ -10,7 +10,7 @@ test('a wish to replace a member never takes out its successor, however late it 
   world.crash(lost)
   world.partition(asked, [leader, ...rest], 'blackhole')
   await world.run(3_000)
-  // It waits for a leader to pass it on to, and whoever asked has given up.
+  // The request waits for a leader to be forwarded to, and its caller has given up.
   const late = world.node(asked)?.admin.replaceMember(lost)
   const failed = late?.catch((error: Error) => error)
   const { admin } = world.node(leader) ?? {}

@@ -12,7 +12,7 @@ test('what a leader took in while it was cut off is answered when it is back, th
     // The node has a session from here on: its commands become entries at once.
     await three.answer(store?.put('first', 'value') ?? Promise.reject(new Error('no node')))
     three.partition(old, others, 'blackhole')
-    // Four entries: the next leader's first one decides about the place of only one of them.
+    // Four entries, because the next leader's first entry overwrites the index of only one of them.
     const givenUp = new AbortController()
     for (let i = 0; i < 3; i++) {
       store?.put(`key ${i}`, 'value', { signal: givenUp.signal, timeoutMs: 60_000 }).catch(() => undefined)

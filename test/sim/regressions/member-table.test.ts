@@ -15,7 +15,7 @@ async function write(world: World, by: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++) await world.answer(client.store.put('key', `value ${i}`))
 }
 
-/** A node is killed, what is on its disk is changed, and it comes back. */
+/** Crashes n1, damages its disk, and starts it again. */
 async function restart(world: World, damage: () => void): Promise<void> {
   world.crash('n1')
   damage()
@@ -43,7 +43,7 @@ test('a node whose copy of the member table was damaged writes another, and surv
 test('nor is it without one when its state was rebuilt from its log', async () => {
   const world = await started()
   await write(world, 'alice', 1)
-  // Nobody has to be asked here, and the copy is not needed.
+  // The state is rebuilt from the log, so neither a peer nor the copy of the table is needed.
   await restart(world, () => {
     rotTable(world)
     world.damageState('n1', 'empty')

@@ -1,4 +1,7 @@
-/** A member without state for a while keeps out whom its last state kept out. */
+/**
+ * Tests that a member that is repairing its state still enforces the encryption requirement and the revocations of its
+ * last state.
+ */
 import { expect, test } from 'vitest'
 import { present } from '../../../base/index.ts'
 import { cluster } from '../../../src/testing/index.ts'

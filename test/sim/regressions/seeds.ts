@@ -1,7 +1,7 @@
 /**
- * Seeds that once found a bug, of the product or of a checker, with what they found. The same seed meets other events after
- * any change of the product, so next to each stands a scenario test that shows the bug itself; the seeds are run because
- * they are cheap.
+ * Simulation seeds that once found a bug in the product or in a checker, each with that bug. Any change of the product
+ * gives the same seed other events, so an entry also points to a test that reproduces the bug directly. The seeds are
+ * still run because they are cheap.
  */
 export const foundBugs: readonly { readonly seed: number; readonly found: string }[] = [
   {

@@ -13,7 +13,7 @@ test('a leader that does not know of its successor refuses nobody for good whom 
   expect(await world.until(() => (world.leader() ?? old) !== old, 5_000)).toBe(true)
   const next = world.node(world.leader() ?? '')
   await world.answer(next?.admin.replaceMember(lost) ?? Promise.reject(new Error('no node')))
-  // The new process meets the old leader first, which still takes itself for one and knows only the old process.
+  // The new process reaches the old leader first, which still believes that it leads and knows only the old process.
   world.member(lost).replace([old, ...rest].map((name) => `${name}:7400`))
   world.resume(old)
   const roleOf = async (): Promise<string | undefined> =>

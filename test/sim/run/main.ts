@@ -6,8 +6,8 @@
  * npm run sim -- --runs N [--jobs 2] [--from SEED] [--out FILE] [--minutes M] [--found] [--older] [--climate NAME] [--consensus bft]
  * ```
  * The first replays one run with a timeline. The second runs fresh seeds, with `--found` after those that once found a bug,
- * prints what they reached, and ends with `N passed, N failed`; with a file it can be broken off and goes on where it was.
- * A climate dwells on one kind of trouble, as for mutants (`../mutants/climates.ts`). With `--draws` every seed draws,
+ * prints what they reached, and ends with `N passed, N failed`; with `--out` it can be interrupted and resumed.
+ * A climate is a preset of knobs for one kind of fault (`../mutants/climates.ts`). With `--draws` every seed draws,
  * and with `--modules` every seed deploys and calls modules. With `--mesh` every seed runs a mesh, and no cluster.
  *
  * With `--older`, members change between a packed release and this build. The seeds run once for each release in NITROSTATE_RELEASES

@@ -1,4 +1,4 @@
-/** Many fresh seeds, in this process or in several, with a line of progress. */
+/** Runs many simulation seeds, in this process or in child processes, and prints the progress and a summary. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { meshEvidence } from '../mesh/evidence.ts'
@@ -13,17 +13,17 @@ export interface ManyOptions {
   readonly minutes: number | undefined
   /** Processes at a time. */
   readonly jobs: number
-  /** The first seed. Default: what the file says, or one that depends on the clock. */
+  /** The first seed. Default: the one in the results file, or one derived from the clock. */
   readonly from: number | undefined
   readonly out: string | undefined
-  /** Before the fresh ones: seeds that must pass, whatever they meet today. */
+  /** Regression seeds, which run before the fresh ones. */
   readonly known: readonly number[]
   readonly options: SeedOptions
 }
 
 const progressEveryMs = process.stdout.isTTY ? 2_000 : 30_000
 
-/** Runs them; the exit code. */
+/** Runs the seeds, and resolves with the exit code. */
 export async function many(options: ManyOptions): Promise<number> {
   const { runs = Infinity, minutes = Infinity, jobs, out } = options
   const results = new Results(out, options.from ?? Date.now(), options.options.knobs?.consensus)
@@ -55,7 +55,10 @@ function* seedsOf(options: ManyOptions, results: Results, endsMs: number): Gener
   }
 }
 
-/** Feeds seeds to a child process until there are no more. One that dies has failed its seed, and another takes its place. */
+/**
+ * Feeds seeds to a child process until there are no more. If the child dies, its seed has failed and a new child is
+ * started.
+ */
 async function feed(
   seeds: Generator<number>,
   take: (result: SeedResult) => void,
@@ -118,7 +121,7 @@ function conclude(results: Results, line: string, hasClusters: boolean): number 
   print(`seeds ${results.from} to ${Math.max(...done)}, ${(cpuMs / 3_600_000).toFixed(2)} CPU hours`)
   if (hasClusters) print(`${answers} of ${operations} operations answered (${rate} %)`)
   print(`hash of all runs: ${results.hash()}`)
-  // Once more, since what they were printed between may be long.
+  // Repeat the failures, because they may be buried in long output.
   for (const { seed, violations } of failed) print(`seed ${seed} FAILED ${violations[0]?.split('\n')[0] ?? ''}`)
   if (failed.length > 0) print(`failing seeds: ${failed.map(({ seed }) => seed).join(' ')}`)
   const shortcomings = hasClusters ? results.shortcomings() : []

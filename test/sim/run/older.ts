@@ -1,4 +1,7 @@
-/** A packed release as a part of the simulated cluster: its own code runs over the simulator's clock, disk and network. */
+/**
+ * Loads a packed older release for mixed-version simulations. Its own code runs over the simulator's clock, disk and
+ * network.
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** One run, told to a reader. */
+/** Replays one simulation seed, optionally after minimizing it, and prints its knobs, timeline and violations. */
 import { describeKnobs, knobsOf, minimize, simulate } from '../../../src/testing/index.ts'
 import type { Simulation, SimulationOptions } from '../../../src/testing/index.ts'
 
@@ -10,7 +10,7 @@ interface ReplayOptions {
 
 const keptEvents = 5_000_000
 
-/** Replays a seed; the exit code. */
+/** Replays a seed, and resolves with the exit code. */
 export async function replay(seed: number, given: SimulationOptions, options: ReplayOptions): Promise<number> {
   let simulation = given
   if (options.minimize) {

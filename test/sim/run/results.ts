@@ -1,4 +1,6 @@
-/** The results of many runs: summed up, and kept in a file from which a later call goes on. */
+/**
+ * Sums up the results of many simulation seeds, and stores them in a file so that an interrupted command can resume.
+ */
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import {
@@ -36,7 +38,7 @@ export class Results {
   private readonly rows: readonly string[]
   private readonly consensus: 'raft' | 'bft'
 
-  /** Takes up what `file` holds, if it is there; otherwise begins it with `from`. */
+  /** Resumes from `file` if it exists; otherwise creates it with `from` as the first seed. */
   constructor(file: string | undefined, from: number, consensus: 'raft' | 'bft' = 'raft') {
     this.consensus = consensus
     this.file = file
@@ -73,7 +75,10 @@ export class Results {
     if (result.violations.length > 0) this.failed.push(result)
   }
 
-  /** One for the runs of the same seeds on every machine, whatever Node runs them and in whatever order. */
+  /**
+   * One hash over all traces. It is the same for the same seeds on every machine and Node version, in any order of
+   * runs.
+   */
   hash(): string {
     const inOrder = [...this.hashes].toSorted(([one], [other]) => one - other)
     return createHash('sha256').update(JSON.stringify(inOrder)).digest('hex').slice(0, 16)
@@ -84,7 +89,7 @@ export class Results {
     return this.coverage.table(rowsOf(this.consensus))
   }
 
-  /** What is wrong with the runs as a whole: what they did not reach, or too few answers. */
+  /** Describes the failures of the runs as a whole: coverage rows never reached, or too few answered operations. */
   shortcomings(): string[] {
     if (this.done.size < (this.consensus === 'bft' ? bftCoverageRunsMin : coverageRunsMin)) return []
     const rows = this.coverage.missing(rowsOf(this.consensus))

@@ -1,4 +1,4 @@
-/** Runs one seed after the other, in this process or as a child of the one that counts. */
+/** Runs simulation seeds one after the other, in the main process of `npm run sim` or in one of its child processes. */
 import { simulate } from '../../../src/testing/index.ts'
 import type { CoverageList, SimulationOptions } from '../../../src/testing/index.ts'
 import { hasMesh, simulateMesh } from '../mesh/runs.ts'
@@ -8,15 +8,17 @@ import type { Older } from './older.ts'
 /** What a seed runs. */
 export interface SeedOptions extends SimulationOptions {
   readonly older?: Older
-  /** Whether some seeds also have a mesh, or all have nothing else. Default: none has one. */
+  /**
+   * `some`: some seeds also simulate a mesh. `only`: every seed simulates a mesh and no cluster. Default: no meshes.
+   */
   readonly meshes?: 'some' | 'only'
 }
 
-/** What is kept of a run. */
+/** The stored summary of a run. */
 export interface SeedResult {
   readonly seed: number
   readonly violations: readonly string[]
-  /** Of all events of the run; empty if it came to no end. */
+  /** The hash of the run's trace; empty if the run did not finish. */
   readonly hash: string
   readonly virtualMs: number
   readonly operations: number
@@ -26,7 +28,7 @@ export interface SeedResult {
   readonly mesh?: MeshFacts
 }
 
-/** One seed in so many is run twice, and must be the same run. */
+/** One seed in this many is run twice, and both traces must be equal. */
 const twiceEvery = 50
 const violationsKept = 10
 
@@ -69,9 +71,9 @@ async function runCluster(seed: number, options: SimulationOptions): Promise<See
   }
 }
 
-/** Takes seeds from the parent process, one at a time, and sends back what they came to. */
+/** Receives seeds from the parent process, one at a time, and sends back their results. */
 export function work(options: SeedOptions): void {
-  // Traces of stacks cost much and are only wanted when a seed is replayed.
+  // Stack traces are expensive, and are needed only when a seed is replayed.
   Error.stackTraceLimit = 0
   process.on('message', (seed: number) => {
     void runSeed(seed, options).then((result) => process.send?.(result))

@@ -1,4 +1,4 @@
-/** Clients that faults strike at, and what becomes of the locks they hold. */
+/** Tests simulated client processes: pauses, kills and clock skew, and their effect on held locks. */
 import { beforeEach, expect, test } from 'vitest'
 import type { Lock } from '../../../src/api/index.ts'
 import { holderBound, put } from '../../../src/store/index.ts'
