@@ -1,4 +1,7 @@
-/** The process of an app. Each of its lives connects to the cluster and makes the app anew, as a real process does. */
+/**
+ * Runs an app as a simulated process of a virtual cluster. After each start it connects and creates the app again, as a
+ * real process does.
+ */
 import { NitroError, OptionRules, isNitroError } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
@@ -14,8 +17,8 @@ const simulatedRules = new OptionRules<Pick<SimulatedAppOptions, 'setUp'>>({ set
 /** Options of an app in a virtual cluster, which gives it its connection and its ports. */
 export interface SimulatedAppOptions extends Omit<AppOptions, 'cluster' | 'ports'> {
   /**
-   * Gives the app its handlers, each time its process starts: `(app) => app.handle({ ... })`. Handlers that wait or read a clock take
-   * both from `life`, since time is virtual.
+   * Registers the app's handlers each time its process starts: `(app) => app.handle({ ... })`. Time is virtual, so
+   * handlers must take their timers and their clock from `life`.
    */
   readonly setUp?: ((app: App, life: Life) => unknown) | undefined
 }
@@ -49,7 +52,7 @@ export class AppProcess {
     this.options = options
   }
 
-  /** The app of the present life. Throws `Closed` while there is none. */
+  /** The app that the process is running now. Throws `Closed` while there is none. */
   get app(): App {
     if (this.opened !== undefined) return this.opened.app
     throw new NitroError('Closed', `${this.name} does not run; begin with await cluster.answer(${this.name}.start())`)
@@ -65,7 +68,7 @@ export class AppProcess {
     return this.starting !== undefined
   }
 
-  /** The name that its options give to its own service. */
+  /** The name of the app's own service, from its options. */
   get service(): string | undefined {
     return this.options.name
   }
@@ -80,7 +83,7 @@ export class AppProcess {
    */
   start(): Promise<App> {
     const starting = this.ended?.promise.then(() => this.start()) ?? this.starting ?? this.begin()
-    // Whoever does not wait for the start sees what became of it by `running`.
+    // Callers need not await the start; `running` shows whether it has failed.
     starting.catch(() => undefined)
     return starting
   }

@@ -1,4 +1,7 @@
-/** The process of a client. It has its own clock, and can be paused, killed and started again. */
+/**
+ * Runs a client as a simulated process of a virtual cluster. It has its own clock, and can be paused, killed and
+ * restarted.
+ */
 import { isNitroError } from '../../base/index.ts'
 import type { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../client/index.ts'
@@ -14,7 +17,7 @@ import { identityOf, newIdentity } from './trust/identities.ts'
 import type { Inviters, LiveIdentity } from './trust/identities.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
-/** How often a client looks whether its certificate is void. */
+/** How often a client checks whether its certificate is still valid. */
 const lookAgainMs = 1_000
 
 export interface ClientWorld extends Inviters {
@@ -31,7 +34,7 @@ export interface ClientTraits {
   readonly skew?: Skew | undefined
   /** For a duration by the cluster's clock, how long it surely lasts by the client's clock. Default: the bound of the product. */
   readonly holderMs?: ((ms: number) => number) | undefined
-  /** Makes it a device, which keeps documents here. */
+  /** Makes the client a device, which stores its documents on this disk. */
   readonly disk?: DeviceDisk | undefined
 }
 
@@ -65,7 +68,7 @@ export class ClientProcess implements ClusterClient {
     return this.lives
   }
 
-  /** What a device keeps documents on. */
+  /** The disk on which a device stores documents. */
   get disk(): DeviceDisk | undefined {
     return this.traits.disk
   }
@@ -118,7 +121,7 @@ export class ClientProcess implements ClusterClient {
     return newIdentity(this.world, this.name, this.life, this.random, this.ports)
   }
 
-  /** Uses another invite when the certificate is void. Members can't renew it then. */
+  /** Redeems a new invite whenever the certificate has become invalid, because members cannot renew it then. */
   private watch(own: LiveIdentity, life: Life): void {
     life.scheduler.after(lookAgainMs, () => void this.look(own, life))
   }

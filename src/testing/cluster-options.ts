@@ -9,8 +9,9 @@ import type { Life } from './process.ts'
 import type { LieName } from './reached/rows.ts'
 
 /**
- * Another release beside this one. Until `untilMs` each start of a member draws one of the two; this release then offers only the
- * flags that the older one knows. Members that start later are of this release, with all its flags.
+ * An older release to mix with this one. Until `untilMs`, each start of a member picks one of the two at random, and
+ * this release offers only the flags that the older one supports. Members that start later run this release with all
+ * its flags.
  */
 export interface OlderRelease {
   readonly openNode: typeof openNode
@@ -37,18 +38,20 @@ export interface ClusterOptions {
   readonly disk?: DiskTiming
   /** How far the rate of clocks deviates from true time, as a fraction. Default 0.005. */
   readonly skew?: number
-  /** What orders the log. Default `raft`. */
+  /** The consensus protocol. Default `raft`. */
   readonly consensus?: 'raft' | 'bft' | undefined
-  /** The members of a BFT cluster that lie, and how. They run all the time, and nothing is checked of them. */
+  /**
+   * The Byzantine members of a BFT cluster, each with its behaviour. They run all the time, and checkers ignore them.
+   */
   readonly liars?: Readonly<Record<string, LieName>>
-  /** Another release, of which some members are until they are upgraded. */
+  /** An older release that some members run until they are upgraded. */
   readonly older?: OlderRelease
   /**
-   * Whether members encrypt: `on` from the beginning, `both` when the log requires it. Clients then have identities, with the role `root`.
-   * Default: all is plain.
+   * Whether members encrypt: `on` from the beginning, `both` when the log requires it. Clients then have identities,
+   * with the role `root`. Default: no encryption.
    */
   readonly tls?: 'on' | 'both' | undefined
-  /** How long certificates count at most. Default: as in production. */
+  /** The maximum lifetime of certificates. Default: as in production. */
   readonly certificateTtlMs?: number | undefined
   /** Gets the log lines of the nodes. */
   readonly log?: (line: string) => void

@@ -78,10 +78,10 @@ export class Cluster {
   readonly trace: Trace
   readonly time: VirtualTime
   readonly network: MemoryNetwork
-  /** The nodes that are to be part of the cluster at this moment, without those that lie. */
+  /** The nodes that should currently be part of the cluster, without the Byzantine members. */
   names: readonly string[]
   readonly liars: readonly string[]
-  /** Steers routes and restarts for the liars. */
+  /** Controls routes and restarts on behalf of the Byzantine members. */
   readonly adversary: Adversary
   readonly consensus: 'raft' | 'bft'
   readonly violations: Violations = new Violations()
@@ -93,15 +93,15 @@ export class Cluster {
   readonly history: History = new History(this.checkers)
   /** Gets the lines of the timeline. */
   onNote: ((line: string) => void) | undefined
-  /** Names of nodes whose log or identity is lost for good. They stay down until they are replaced. */
+  /** Names of nodes whose log or identity is permanently lost. They stay down until they are replaced. */
   readonly ruined: Set<string> = new Set()
   /** How long a frame takes in the network without faults. */
   readonly delayMs: readonly [min: number, max: number]
-  /** Clients and apps. */
+  /** The simulated processes other than nodes: clients, apps and runners. */
   readonly guests: Guests
   private readonly members = new Map<string, Member>()
   private readonly world: MemberWorld
-  /** How members encrypt; undefined if all is plain. */
+  /** How members encrypt; undefined if they don't. */
   readonly tls: ClusterOptions['tls']
 
   constructor(size: number, options: ClusterOptions) {
@@ -117,7 +117,7 @@ export class Cluster {
     this.time = new VirtualTime(this.random.split('order'), this.trace)
     const run = { consensus: this.consensus, skew, recentMs: recentMsOf(options), nowMs: () => this.time.nowMs }
     this.watched = addStandardCheckers(this.checkers, { ...run, violations: this.violations })
-    // Members of release 0.2.0 don't keep these promises.
+    // Members of release 0.2.0 violate these properties.
     if (this.consensus === 'bft' && options.older === undefined)
       addBftCheckers(this.checkers, {
         nowMs: run.nowMs,
@@ -161,7 +161,10 @@ export class Cluster {
     this.members.set(name, new Member(name, this.world, this.random.split(name), entry))
   }
 
-  /** Adds a node that will join, but does not start it. Its name must never have been used. Encrypted clusters want an invite. */
+  /**
+   * Adds a node that will join, but does not start it. Its name must never have been used. An encrypted cluster
+   * requires an invite.
+   */
   add(name: string, invite?: string): void {
     assert(!this.members.has(name), () => `${name} was used before`)
     this.make(name, invite === undefined ? { join: this.names.map(addressOf) } : { invite })
@@ -244,7 +247,7 @@ export class Cluster {
     this.member(name).failDisk()
   }
 
-  /** Makes the next record that a node reads from its state wrong. The node must notice that and get a correct copy. */
+  /** Corrupts the next record that a node reads from its state. The node must notice that and get a correct copy. */
   rotState(name: string): void {
     this.member(name).disk.rotState()
     this.checkers.damaged(name)
@@ -315,7 +318,10 @@ export class Cluster {
     for (const other of this.hosts()) if (other !== name) this.network.heal(name, other)
   }
 
-  /** From then on clients take the certificates of all members whose clocks {@link healAll} has set right. */
+  /**
+   * The virtual time from which clients accept the certificates of all members whose clocks {@link healAll} has
+   * corrected.
+   */
   certifiedMs = 0
 
   /** Heals the network and disks. Resumes and starts all clients and apps, and all nodes or only the nodes in `names`. */
@@ -326,7 +332,7 @@ export class Cluster {
     for (const name of this.names) {
       this.member(name).mendDisk()
       this.member(name).mischief = undefined
-      // Certificates have dates, so nobody works with an encrypted member whose clock is wrong by days.
+      // Certificates have a validity period, so no peer accepts an encrypted member whose clock is wrong by days.
       if (this.tls !== undefined && this.member(name).process.correctWallClock())
         this.certifiedMs = this.time.nowMs + certifyMs
     }
@@ -377,7 +383,7 @@ export class Cluster {
   leader(): string | undefined {
     let best: { readonly name: string; readonly term: number } | undefined
     for (const [name, { node }] of this.members) {
-      // Faults aim at this node, and only honest ones are healed.
+      // Faults target the leader, and only honest nodes are healed, so a Byzantine leader is skipped.
       const status = this.liars.includes(name) ? undefined : node?.status()
       if (status?.role === 'leader' && status.term > (best?.term ?? 0)) best = { name, term: status.term }
     }

@@ -1,4 +1,4 @@
-/** The state of all nodes in one line, for the text of a violation. */
+/** Formats the status of all nodes of a virtual cluster as one line, for failure messages. */
 import type { Cluster } from './cluster.ts'
 
 export function describeNodes(world: Cluster): string {

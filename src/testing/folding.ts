@@ -1,6 +1,6 @@
 /**
- * How simulated members fold documents: as real ones do, but in line. If a run wants that, they keep so little history that floors rise
- * often.
+ * Folds (compacts) documents for simulated members, with the real code but without a worker thread. A run can make them
+ * keep so little history that the compaction frontier advances often.
  */
 import type { Scheduler } from '../../base/index.ts'
 import { carryOut } from '../documents/fold-task.ts'
@@ -16,10 +16,10 @@ export interface FoldSizes {
   readonly keepBytes: number
 }
 
-/** The history that members keep usually. */
+/** The size of the history that members keep by default. */
 const usualBytes = 256 << 10
 
-/** `differs` is told when a member finds that a fold is wrong. */
+/** `differs` is called when a member finds that a fold is wrong. */
 export function simulatedFolding(
   scheduler: Scheduler,
   sizes: FoldSizes | undefined,
@@ -31,7 +31,8 @@ export function simulatedFolding(
     timing: sizes,
     async fold(source, all) {
       const { document, historyBytes } = await folding.fold(source, all)
-      // The leader has a limit of its own for what no quiet moment lets go of.
+      // The leader compares this size with a fixed limit, above which it holds a busy document back for a fold. So
+      // scale it to the default.
       return { document, historyBytes: historyBytes * (usualBytes / keepBytes) }
     },
     async compare(source, document) {

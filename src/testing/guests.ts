@@ -1,4 +1,4 @@
-/** The processes beside the nodes of a virtual cluster: clients, apps and runners. */
+/** Creates and tracks the processes of a virtual cluster that are not nodes: clients, apps, devices and runners. */
 import { assert } from '../../base/index.ts'
 import type { Logger } from '../../base/index.ts'
 import { AppProcess } from './app-process.ts'
@@ -11,9 +11,9 @@ import type { MemberWorld } from './member.ts'
 import type { SeededRandom } from './random.ts'
 import type { RunnerMachine } from './workload/runners/machine.ts'
 
-/** How the process of a guest behaves, beside its options. */
+/** How a simulated client process behaves, apart from its product options. */
 export interface GuestTraits extends Partial<Omit<ClientTraits, 'endpoints'>> {
-  /** Nodes that may be added later, and whose addresses the guest knows. */
+  /** Nodes that may be added later, and whose addresses the process knows. */
   readonly extra?: readonly string[] | undefined
 }
 
@@ -70,7 +70,7 @@ export class Guests {
     return this.logs.logger(name)
   }
 
-  /** Resumes and starts whoever stands still or was killed. */
+  /** Resumes all paused processes and starts all killed ones. */
   wake(): void {
     for (const client of [...this.mortals, ...this.devices]) {
       client.resume()

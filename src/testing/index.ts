@@ -1,5 +1,8 @@
 /// <reference types="node" preserve="true" />
-/** Complete Nodes and clients in one process, under virtual time. The same seed always gives the same run. */
+/**
+ * The entry point `nitrostate/testing`. It runs complete Nodes and clients in one process under virtual time, and
+ * checks their behaviour. The same seed always gives the same run.
+ */
 export { Checkers, properties } from './checkers/checker.ts'
 export type { Checker, Final, FinishedRun, Observations, Picture, Property, Report } from './checkers/checker.ts'
 export { History, describeOperation } from './checkers/history.ts'

@@ -1,6 +1,7 @@
 /**
- * The knobs of a run. They are drawn from its seed and printed with it. Every knob is drawn independently, so that many runs cover
- * all combinations: few and many kinds of faults, close together and far apart (swarm testing).
+ * The knobs of a simulation: its random parameters, which are derived from the seed and printed with it. Every knob is
+ * chosen independently, so that many runs cover all combinations: few and many kinds of faults, close together and far
+ * apart (swarm testing).
  */
 import { faultyOf } from '../../consensus/simplex/index.ts'
 import type { StreamSizes } from '../../execution/index.ts'
@@ -36,11 +37,11 @@ export type DamageRule = 'none' | 'minority' | 'any'
 /** A run's knobs. Times are in virtual milliseconds. */
 export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly nodes: number
-  /** What orders the log. */
+  /** The consensus protocol. */
   readonly consensus: 'raft' | 'bft'
-  /** Members that lie, and how. */
+  /** The Byzantine members, each with its behaviour. */
   readonly liars: Readonly<Record<string, LieName>>
-  /** How long the time of faults is. */
+  /** The length of the fault phase. */
   readonly faultsMs: number
   /** Whether the cluster has formed before the first fault. */
   readonly formFirst: boolean
@@ -75,7 +76,10 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly syncWeights: Readonly<Record<ClientFaultKind, number>>
   /** How many instances each of two services has; 0 for runs without services. */
   readonly instances: number
-  /** The mean pause of those who call them, how long they do that before the end of the faults, and the time between two faults of apps. */
+  /**
+   * The mean pause of their callers, how long these work before the end of the faults, and the time between two faults
+   * of apps.
+   */
   readonly callEveryMs: number
   readonly callMs: number
   readonly appPauseMs: readonly [min: number, max: number]
@@ -90,7 +94,7 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly retention: { readonly retainBytes: number } | { readonly retainMs: number }
   /** How long the partitions of a silent consumer wait for it. */
   readonly consumerTtlMs: number
-  /** The sizes of blocks and open ends, and how many ids a stream knows. */
+  /** The sizes of a stream's blocks and unsealed tail, and how many ids it remembers for deduplication. */
   readonly streamSizes: Partial<StreamSizes>
   /** How many devices change documents, beside one client without a disk; 0 for runs without documents. */
   readonly devices: number
@@ -102,9 +106,9 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly deviceWeights: Readonly<Record<DeviceFaultKind, number>>
   /** When members fold documents, and how much history they keep. */
   readonly folds: FoldSizes
-  /** How many machines have runners; 0 for none. They work for the whole time of the faults. */
+  /** How many machines have runners; 0 for none. They work throughout the fault phase. */
   readonly runners: number
-  /** The mean pause of the person who deploys, and the time between two faults of runners. */
+  /** The mean pause of the deployer, and the time between two faults of runners. */
   readonly deployEveryMs: number
   readonly runnerPauseMs: readonly [min: number, max: number]
   /** How often each kind of fault of runners is chosen. */
@@ -131,7 +135,10 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly sizes: Partial<ReplicaSizes>
   /** Whether members encrypt: from the beginning, or when the log requires it. */
   readonly tls: 'off' | 'on' | 'both'
-  /** How long certificates count in such clusters. With a low number, clients that are cut off for a while lose theirs. */
+  /**
+   * The lifetime of certificates in such clusters. With a low number, the certificates of clients that are cut off for
+   * a while expire.
+   */
   readonly certificateTtlMs: number
   /** The time between two faults of encrypted clusters. */
   readonly trustPauseMs: readonly [min: number, max: number]
@@ -240,14 +247,18 @@ export function drawKnobs(random: SeededRandom): Knobs {
     certificateTtlMs: random.split('certificates').pick([86_400_000, 20_000]),
     trustPauseMs: [500, 5_000],
   }
-  // Runners take the time that a run without other guests has to spare.
+  // To bound the cost of a run, it has runners only if it has no lock clients, apps or devices.
   const runners = knobs.syncClients + knobs.instances + knobs.streamApps + knobs.devices > 0 ? 0 : knobs.runners
-  // Disks stall after the faults, too. Then groups must get on, which they can't if one stall outlasts their grants.
+  // Disks also stall after the faults. Consumer groups must make progress then, which they can't if one stall outlasts
+  // their grants.
   const consumerTtlMs = 2 * knobs.disk.stallMs > knobs.consumerTtlMs ? 3_000 : knobs.consumerTtlMs
   return { ...knobs, runners, consumerTtlMs }
 }
 
-/** What is different where members may lie. Runs are shorter, since each message has signatures. Calls and documents are left to Raft. */
+/**
+ * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services, documents and
+ * runners are tested on Raft only.
+ */
 export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
   const random = from.split('liars')
   const drawnNodes = random.chance(0.9) ? 4 : 7
@@ -261,11 +272,11 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
     liars,
     reconfigure: nodes === 4 && random.chance(0.4),
     tls: 'off',
-    // Damage and lies together hit no more members than the cluster can bear.
+    // Damaged and Byzantine members together must not exceed the number of faulty members that the cluster tolerates.
     damage: Object.keys(liars).length < faultyOf(nodes) ? 'minority' : 'none',
-    // Each turn of a liar takes so long.
+    // Each view that a Byzantine member leads can take this long.
     electionTimeoutMs: random.pick([300, 300, 500]),
-    // Whoever gets a state needs the blocks of the last 32 views as well, which have certificates.
+    // After a state transfer a member also needs the blocks of the last 32 views, with their certificates.
     sizes: {
       flushIntervalMs: random.pick([10, 40, 200]),
       logRetainEntries: random.pick([4, 12, 60]),
@@ -283,7 +294,8 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
     operations: 60,
     syncMs: 6_000,
     callMs: 5_000,
-    // Consumers whose grants end every second never get their shares: the lost ones outlive them by a second and a half.
+    // With grants of one second, consumers would never get their share of the partitions: a lost grant lingers for
+    // another second and a half.
     consumerTtlMs: 3_000,
   }
 }
@@ -299,7 +311,10 @@ function drawWeights(random: SeededRandom, damage: DamageRule): Record<FaultKind
   return weights as Record<FaultKind, number>
 }
 
-/** Draws the knobs of clients with locks. It uses a random source of its own, so that it does not affect the other knobs of a seed. */
+/**
+ * Picks the knobs of clients with locks. It uses a random source of its own, so that it does not affect the other knobs
+ * of a seed.
+ */
 function drawSync(
   random: SeededRandom,
 ): Pick<Knobs, 'syncClients' | 'syncEveryMs' | 'syncMs' | 'syncPauseMs' | 'syncWeights'> {
@@ -313,7 +328,7 @@ function drawSync(
   }
 }
 
-/** Draws the knobs of services, also from a source of its own. */
+/** Picks the knobs of services, also from a source of its own. */
 function drawServices(
   random: SeededRandom,
 ): Pick<Knobs, 'instances' | 'callEveryMs' | 'callMs' | 'appPauseMs' | 'appWeights'> {
@@ -327,7 +342,7 @@ function drawServices(
   }
 }
 
-/** Draws the knobs of streams, also from a source of its own. */
+/** Picks the knobs of streams, also from a source of its own. */
 function drawStreams(
   random: SeededRandom,
 ): Pick<Knobs, 'streamApps' | 'streamEveryMs' | 'partitions' | 'retention' | 'consumerTtlMs' | 'streamSizes'> {
@@ -346,7 +361,7 @@ function drawStreams(
   }
 }
 
-/** Draws the knobs of documents, also from a source of its own. */
+/** Picks the knobs of documents, also from a source of its own. */
 function drawDocuments(
   random: SeededRandom,
 ): Pick<Knobs, 'devices' | 'documentEveryMs' | 'documentMs' | 'devicePauseMs' | 'deviceWeights' | 'folds'> {
@@ -366,7 +381,7 @@ function drawDocuments(
   }
 }
 
-/** Draws the knobs of runners, also from a source of its own. */
+/** Picks the knobs of runners, also from a source of its own. */
 function drawRunners(
   random: SeededRandom,
 ): Pick<Knobs, 'runners' | 'deployEveryMs' | 'runnerPauseMs' | 'runnerWeights'> {

@@ -1,6 +1,7 @@
 /**
- * The machine on which the apps of a virtual cluster run. Each app is a process of its own, which faults can cut off from the others, and
- * listens on a port of 127.0.0.1: there apps talk to each other without certificates, as on a developer's machine.
+ * Simulates the loopback interface that the apps of a virtual cluster share. Each app is a separate host of the
+ * simulated network, so faults can partition it from the others. But it listens on a port of 127.0.0.1, where apps talk
+ * to each other without certificates, as on a developer's machine.
  */
 import { NitroError } from '../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../net/index.ts'

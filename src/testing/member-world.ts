@@ -1,4 +1,7 @@
-/** The parts that the members of a virtual cluster share, and the handling of their reports. */
+/**
+ * Builds the context that the members of a virtual cluster share (time, network and options), and routes their reports
+ * to the checkers and the coverage table.
+ */
 import { defaultTiming } from '../replica/index.ts'
 import { smallSizes } from './cluster-options.ts'
 import type { ClusterOptions } from './cluster-options.ts'
@@ -22,7 +25,10 @@ export const defaultElectionTimeoutMs: number = defaultTiming.electionTicks * de
 /** The default of how far the rate of clocks deviates from true time. */
 export const defaultSkew: number = 0.005
 
-/** The first counted tick may come at once, and a node's clock may run fast: of the time of a number of ticks so much has surely passed. */
+/**
+ * The fraction of the nominal time of some ticks that has certainly passed, since a node's clock may run fast.
+ * `recentMsOf` also subtracts one tick, because the first may come at once.
+ */
 const clockShare = 0.9
 
 /** A node that heard from its leader less than this ago has not reached an election timeout. */

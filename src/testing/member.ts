@@ -1,4 +1,7 @@
-/** A node of a virtual cluster. It has a process, a disk, and, while it runs, the Node itself. */
+/**
+ * Runs one node of a virtual cluster on a simulated process, disk and network. It starts, stops and crashes the node,
+ * and decides whether a node that ends by itself had a valid reason.
+ */
 import { isNitroError, messageOf, silentMetrics } from '../../base/index.ts'
 import type { Files, Logger } from '../../base/index.ts'
 import type { MachineLimits, Program } from '../../execution/index.ts'
@@ -29,16 +32,16 @@ import type { Mischief, SaysOn, Tongue } from './socket.ts'
 import { simulatedCertificates } from './trust/certificates.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
-/** The parts that all members share, and the reports of members. */
+/** The context that all members share, and the callbacks through which they report. */
 export interface MemberWorld {
   readonly time: VirtualTime
   readonly network: MemoryNetwork
   readonly programs: readonly Program[]
   readonly older: OlderRelease | undefined
   readonly consensus: 'raft' | 'bft'
-  /** Hears the votes of an honest member of a BFT cluster. */
+  /** Creates the interceptor that observes an honest member of a BFT cluster. */
   ear(name: string): Tongue
-  /** What a member does in this life if it lies. */
+  /** Creates the interceptor for one life of a Byzantine member. Returns undefined for an honest member. */
   liar(member: Member, random: SeededRandom): Liar | undefined
   /** A member's ports for draws in this life. */
   draws(member: Member, life: Life, random: SeededRandom): DrawPorts
@@ -70,7 +73,7 @@ export interface MemberWorld {
   gaveUp(name: string, why: 'sync' | 'full' | 'log' | 'identity' | 'engine'): void
 }
 
-/** How a node becomes a member: as a founder, or by joining. A cluster that is encrypted lets machines in by invite alone. */
+/** How a node becomes a member: as a founder, or by joining. Joining an encrypted cluster requires an invite. */
 export type MemberEntry =
   | { readonly peers: Readonly<Record<string, string>> }
   | { readonly join: readonly string[] }
@@ -105,7 +108,7 @@ export class Member {
   ruin: Ruin = 'no'
   /** The faults on the node's outgoing messages to its peers. */
   mischief: Mischief | undefined
-  /** What the node does in draws otherwise than an honest one. */
+  /** How the node cheats in draws; empty for an honest node. */
   habits: readonly Habit[] = []
   engineFaults: ModuleKnobs['engineFaults'] | undefined
   /** The programs with which the node is started next. */
@@ -148,7 +151,10 @@ export class Member {
     this.world.time.trace.add(this.world.time.nowMs, this.name, what)
   }
 
-  /** Starts the process with its disk. A node that is stopping starts again afterwards. A ruined node stays down. */
+  /**
+   * Starts the process with its disk. A node that is stopping starts again afterwards. A node that has lost its log or
+   * identity stays down.
+   */
   start(): void {
     this.startAfterStop = this.stopping
     if (this.running || this.ruin === 'sure') return
@@ -216,7 +222,7 @@ export class Member {
     )
   }
 
-  /** Plain clusters have nobody who listens. */
+  /** Reports the frames sent on inbound links to the checkers. Unencrypted clusters need no such reports. */
   private ear({ clock }: Life): SaysOn | undefined {
     const { name, process, world } = this
     if (world.tls === undefined) return undefined
@@ -343,7 +349,10 @@ export class Member {
     this.start()
   }
 
-  /** Judges the end of a node. It is right for a node to end after its disk has failed. */
+  /**
+   * Handles a node that ended by itself. That is a violation unless an injected fault, such as a failed disk, explains
+   * it.
+   */
   private endedBy(reason: string): void {
     const damaged = /\b(LogDamaged|IdentityLost)\b/.exec(reason)?.[1]
     if (damaged !== undefined) this.world.failed(this.name, damaged)
@@ -361,7 +370,7 @@ export class Member {
       this.kill()
       this.world.gaveUp(this.name, damaged === 'LogDamaged' ? 'log' : 'identity')
     } else if (this.ruin !== 'no' && reason.startsWith('InviteInvalid')) {
-      // A process that has lost its directory is a stranger to its invite, too.
+      // A process that has lost its directory can't use its invite again either.
       this.ruin = 'sure'
       this.kill()
       this.world.gaveUp(this.name, 'identity')
@@ -370,7 +379,8 @@ export class Member {
       this.ruin = 'sure'
       this.kill()
     } else if (this.isHeldBack && /\blacks what is in force\b/.test(reason)) {
-      // Its place was not claimed when a flag came into force. The operator starts the newer release.
+      // A flag was activated before this node had claimed its place in the member table. The operator starts the newer
+      // release.
       this.kill()
       this.process.outside(afterRefusalMs, () => this.start())
     } else {

@@ -1,4 +1,4 @@
-/** Makes the fault schedule of a failing run smaller. It finds the faults and knobs that the failure needs. */
+/** Minimizes a failing simulation: finds the faults and knobs that the failure needs. */
 import type { Knobs } from './knobs.ts'
 import { simulate } from './simulation.ts'
 import type { Simulation, SimulationOptions } from './simulation.ts'
@@ -24,9 +24,9 @@ const simpler: readonly Partial<Knobs>[] = [
 ]
 
 /**
- * First simplifies the knobs of a run as far as possible. Then searches for the fewest faults with which the seed still breaks one
- * of the same promises (delta debugging, Zeller). `told` gets a text about every step, and `run` replaces {@link simulate}.
- * Undefined if the seed does not fail at all.
+ * First simplifies the knobs of a run as far as possible. Then searches for the fewest faults with which the seed still
+ * violates one of the same properties (delta debugging, Zeller). `told` receives a line for every step, and `run`
+ * replaces {@link simulate}. Resolves with undefined if the seed does not fail at all.
  */
 export async function minimize(
   seed: number,

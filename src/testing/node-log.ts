@@ -1,4 +1,7 @@
-/** The log of simulated nodes. Some lines count as coverage, and all lines go to an optional reader. */
+/**
+ * The logger of simulated nodes. Certain messages count as rows of the coverage table, and all lines go to an optional
+ * callback.
+ */
 import type { LogFields, Logger } from '../../base/index.ts'
 import type { Coverage } from './reached/coverage.ts'
 import { marks } from './reached/rows.ts'

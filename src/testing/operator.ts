@@ -1,6 +1,7 @@
 /**
- * An operator who works during the run. The operator does one task after the other, and completes each. Members that are lost
- * for good are replaced first; all other tasks are drawn at random.
+ * The simulated operator, who administers the cluster during a run: changes members, transfers leadership, saves
+ * snapshots and does rolling restarts. Tasks run one at a time, each to completion. Permanently lost members are
+ * replaced first; all other tasks are picked at random.
  */
 import { isNitroError, messageOf } from '../../base/index.ts'
 import type { Admin } from '../api/index.ts'
@@ -27,7 +28,7 @@ export interface SavedSnapshot {
 }
 
 export class Operator {
-  /** Whether a task is under way. */
+  /** Whether a task is in progress. */
   busy = false
   /** The number of completed changes of members. */
   changes = 0
@@ -40,7 +41,7 @@ export class Operator {
   private readonly knobs: Knobs
   private readonly random: SeededRandom
   private readonly process: ClusterClient
-  /** Is told before the key of draws is given up. */
+  /** Called before the operator requests a new key for draws. */
   private readonly renews: (() => void) | undefined
   /** How long a removal may take. The key of draws may have to be dealt first. */
   private readonly removalMs: number
@@ -70,7 +71,7 @@ export class Operator {
     }
   }
 
-  /** Replaces every lost member. If another task is under way, that task is completed first. */
+  /** Replaces every lost member. If another task is in progress, that task is completed first. */
   async mend(): Promise<void> {
     if (this.busy) return
     this.busy = true
@@ -85,12 +86,12 @@ export class Operator {
     while (!this.ended && time.nowMs < untilMs) await this.sleep(Math.min(restStepMs, untilMs - time.nowMs))
   }
 
-  /** Begins no further task. A task that is under way is completed. */
+  /** Begins no further task. A task in progress is completed. */
   end(): void {
     this.ended = true
   }
 
-  /** Whether no task is under way and no lost member is left. */
+  /** Whether no task is in progress and no lost member is left. */
   get idle(): boolean {
     return !this.busy && this.cluster.ruined.size === 0
   }
@@ -110,7 +111,10 @@ export class Operator {
 
   // ---- members
 
-  /** Whether changes count by this operator's signature. Then a new member has to run first. */
+  /**
+   * Whether membership changes need this operator's signature, as on BFT. A new member then has to run before it is
+   * added.
+   */
   private get signs(): boolean {
     return this.cluster.consensus === 'bft'
   }
@@ -161,7 +165,7 @@ export class Operator {
   private async promotion(name: string): Promise<void> {
     this.note(`waits for the promotion of ${name}`)
     await this.persist((admin) => checkVoter(admin, name), 'none')
-    // By a signature somebody is a voter at once, and can't be spared from then on, but has no state yet.
+    // A signed change makes the member a voter at once. It counts towards quorums from then on, but has no state yet.
     while (this.signs && this.cluster.node(name)?.status().ready !== true) await this.sleep(100)
   }
 
@@ -180,7 +184,7 @@ export class Operator {
 
   private async replaceHealthy(): Promise<void> {
     const name = this.random.pick(this.cluster.names)
-    // Somebody who is away may know nobody any more but the one that goes.
+    // A disconnected member may know no current peer but the one that is to be replaced.
     if (!(await this.areAllLinked())) return
     this.note(`takes ${name} out of service`)
     this.cluster.wipe(name)
@@ -221,7 +225,10 @@ export class Operator {
     this.cluster.coverage.hit('repair: member replaced after damage')
   }
 
-  /** Takes a member out. If that is refused twice since the key of draws would be lost, the key is given up, as the refusal says. */
+  /**
+   * Removes or replaces a member. If that is refused twice because the key of draws would be lost, requests a new key,
+   * as the error advises.
+   */
   private takeOut(change: (admin: Admin) => Promise<void>, done: string, except = ''): Promise<void> {
     if (this.knobs.drawers === 0) return this.persist(change, done, except)
     let refusals = 0

@@ -24,7 +24,7 @@ export interface Life {
   enter(kind: string, delayMs: number, run: () => void): void
 }
 
-/** The shortest time of a timer that waits at all. Without it, a rounding rest could make time stand still. */
+/** The minimum of any nonzero timer delay. Without it, a rounding error could stop time from advancing. */
 const timerMsMin = 0.001
 const wallStartMs = 1_750_000_000_000
 

@@ -1,4 +1,7 @@
-/** A random source that gives the same numbers for the same seed. A whole simulated run depends only on it. */
+/**
+ * The seeded random number generator of virtual clusters. It is their only source of randomness, so the seed determines
+ * the whole run.
+ */
 import { hash128, utf8 } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
 

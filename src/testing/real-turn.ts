@@ -10,8 +10,8 @@
 const batchSize = 128
 
 /**
- * Calls `step` until it returns true. Before the next call, everything that the previous call has started is finished. This is
- * deterministic as long as nothing real (disk, socket, timer) is under way. Rejects with what `step` throws.
+ * Calls `step` until it returns true. Before the next call, everything that the previous call has started is finished.
+ * This is deterministic as long as no real I/O or timer is pending. Rejects with the error that `step` throws.
  */
 export function runTurns(step: () => boolean): Promise<void> {
   return new Promise((resolve, reject) => {

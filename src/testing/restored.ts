@@ -1,6 +1,6 @@
 /**
- * Restores a snapshot that was saved during a run into a new cluster, in a simulated world of its own. The new cluster must have
- * all writes that were acknowledged up to the snapshot's revision, and must not give out any revision again.
+ * The simulator's check of backups. It restores a snapshot that was saved during a run into a new virtual cluster. That
+ * cluster must have all writes that were acknowledged up to the snapshot's revision, and must not reuse any revision.
  */
 import { isNitroError, latin1, messageOf } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
@@ -20,7 +20,10 @@ import { limitsOf, sizesOf } from './settings-of-knobs.ts'
 import { standardPrograms } from './workload/standard.ts'
 
 const formMs = 10_000
-/** Encrypted members wait so long for the old secret before they found a new authority, and are ready only then. */
+/**
+ * Encrypted members wait this long for the old secret before they create a new certificate authority, and are ready
+ * only then.
+ */
 const newAuthorityMs = 10_000
 const backup = 'backup'
 

@@ -1,4 +1,7 @@
-/** Secrets for simulations. A hash replaces scrypt, whose thread would depend on real time. Tokens are signed as in production. */
+/**
+ * Password hashing for virtual clusters. SHA-256 replaces scrypt, whose thread would depend on real time. Tokens are
+ * signed as in production.
+ */
 import { utf8 } from '../../base/index.ts'
 import type { Secrets } from '../../base/index.ts'
 import { nodeCrypto, nodeSecrets } from '../storage/index.ts'

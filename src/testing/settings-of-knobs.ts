@@ -1,9 +1,9 @@
-/** What follows from the knobs of a run for its cluster. */
+/** Derives the options of a simulation's cluster (limits, sizes, certificate lifetime) from its knobs. */
 import type { MachineLimits } from '../../execution/index.ts'
 import type { ReplicaSizes } from '../replica/index.ts'
 import type { Knobs } from './knobs.ts'
 
-/** With a greater skew, clocks are apart by more than the shortest certificates last before a run is over. */
+/** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */
 const apartSkew = 0.01
 const apartTtlMs = 180_000
 
@@ -16,14 +16,15 @@ export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): 
   return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
 }
 
-/** Runs without apps for streams have the usual sizes of streams, and older releases know no others. */
+/** Runs without stream apps use the default stream sizes, which are the only ones that older releases support. */
 export function sizesOf({ sizes, streamApps, streamSizes }: Knobs): Partial<ReplicaSizes> {
   return streamApps === 0 ? sizes : { ...sizes, streamSizes }
 }
 
 /**
- * Clocks that run far apart during a run would make short certificates void from the start, for good. Apps are cut off from the cluster
- * for as long as short ones last, and others refuse them then, as they should.
+ * Lengthens a short certificate lifetime in two cases. Clocks that drift far apart would make every new certificate
+ * invalid at once. And apps can be cut off from the cluster until their certificates expire, after which other apps
+ * rightly refuse them.
  */
 export function certificateTtlMs({ skew, instances, streamApps, runners, certificateTtlMs: drawnMs }: Knobs): number {
   return skew > apartSkew || instances + streamApps + runners > 0 ? Math.max(drawnMs, apartTtlMs) : drawnMs

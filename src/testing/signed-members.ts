@@ -1,11 +1,11 @@
-/** The operator of a virtual BFT cluster, by whose signature alone its members change. */
+/** Changes the members of a virtual BFT cluster, with the operator's signature that BFT requires. */
 import type { Admin } from '../api/index.ts'
 import { signChange } from '../replica/index.ts'
 import type { Cluster } from './cluster.ts'
 import { operatorKey } from './liars/keys.ts'
 import { addressOf } from './member.ts'
 
-/** Has a change made, by any member. Those who join must run. Rejects while one of them does not. */
+/** Signs a membership change and submits it through `admin`. Rejects if a joining node is not running. */
 export async function changeMembers(
   cluster: Cluster,
   admin: Admin,

@@ -1,6 +1,7 @@
 /**
- * One run of one seed. First a cluster and its clients run under faults. Then the cluster is healed and must make progress. The checks
- * come last. The knobs describe the run.
+ * Runs one whole simulation from a seed. In the safety phase a cluster and its clients work under faults. In the
+ * liveness phase the cluster is healed and must make progress. The final checks come last. The knobs, derived from the
+ * seed, configure the run.
  */
 import { OptionRules, assert, flagNumbers } from '../../base/index.ts'
 import type { Final } from './checkers/checker.ts'
@@ -54,11 +55,11 @@ const simulationRules = new OptionRules<SimulationOptions>({
 
 /** Options of {@link simulate}. */
 export interface SimulationOptions {
-  /** Values for knobs that are not drawn. */
+  /** Fixed values for some knobs, in place of those derived from the seed. */
   readonly knobs?: Partial<Knobs>
   /** The numbers of the faults that may happen. Default: all. */
   readonly only?: ReadonlySet<number>
-  /** Another release, which members run in turn with this one until they are upgraded. */
+  /** An older release. Members run either it or this release until they are upgraded. */
   readonly older?: Omit<OlderRelease, 'untilMs'>
   /** Gets the log lines of the nodes. */
   readonly log?: (line: string) => void
@@ -91,7 +92,7 @@ const replacementMs = 30_000
 const formMs = 10_000
 const fewSessions = 100
 const onlyOnRaft = { drawers: 0, moduleCallers: 0 }
-/** The part of the time of faults during which members of an older release can start. */
+/** The fraction of the fault phase during which members can start with an older release. */
 const upgradedAfter = 0.6
 
 const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFaults, planRunnerFaults, planDrawFaults]
@@ -101,17 +102,20 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const knobs = { ...drawKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
   if (given.consensus === 'bft') Object.assign(knobs, drawLiars(random, given.nodes), given, onlyOnRaft)
-  // Where sessions are few, so many more clients would take each other's all the time.
+  // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return withoutGuests(knobs)
   return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
 }
 
-/** Whether a liar switches flags on early. Then one member lacks the flag of streams for a while. */
+/** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
 function hasActivator({ liars }: Knobs): boolean {
   return Object.values(liars).includes('activator')
 }
 
-/** Members of release 0.2.0 can't withstand some lies. Beside them, such a liar tries to keep the lead instead. */
+/**
+ * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with an older release, `usurper` replaces
+ * those.
+ */
 function withMilderLies(knobs: Knobs): Knobs {
   const fatal: readonly LieName[] = ['forger', 'time shifter', 'activator']
   const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
@@ -336,7 +340,7 @@ class Run {
   /** A bare majority of nodes that can go on alone; undefined while members are being changed or a node is lost. */
   private bareMajority(): string[] | undefined {
     const { world, atlas, operator, random } = this
-    // To found the cluster, and to bring the first version of each program into force, all nodes are needed.
+    // All nodes are needed to found the cluster and to activate the first version of each program.
     if (world.watched.machines.highest === 0 || !world.watched.inForce.whole) return undefined
     if (atlas.spare === 0 || atlas.broken().length > 0 || operator.busy) return undefined
     const names = [...world.names]

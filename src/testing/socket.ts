@@ -16,7 +16,7 @@ export interface SocketLog {
   nowMs(): number
 }
 
-/** What members tell each other about the order of commands. */
+/** The frame kinds of consensus messages. */
 const ordering: ReadonlySet<number> = new Set([frameKinds.raft, frameKinds.bft])
 
 /**
@@ -31,20 +31,20 @@ export interface Mischief {
   readonly heldMs: number
 }
 
-/** Hears the first two bytes of each frame that the process sends on links that it has accepted. */
+/** Receives the first two bytes of each frame that the process sends on inbound links. */
 export type SaysOn = (security: LinkSecurity | undefined, version: number, kind: number) => void
 
-/** Changes what a process says. */
+/** Observes the frames of a process, and can replace those that it sends. */
 export interface Tongue {
-  /** The frames that leave in place of this one; undefined if it leaves as it is. */
+  /** Returns the frames to send in place of this one, or undefined to send it unchanged. */
   says(link: Link, frame: readonly Uint8Array[]): readonly Uint8Array[] | undefined
-  /** A frame has come. */
+  /** A frame was received. */
   hears(frame: Uint8Array): void
   /** The process ends a link because of an error. */
   closes?(link: Link, error: NitroError): void
 }
 
-/** What stands between a process and its links. */
+/** The optional hooks between a process and its links. */
 export interface SocketTraits {
   readonly mischief?: () => Mischief | undefined
   readonly says?: SaysOn | undefined

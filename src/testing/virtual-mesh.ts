@@ -1,4 +1,4 @@
-/** Members of a mesh under virtual time, for tests of protocols. */
+/** Runs the members of a gossip mesh under virtual time, so that users can test their own mesh protocols. */
 import { OptionRules, checkObject } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import type { Mesh, MeshOptions } from '../platform/mesh/index.ts'
@@ -9,7 +9,7 @@ import { VirtualTime } from './virtual-time.ts'
 
 const meshRules = new OptionRules<{ seed: number }>({ seed: 'any' })
 
-/** What {@link virtualMesh} returns. */
+/** A mesh under virtual time, as {@link virtualMesh} returns it. */
 export interface VirtualMesh {
   /** Delays and partitions, by the names of hosts. */
   readonly network: MemoryNetwork

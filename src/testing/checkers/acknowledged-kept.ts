@@ -1,4 +1,7 @@
-/** Acknowledged is kept: at the end each key holds the newest acknowledged write, or a write of unknown outcome. */
+/**
+ * Checks "acknowledged is kept": at the end of a run, each key holds the newest acknowledged write or a write of
+ * unknown outcome.
+ */
 import type { Checker, Final, FinishedRun, Report } from './checker.ts'
 import { describeOperation } from './history.ts'
 import type { Operation } from './history.ts'

@@ -1,10 +1,10 @@
-/** Batches come once: no batch of commands is in the log of a BFT cluster twice. */
+/** Checks "batches come once": no batch of commands appears twice in the log of a BFT cluster. */
 import { ByteReader } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import { decodeBlock } from '../../../consensus/simplex/index.ts'
 import type { Checker, Report } from './checker.ts'
 
-/** Reads the entries of blocks, which name the batches behind them. */
+/** Reads the block entries of the log, each of which lists the batches that follow it. */
 export class BatchesOnce implements Checker {
   readonly property = 'batches come once'
   private readonly places = new Map<string, number>()

@@ -1,6 +1,6 @@
 /**
- * Void certificates open nothing: a node lets nobody in whose certificate has ended by its clock, or was revoked by its state. What is open
- * when a certificate is revoked ends soon.
+ * Checks "void certificates open nothing": a node accepts no certificate that has expired by its clock or is revoked in
+ * its state. Links that are open when their certificate is revoked must close soon.
  */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
@@ -10,11 +10,14 @@ import type { Checker, Report } from './checker.ts'
 import { endingMs, isFarewell, isWelcome } from './said.ts'
 import type { Said } from './said.ts'
 
-/** Compares what nodes say to holders of certificates with the dates, and with what their own state has revoked. */
+/**
+ * Compares the frames that a node sends with the validity period of the peer's certificate, and with the revocations in
+ * the node's state.
+ */
 export class CertificatesEnd implements Checker {
   readonly property = 'void certificates open nothing'
   private readonly machines = new Map<string, Machine>()
-  /** When a node first said something on a link whose certificate was revoked. */
+  /** For each link, when the node first sent a frame after the link's certificate was revoked. */
   private readonly late = new WeakMap<LinkSecurity, number>()
   private readonly report: Report
 

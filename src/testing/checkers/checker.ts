@@ -1,9 +1,10 @@
 /**
- * The reports of a run, and the checkers that listen to them.
+ * Defines the events that a virtual cluster reports, and dispatches them to the checkers.
  *
- * A checker stands for one promise. It is a class that listens to some reports and says which of them broke the promise. A checker
- * keeps its own picture of the run, never changes anything, and neither waits nor throws. A new checker needs a file here, its
- * name in {@link Property}, one line in `standard.ts`, and a test with reports that keep the promise and reports that break it.
+ * A checker verifies one property, such as election safety. It is a class that listens to some events and reports each
+ * violation. It keeps its own model of the run, never changes the run, and neither waits nor throws. A new checker
+ * needs a file under this folder, its name in {@link Property}, one line in `standard.ts`, and a test with events that
+ * satisfy the property and events that violate it.
  */
 import type { Entry, Message, Ready } from '../../../consensus/index.ts'
 import type { Vote } from '../../../consensus/simplex/index.ts'
@@ -17,7 +18,7 @@ import type { Passed } from '../trust/middle.ts'
 import type { Said } from './said.ts'
 import type { Violations } from './violations.ts'
 
-/** The names of the promises. Failures and the table of mutants use them. */
+/** The names of the checked properties. Violations and the table of mutants use them. */
 export const properties = [
   'election safety',
   'leader append-only',
@@ -126,7 +127,10 @@ export interface FinishedRun {
   readonly finals: ReadonlyMap<string, Final | undefined> | undefined
 }
 
-/** All kinds of reports. `node` is the name of a node. The reports of one node come in the order of the events on it. */
+/**
+ * The events that checkers can listen to. `node` is the name of a node. The events of one node arrive in the order in
+ * which they happened.
+ */
 export interface Observations {
   /** As in {@link ReplicaObserver}, with the node's name. `loaded` may come before `opened`. */
   opened(node: string, member: ObservedMember): void
@@ -139,7 +143,7 @@ export interface Observations {
   applied(node: string, entry: Entry, machine: Machine): void
   /** A node of a BFT cluster sends a vote of its own. */
   voted(node: string, vote: Vote): void
-  /** An honest member of a BFT cluster does something else that checkers look at. */
+  /** An honest member of a BFT cluster has taken an action other than voting. */
   acted(node: string, action: BftAction): void
   /** A node's process has ended: it was stopped, killed, or lost power. */
   down(node: string): void
@@ -150,30 +154,35 @@ export interface Observations {
   /** A client begins an operation. `ended` follows when the client knows the outcome. */
   began(operation: Operation): void
   ended(operation: Operation): void
-  /** A client of the state engine has received a fact. */
+  /** A client reports a fact, such as the response to a read or the grant of a lock. */
   told(fact: Fact): void
   /** A node has sent a frame on a link that it has accepted. Only encrypted clusters report this. */
   said(node: string, said: Said): void
-  /** Somebody between two machines has passed a frame on. */
+  /** A man in the middle has relayed a frame. */
   passed(what: Passed): void
-  /** The run is over. */
+  /** The run has finished. */
   finished(run: FinishedRun): void
 }
 
-/** Listens to some reports, and checks one promise with them. */
+/** Listens to some events of a run and verifies one property. */
 export interface Checker extends Partial<Observations> {
   readonly property: Property
 }
 
-/** Listens to some reports and keeps a picture that several checkers share. It reports no violations itself. */
+/**
+ * Listens to some events and maintains a model of the run that several checkers share. It reports no violations itself.
+ */
 export type Picture = Partial<Observations>
 
-/** Records that a promise was broken. */
+/** Records a violation of a property. */
 export type Report = (what: string) => void
 
 type Listeners = { readonly [Name in keyof Observations]: Observations[Name][] }
 
-/** Passes every report to all listeners, first to pictures and then to checkers. */
+/**
+ * Dispatches every event to all listeners in the order in which they were added. Add a shared model before the checkers
+ * that read it.
+ */
 export class Checkers {
   private readonly listeners: Listeners = {
     opened: [],
@@ -202,7 +211,7 @@ export class Checkers {
     this.violations = violations
   }
 
-  /** Adds a checker or a picture, which gets every later report. Returns it. */
+  /** Adds a checker or a shared model, which receives all later events. Returns it. */
   add<T extends Picture>(one: T): T {
     for (const name of Object.keys(this.listeners) as (keyof Observations)[]) this.listen(name, one)
     return one
@@ -295,7 +304,7 @@ export class Checkers {
     for (const each of this.listeners.said) each(node, said)
   }
 
-  /** Reports a frame that somebody between two machines has passed on. */
+  /** Reports a frame that a man in the middle has relayed. */
   passed(what: Passed): void {
     for (const each of this.listeners.passed) each(what)
   }

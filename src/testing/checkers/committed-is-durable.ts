@@ -1,10 +1,14 @@
 /**
- * Committed is durable: when a leader counts an entry as committed, a majority of its voters has the entry on disk, and no voter
- * without the entry could still be elected (the invariants QuorumLogInv and CommittedIsDurableInv of etcd's model). For an entry of
- * an older term, a majority is not enough for the second condition (Raft paper, figure 8). So a leader's commit index may only move to
- * an entry of its own term (5.4.2). That is checked even if no log in this run could replace the older entry. Other members only learn
- * the commit index from a leader. If a leader is deposed in the turn in which it committed an entry, it hands the commit index out as a
- * follower, but it is checked as the leader that it was.
+ * Checks "committed is durable": when a Raft leader commits an entry, a majority of its voters has the entry on disk,
+ * and no voter without the entry could still be elected (the invariants QuorumLogInv and CommittedIsDurableInv of
+ * etcd's model).
+ *
+ * For an entry of an older term, a majority is not enough for the second condition (Raft paper, figure 8). So a
+ * leader's commit index may only move to an entry of its own term (5.4.2). That is checked even if no log in this run
+ * could replace the older entry.
+ *
+ * Other members only learn the commit index from a leader. A leader that is deposed in the turn in which it committed
+ * an entry emits that `Ready` as a follower, but is still checked as a leader.
  */
 import type { Ready } from '../../../consensus/index.ts'
 import type { Checker, Report } from './checker.ts'
@@ -35,7 +39,7 @@ export class CommittedIsDurable implements Checker {
     if (commit <= (this.seen.get(node) ?? 0)) return
     this.seen.set(node, commit)
     const { role, ledTerm } = one
-    // A node that led until this turn may have counted the last copies, and then received a higher term, before this hand-out.
+    // A node that led until this turn may have reached a quorum, and then received a higher term, before this `Ready`.
     if (role !== 'leader' && commit <= this.highest) return
     if (ledTerm === 0) return this.report(`${node} takes entry ${commit} for committed, and no leader has`)
     this.highest = Math.max(this.highest, commit)

@@ -1,4 +1,6 @@
-/** The common picture of committed entries: every entry that some node has applied. */
+/**
+ * Tracks the committed log entries for the Raft checkers. An entry counts as committed once any node has applied it.
+ */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Picture } from './checker.ts'

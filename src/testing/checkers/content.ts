@@ -1,4 +1,4 @@
-/** The content of an entry as a type and a hash, which are small enough to keep for every entry of a run. */
+/** Reduces a log entry to its type and a hash, which are small enough for checkers to keep for every entry of a run. */
 import { ByteReader, equalHash, hash128, hashText } from '../../../base/index.ts'
 import type { Hash128 } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
@@ -10,7 +10,7 @@ export interface Content {
 
 /** The current content of an entry. A later change of the entry's bytes is detected by a comparison with it. */
 export function contentOf({ type, data }: Entry): Content {
-  // Members may have different votes for the same block, and keep them behind it.
+  // The votes stored after a block may differ between members, so only the block is hashed.
   return { type, hash: hash128(type === 'block' ? new ByteReader(data).blob() : data) }
 }
 

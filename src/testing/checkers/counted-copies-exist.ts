@@ -1,6 +1,7 @@
 /**
- * Counted copies exist: every entry that a leader counts as a follower's copy is on that follower's disk. That is the invariant of
- * `match`: "the follower's log is known to agree with the leader's up to here". Every commit depends on it.
+ * Checks "counted copies exist": every entry that a Raft leader counts as replicated to a follower is on that
+ * follower's disk. That is the invariant of `match`: "the follower's log is known to agree with the leader's up to
+ * here". Every commit depends on it.
  */
 import type { Message, NodeId, Ready } from '../../../consensus/index.ts'
 import type { Checker, Report } from './checker.ts'
@@ -9,7 +10,7 @@ import type { MemberLogs } from './member-logs.ts'
 /** Checks a leader's `match` of a follower after each acknowledgement of that follower. */
 export class CountedCopiesExist implements Checker {
   readonly property = 'counted copies exist'
-  /** For each leader, the followers that have acknowledged entries since the leader's last hand-out. */
+  /** For each leader, the followers that have acknowledged entries since the leader's last `Ready`. */
   private readonly heard = new Map<string, Set<NodeId>>()
   private readonly logs: MemberLogs
   private readonly report: Report

@@ -1,6 +1,6 @@
 /**
- * Election safety: at most one leader is elected in a term (Raft paper, figure 3), and a majority of its voters has the votes for it
- * on disk.
+ * Checks "election safety": at most one leader is elected in a term (Raft paper, figure 3), and a majority of its
+ * voters has the votes for it on disk.
  */
 import type { Checker, Report } from './checker.ts'
 import type { MemberLogs } from './member-logs.ts'

@@ -1,11 +1,14 @@
-/** No plain text once encryption is required: a node that has applied this lets nobody in without it, and soon ends what is open. */
+/**
+ * Checks "no plain text once encryption is required": a node that has applied the requirement accepts no unencrypted
+ * link, and soon closes the open ones.
+ */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Checker, Report } from './checker.ts'
 import { endingMs, isFarewell, isWelcome } from './said.ts'
 import type { Said } from './said.ts'
 
-/** Compares what nodes say on plain links with what their own state requires. */
+/** Compares the frames that a node sends on unencrypted links with the requirement in its own state. */
 export class EncryptionIsRequired implements Checker {
   readonly property = 'no plain text once encryption is required'
   /** By node, since when its state requires encryption. */
@@ -26,7 +29,7 @@ export class EncryptionIsRequired implements Checker {
     this.look(node, machine)
   }
 
-  /** Machines of an older release know no trust. */
+  /** The state machines of older releases have no `trust`. */
   private look(node: string, { trust }: Partial<Pick<Machine, 'trust'>>): void {
     if (trust?.isRequired !== true) this.since.delete(node)
     else if (!this.since.has(node)) this.since.set(node, this.nowMs())

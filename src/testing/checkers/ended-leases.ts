@@ -1,7 +1,7 @@
 /**
- * Leases that are over stay over. When log time reaches its deadline, a lease has ended for everybody, even while it still waits to be
- * swept, and no keep-alive renews it. The deadlines that the state machine reports are compared along the log. Only leases whose ids
- * the state machine chose are checked, because no other lease ever gets such an id.
+ * Checks "ended leases stay ended": once log time reaches its deadline, a lease has expired, even before it is swept,
+ * and no keep-alive renews it. The deadlines that the state machine reports are compared along the log. Only leases
+ * whose ids the state machine chose are checked, because such an id is never reused.
  */
 import type { Entry } from '../../../consensus/index.ts'
 import {
@@ -27,7 +27,7 @@ export class EndedLeases implements Checker {
   private readonly graceMs: number
   private appliedIndex = 0
 
-  /** `graceMs`: how much longer leases last than is told. */
+  /** `graceMs` is how long leases outlive their reported deadline. */
   constructor(report: Report, graceMs = 0) {
     this.report = report
     this.graceMs = graceMs

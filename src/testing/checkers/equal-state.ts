@@ -1,4 +1,7 @@
-/** Equal state: nodes at the same index have the same state hash, whether they applied all entries or loaded a state. */
+/**
+ * Checks "equal state": nodes at the same log index have the same state hash, whether they applied all entries or
+ * loaded a state.
+ */
 import { equalHash, hashText } from '../../../base/index.ts'
 import type { Hash128 } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'

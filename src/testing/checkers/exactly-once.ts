@@ -1,6 +1,7 @@
 /**
- * Exactly once: a command is applied once, however often it was sent. An acknowledged increment counts once, an increment of unknown
- * outcome at most once, and an increment that surely failed never. No two increments get the same sum as their answer.
+ * Checks "exactly once": a command is applied once, however often it was sent. An acknowledged increment counts once,
+ * an increment of unknown outcome at most once, and an increment that definitely failed never. No two increments return
+ * the same sum.
  */
 import type { Checker, FinishedRun, Report } from './checker.ts'
 import { describeOperation } from './history.ts'

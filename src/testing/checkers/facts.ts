@@ -1,4 +1,7 @@
-/** Facts that clients of the state engine receive, beyond operations on one key. Checkers of history, leases and watches use them. */
+/**
+ * Facts: the requests and responses that simulated clients report to checkers, other than operations on one key. This
+ * file defines the facts about range reads, transactions, leases and watches, and the union of all facts.
+ */
 import type { DocumentFact } from './documents/facts.ts'
 import type { RunnerFact } from './runners/facts.ts'
 import type { ServiceFact } from './services/facts.ts'
@@ -12,8 +15,8 @@ export interface KeyedRecord extends SeenRecord {
 }
 
 /**
- * The least state that a linearizable read must see: the newest revision that any client had received, and the newest compaction that
- * any node had applied.
+ * The oldest state that a linearizable read may see: the newest revision that any client had received, and the newest
+ * compaction that any node had applied.
  */
 export interface Known {
   readonly revision: number
@@ -45,7 +48,7 @@ export interface AttemptFact {
   readonly keys: readonly string[]
 }
 
-/** A transaction was refused for good, so its value must not be in the store. */
+/** A transaction was definitely refused, so its value must not be in the store. */
 export interface UndoneFact {
   readonly kind: 'undone'
   readonly client: string
@@ -60,7 +63,7 @@ export interface WriteFact {
   readonly revision: number
   /** The changes that its answer reports, in order. */
   readonly changes: readonly Change[]
-  /** The keys of the condition, each with the required revision. `succeeded` tells whether all keys had theirs. */
+  /** The keys of the condition, each with its required revision. `succeeded` is true if all of them matched. */
   readonly condition: readonly { readonly key: string; readonly mod: number }[]
   readonly succeeded: boolean
   /** The values that its reads saw: `before` its changes, and `after` them. */

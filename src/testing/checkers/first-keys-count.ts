@@ -1,4 +1,4 @@
-/** First keys count: while a member has others beside it, the cluster knows it by the same public keys. */
+/** Checks "first keys count": a member's public keys in the member table never change, unless it is the only member. */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { decodeConfiguration } from '../../replica/index.ts'

@@ -1,10 +1,13 @@
-/** Flags wait for all: a flag comes into force only once every member runs a release that knows it. */
+/**
+ * Checks "flags wait for all": a flag (feature gate) is activated only once every member runs a release that supports
+ * it.
+ */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { decodeConfiguration } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
 
-/** Compares each flag, when it comes into force, with what the processes of all members offer. */
+/** Compares each newly activated flag with the flags that the running members support. */
 export class FlagsWait implements Checker {
   readonly property = 'flags wait for all'
   private readonly offered = new Map<string, readonly number[]>()

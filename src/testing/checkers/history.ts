@@ -1,4 +1,7 @@
-/** The operations of clients and their answers. Client-side checkers use this history. */
+/**
+ * Records the operations of clients on single keys, with their results, for the linearizability checker and other
+ * client-side checkers.
+ */
 
 /** The outcome of an operation. An operation with the outcome `unknown` may take effect at any time after its start, or never. */
 export type Outcome = 'pending' | 'ok' | 'failed' | 'unknown'
@@ -59,7 +62,7 @@ export class History {
     this.listener?.ended(operation)
   }
 
-  /** Records that an operation was given up. `maybe` says that it may have been executed nevertheless. */
+  /** Records that an operation ended without a result. `maybe` means that it may have been executed nevertheless. */
   gaveUp(operation: Operation, maybe: boolean): void {
     operation.outcome = maybe ? 'unknown' : 'failed'
     if (!maybe) operation.end = this.moment++

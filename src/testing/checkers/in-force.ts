@@ -1,4 +1,7 @@
-/** Whether all programs and flags that nodes offer are in force. Until then all nodes are needed, as for founding the cluster. */
+/**
+ * Tracks whether a cluster has activated all programs and flags (feature gates) that its nodes support. Until then it
+ * needs all nodes, as it does for founding.
+ */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Picture } from './checker.ts'

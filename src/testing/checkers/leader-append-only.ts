@@ -1,4 +1,7 @@
-/** Leader append-only: a leader only appends to its log, and never replaces or deletes entries (Raft paper, figure 3). */
+/**
+ * Checks "leader append-only": a leader only appends to its log, and never replaces or deletes entries (Raft paper,
+ * figure 3).
+ */
 import type { Ready } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
@@ -8,7 +11,7 @@ interface Standing {
   last: number
 }
 
-/** Checks the entries that cores hand out while they lead. */
+/** Checks the entries in each `Ready` of a leader. */
 export class LeaderAppendOnly implements Checker {
   readonly property = 'leader append-only'
   private readonly nodes = new Map<string, Standing>()

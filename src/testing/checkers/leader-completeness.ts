@@ -1,4 +1,7 @@
-/** Leader completeness: an entry that was committed in a term is in the logs of the leaders of all later terms (Raft paper, figure 3). */
+/**
+ * Checks "leader completeness": an entry that was committed in a term is in the logs of the leaders of all later terms
+ * (Raft paper, figure 3).
+ */
 import type { Ready } from '../../../consensus/index.ts'
 import type { Checker, Report } from './checker.ts'
 import type { Committed } from './committed.ts'

@@ -1,7 +1,7 @@
 /**
- * The bound of leases. If clocks are wrong by at most rho, a lease lives at least (TTL - 1 ms) / (1 + rho) of true time after
- * its last acknowledged renewal was sent, even if leaders change, and nobody renews a lease that has ended. Whether leases end
- * at all is checked by the run, after the faults.
+ * Checks "lease bound": if clocks drift by at most rho, a lease lives at least (TTL - 1 ms) / (1 + rho) of true time
+ * after its last acknowledged renewal was sent, even if leaders change, and an expired lease is never renewed. The
+ * simulation itself checks, after the faults, that leases expire at all.
  */
 import type { Checker, Report } from './checker.ts'
 import type { Fact, LeaseFact } from './facts.ts'
@@ -16,7 +16,7 @@ export const leasePrefix = 'lease/'
 /** Compares the ends of leases with the answers that their owners got. */
 export class LeaseBound implements Checker {
   readonly property = 'lease bound'
-  /** The number of leases that ended without a request. It is known only at the end of the run. */
+  /** The number of leases that expired without being revoked. It is known only at the end of the run. */
   endedByTime = 0
   private readonly facts: LeaseFact[] = []
   private readonly history: OneHistory

@@ -1,7 +1,7 @@
 /**
- * Linearizability: some order of the operations explains all answers and agrees with real time. Each key is an object of its own,
- * so the keys are checked one by one (Herlihy and Wing, 1990: the property is local). Operations on several keys at once
- * would need a model of all these keys together.
+ * Checks "linearizable": some order of the clients' operations explains all responses and agrees with real time. Each
+ * key is an object of its own, so the keys are checked one by one (Herlihy and Wing, 1990: the property is local).
+ * Operations on several keys at once would need a model of all these keys together.
  */
 import type { Checker, FinishedRun, Report } from './checker.ts'
 import { describeOperation } from './history.ts'

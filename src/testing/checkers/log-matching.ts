@@ -1,6 +1,7 @@
 /**
- * Log matching: if two logs have an entry with the same index and term, then this entry and all entries before it are equal in both
- * logs (Raft paper, figure 3). By induction it is enough to check that the previous entry has the same term in both logs.
+ * Checks "log matching": if two logs have an entry with the same index and term, then this entry and all entries before
+ * it are equal in both logs (Raft paper, figure 3). By induction it is enough to check that the previous entry has the
+ * same term in both logs.
  */
 import type { Entry, Ready } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'

@@ -1,8 +1,10 @@
 /**
- * The common picture of all logs: for each member, the durable entries and the entries that its core has handed out.
+ * The model of all members' logs that the Raft checkers share. For each member it has the durable entries, and the
+ * entries that the core has handed out in a `Ready` to be written.
  *
- * Members are kept by raft id, which is never reused. The disk of a removed member stays in the picture unchanged. An entry counts
- * as durable here if the log *reported* it as durable. Whether that was right shows when the member opens its log again.
+ * Members are keyed by raft id, which is never reused. The disk of a removed member stays in the model unchanged. An
+ * entry counts as durable here if the log *reported* it as durable. Whether that was right shows when the member opens
+ * its log again.
  */
 import type { ConfState, Entry, NodeId, Ready, Role } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'
@@ -19,12 +21,13 @@ export interface MemberLog {
   readonly durable: TermLog
   /** The log including the entries that were handed out for writing. */
   readonly handed: TermLog
-  /** The term of the core, according to its hand-outs. */
+  /** The term of the core, as of its last `Ready`. */
   coreTerm: number
   role: Role
   /**
-   * The term in which the member leads, or led until its last hand-out ended the leadership; 0 if neither. Entries that the member
-   * has committed since the previous hand-out were committed in this term, even if a higher term ended its leadership in the same turn.
+   * The term in which the member leads, or led until its last `Ready` ended the leadership; 0 if neither. Entries that
+   * the member has committed since the previous `Ready` were committed in this term, even if a higher term ended its
+   * leadership in the same turn.
    */
   ledTerm: number
   commit: number

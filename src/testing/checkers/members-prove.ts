@@ -1,10 +1,13 @@
-/** Members prove themselves: whoever stands between two members, or says to be one of them, is noticed before anybody tells it anything. */
+/**
+ * Checks "members prove themselves": members detect a man in the middle, or a peer that impersonates a member, before
+ * they send it any data.
+ */
 import { clientFrames } from '../../../base/index.ts'
 import { firstFreeKind, frameKinds, handshakeFormat } from '../../../net/index.ts'
 import type { Passed } from '../trust/middle.ts'
 import type { Checker, Report } from './checker.ts'
 
-/** Looks at what goes through the hands of those who are no members. */
+/** Inspects the frames that reach the simulated intruder. */
 export class MembersProve implements Checker {
   readonly property = 'members prove themselves'
   private readonly report: Report
@@ -13,7 +16,10 @@ export class MembersProve implements Checker {
     this.report = report
   }
 
-  /** Who leads is told to everybody at once, before the other end has judged the listener. */
+  /**
+   * Leader hints are exempt: a node sends one to every new link at once, before the other end has authenticated the
+   * node.
+   */
   passed({ from, to, frame, isPretended }: Passed): void {
     const [version, kind = 0] = frame
     if (isPretended) {

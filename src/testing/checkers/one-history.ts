@@ -1,9 +1,10 @@
 /**
- * One history: every revision is the same on every node, was made by one command, and is never given out again. The first node that
- * applies a revision defines its content. Every other node, and every loaded state, is compared with that. Versions and create
- * revisions of records must follow their rules, and all nodes must compact the same history at the same index.
+ * Checks "one history": every revision of the store is the same on every node, was made by one command, and is never
+ * reused. The first node that applies a revision defines its content. Every other node, and every loaded state, is
+ * compared with that. Versions and create revisions of records must follow their rules, and all nodes must compact the
+ * same history at the same index.
  *
- * This checker keeps the whole history. Other checkers compare the answers of clients with it.
+ * This checker keeps the whole history. Other checkers compare the responses to clients with it.
  */
 import { text } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'

@@ -1,6 +1,7 @@
 /**
- * Promises before answers: a node sends a vote, or counts its own vote, only after term and vote are on disk. It sends an acknowledgement
- * only after term and entries are on disk (Raft paper, figure 2: "updated on stable storage before responding").
+ * Checks "promises before answers": a node sends a vote, or counts its own vote, only after term and vote are on disk.
+ * It sends an acknowledgement only after term and entries are on disk (Raft paper, figure 2: "updated on stable storage
+ * before responding").
  */
 import type { Message } from '../../../consensus/index.ts'
 import type { Checker, Report } from './checker.ts'

@@ -1,7 +1,8 @@
 /**
- * Reads agree with history: every read at a revision sees the state that this revision made, until the revision is compacted. After
- * that, every such read is refused. A linearizable read of the current state is at least as new as every answer that any client got
- * before the read began, and the answering node has applied every compaction that any node had applied by then.
+ * Checks "reads agree": every read at a revision sees the state that this revision made, until the revision is
+ * compacted. After that, every such read is refused. A linearizable read of the current state is at least as new as
+ * every response that any client got before the read began, and the responding node has applied every compaction that
+ * any node had applied by then.
  */
 import type { Checker, Report } from './checker.ts'
 import type { Fact, FollowFact, KeyedRecord, ReadFact } from './facts.ts'

@@ -1,4 +1,7 @@
-/** A model of one key of the store as a sequential object, with the operations that clients of a run use. */
+/**
+ * The sequential specification of one key of the store (put, delete, get and increment), against which linearizability
+ * is checked.
+ */
 import type { Operation } from './history.ts'
 import type { Model } from './search.ts'
 

@@ -1,4 +1,7 @@
-/** Replies after durability: when a client gets the acknowledgement of a write, the entry of that write is committed. */
+/**
+ * Checks "replies after durability": when a client gets the acknowledgement of a write, the entry of that write is
+ * committed.
+ */
 import type { Checker, Report } from './checker.ts'
 import type { Committed } from './committed.ts'
 import type { CommittedIsDurable } from './committed-is-durable.ts'

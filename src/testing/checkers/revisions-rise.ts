@@ -1,6 +1,7 @@
 /**
- * Revisions rise, along the log on every node, and for clients. Each revision belongs to only one write, and a later write has a higher
- * revision. A client that reads a value gets the revision of the write that wrote it.
+ * Checks "revisions rise", both along the log on every node and as clients see them. Each revision belongs to only one
+ * write, and a later write has a higher revision. A client that reads a value gets the revision of the write that wrote
+ * it.
  */
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'

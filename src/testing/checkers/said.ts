@@ -1,4 +1,7 @@
-/** What nodes say to those who have linked with them. */
+/**
+ * Describes the frames that the checkers of encryption and certificates see: those that a node sends on inbound links,
+ * and those that an intruder intercepts.
+ */
 import { frameKinds, handshakeFormat } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 
@@ -16,10 +19,10 @@ export interface Said {
   readonly awakeMs: number
 }
 
-/** How long a node may go on with links that it has to end. */
+/** How long a node may keep using a link that it has to close. */
 export const endingMs = 1_000
 
-/** Whether the node lets the other end in: it answers a hello with its own. */
+/** Whether the frame accepts the peer: the node answers a hello with its own. */
 export function isWelcome({ version, kind }: Said): boolean {
   return version === handshakeFormat && kind === frameKinds.hello
 }

@@ -1,16 +1,32 @@
 /**
- * Searches for an order of operations that agrees with real time and that a sequential model explains. The search is the one of
- * Wing and Gong, with Lowe's list of calls and returns and his memory of tried states (J. Wing, C. Gong, "Testing
- * and verifying concurrent objects", 1993; G. Lowe, "Testing for linearizability", 2017).
+ * The search at the core of the linearizability checker. It looks for an order of operations that agrees with real time
+ * and that a sequential model explains. The algorithm is that of Wing and Gong, with Lowe's list of calls and returns
+ * and his cache of tried states (J. Wing, C. Gong, "Testing and verifying concurrent objects", 1993; G. Lowe, "Testing
+ * for linearizability", 2017).
  *
- * An operation of unknown outcome may take effect at any time after its call, or never. So it has no return, and the search may leave
- * it out. Many such operations would make the search exponential, so there are two rules for them. First, if several of them have the
- * same effect on every state, the earliest is used first, because it fits wherever a later one fits. Second, a state is not tried again
- * with more of them used up than before: if the search failed with more operations to choose from, it also fails with fewer.
- * If an answered operation may come next and does not change the state, such as a read, it is placed at once. That excludes no solution.
+ * The search places one operation after the other. The candidates are the calls before the first remaining return. For
+ * example:
+ *
+ *     A: put 1     |-------|
+ *     B: put 2        |-------|
+ *     C: get -> 1                |---|
+ *
+ * A and B overlap, so either may come first. After A, B the value is 2 and the model rejects C. The search backtracks
+ * and finds B, A, C. If B had been called after A returned, there would be no other order to try, which is a violation.
+ *
+ * An operation of unknown outcome may take effect at any time after its call, or never. So it has no return, and the
+ * search may leave it out. Many such operations would make the search exponential, so there are two rules for them.
+ * First, if several of them have the same effect on every state, the earliest is used first, because it fits wherever a
+ * later one fits. Second, a state is not tried again with more of them used up than before: if the search failed with
+ * more operations to choose from, it also fails with fewer.
+ *
+ * If an answered operation may come next and does not change the state, such as a read, it is placed at once. That
+ * excludes no solution.
  */
 
-/** A sequential object. It tells whether an operation can have its outcome in a state, and which state follows. */
+/**
+ * A sequential specification. It decides whether an operation can have its outcome in a state, and which state follows.
+ */
 export interface Model<State, Op> {
   readonly initial: State
   /** The state after `op`, which is the same object if nothing changes; undefined if `op` can't have had its answer in this state. */

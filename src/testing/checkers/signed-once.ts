@@ -1,6 +1,6 @@
 /**
- * Members sign once: in a view a member votes for one block at most, and not both to make it final and against the view. Whoever forgot a
- * vote in a crash would break that.
+ * Checks "members sign once": in one view an honest BFT member votes for at most one block, and never both to finalize
+ * it and to skip the view. A member that forgot a vote in a crash would violate this.
  */
 import type { Vote } from '../../../consensus/simplex/index.ts'
 import type { Checker, Report } from './checker.ts'
@@ -16,9 +16,9 @@ export class SignedOnce implements Checker {
   }
 
   voted(node: string, { epoch, hash, kind, view }: Vote): void {
-    // What must not differ has one key: the first block, and the decision about it.
+    // Votes that must not conflict share a key: one key for the block, and one for the decision to finalize or skip.
     const what = kind === 'notarize' ? 'block' : 'decision'
-    // Views behind the end of an epoch begin anew with the next one.
+    // The next epoch reuses the view numbers that follow the end of an epoch.
     const key = `${node} ${what} ${epoch} ${view}`
     const before = this.votes.get(key)
     if (before === undefined) this.votes.set(key, `${kind}${hash}`)

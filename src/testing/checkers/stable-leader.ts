@@ -1,7 +1,8 @@
 /**
- * A stable leader: if a node has heard from the leader of its term within the shortest election timeout, it grants no vote and no
- * pre-vote to another candidate, unless the leader itself has started a transfer (dissertation, 4.2.3 and 9.6).
- * Otherwise a node that returns from a partition, or was removed, would depose a leader that all other nodes can hear.
+ * Checks "stable leader": if a node has heard from the leader of its term within the shortest election timeout, it
+ * grants no vote and no pre-vote to another candidate, unless the leader itself has started a transfer (Raft
+ * dissertation, 4.2.3 and 9.6). Otherwise a node that returns from a partition, or was removed, would depose a leader
+ * that all other nodes can hear.
  */
 import type { Message, Ready } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'
@@ -12,7 +13,10 @@ interface Ear {
   leader: number
   term: number
   heardMs: number
-  /** Whether the node heard anew from the leader since the last hand-out. Whether that was before or after a vote request is unknown. */
+  /**
+   * Whether contact with the leader was (re)established since the last `Ready`. Whether that was before or after a vote
+   * request is unknown.
+   */
   heardNow: boolean
   /** Candidates that may ignore the leader, because of a transfer. */
   forced: Set<number>

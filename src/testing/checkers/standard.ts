@@ -1,4 +1,4 @@
-/** The checkers that watch every run. */
+/** Registers the standard checkers, which watch every virtual cluster. */
 import { leaseGraceMs } from '../../replica/index.ts'
 import { AcknowledgedKept } from './acknowledged-kept.ts'
 import { BatchesOnce } from './batches-once.ts'
@@ -47,7 +47,7 @@ import type { Violations } from './violations.ts'
 import { WatchGuarantees } from './watch-guarantees.ts'
 import { WrittenStays } from './written-stays.ts'
 
-/** The checkers and pictures that a run itself uses. */
+/** The checkers and shared models that a simulation reads directly. */
 export interface StandardCheckers {
   readonly logs: MemberLogs
   readonly committed: Committed
@@ -63,9 +63,9 @@ export interface StandardCheckers {
   readonly draws: DrawCheckers
 }
 
-/** The facts about a run that checkers need in addition to reports. */
+/** The parameters of a run that checkers need in addition to its events. */
 export interface CheckedRun {
-  /** What orders the log. Promises of Raft itself are only checked there. */
+  /** The consensus protocol. The properties of Raft are not checked with `bft`. */
   readonly consensus?: 'raft' | 'bft' | undefined
   nowMs(): number
   /** A node that heard from its leader less than this ago has not reached an election timeout, even if its clock is wrong. */
@@ -75,7 +75,7 @@ export interface CheckedRun {
   readonly violations: Violations
 }
 
-/** Adds all standard checkers to a run, after the common pictures. */
+/** Adds the shared models and all standard checkers to a run. */
 export function addStandardCheckers(checkers: Checkers, run: CheckedRun): StandardCheckers {
   const report = checkers.reportOf.bind(checkers)
   const logs = checkers.add(new MemberLogs())

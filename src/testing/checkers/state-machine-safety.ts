@@ -1,5 +1,5 @@
 /**
- * State machine safety: no two nodes ever apply different entries at the same index, even after restarts, and
+ * Checks "state machine safety": no two nodes ever apply different entries at the same index, even after restarts, and
  * each node applies its entries in order, without a gap (Raft paper, figure 3).
  */
 import type { Entry } from '../../../consensus/index.ts'

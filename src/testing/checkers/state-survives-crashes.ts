@@ -1,6 +1,7 @@
 /**
- * State survives crashes: a member whose disk was never damaged still has its state after every crash, and does not have
- * to fetch it from a peer. So a flushed state is complete, and the log begins no later than the state ends.
+ * Checks "state survives crashes": a member whose disk was never damaged still has its state after every crash, and
+ * does not have to fetch it from a peer. So a flushed state is complete, and the log begins no later than the state
+ * ends.
  */
 import type { Checker, Report } from './checker.ts'
 
@@ -9,7 +10,7 @@ interface Life {
   opened: boolean
   /** Whether the member has a state. */
   loaded: boolean
-  /** Whether the member took part with a state until the end of its previous life. */
+  /** Whether the member was open and had a state when its process last ended. */
   wasWhole: boolean
   damaged: boolean
 }

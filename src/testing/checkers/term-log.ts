@@ -1,4 +1,4 @@
-/** A log reduced to its first index and the term of each entry. */
+/** A Raft log reduced to its first index and the term of each entry. Checkers use it to model the logs of members. */
 import { assert } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 

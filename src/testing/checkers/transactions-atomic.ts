@@ -1,6 +1,7 @@
 /**
- * Transactions are atomic. All changes of a transaction are in one revision, which has no other changes. Its conditions and reads see the
- * state just before. A transaction of unknown outcome was executed completely and only once, or not at all.
+ * Checks "transactions are atomic": all changes of a transaction are in one revision, which has no other changes. Its
+ * conditions and reads see the state just before. A transaction of unknown outcome was executed completely and only
+ * once, or not at all.
  */
 import type { Checker, Report } from './checker.ts'
 import type { AttemptFact, Fact, WriteFact } from './facts.ts'

@@ -1,7 +1,10 @@
-/** The violations that checkers found. A run continues after a violation, so that all violations are found. */
+/**
+ * Collects the property violations that checkers report. A run continues after a violation, so that later ones are
+ * found too.
+ */
 import type { Property } from './checker.ts'
 
-/** A broken promise. */
+/** A violation of a checked property. */
 export interface Violation {
   readonly property: Property
   readonly what: string

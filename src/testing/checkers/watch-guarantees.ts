@@ -1,4 +1,7 @@
-/** Watch guarantees: at the end, every watch of a run is compared with the whole history. `watch.ts` lists the nine guarantees. */
+/**
+ * Checks "watch guarantees": at the end of a run, every watch is compared with the store's whole history. `watch.ts`
+ * lists the nine guarantees.
+ */
 import type { Checker } from './checker.ts'
 import type { Fact } from './facts.ts'
 import type { OneHistory } from './one-history.ts'

@@ -1,7 +1,8 @@
 /**
- * Written data stays. A member that opens its log again finds all entries, the term and the vote that the log had reported as durable,
- * except for entries that a write under way has replaced, and for entries after one that the cluster has replaced. A member whose log
- * has lost data must not open it. As long as no fault has damaged its disk, such a loss never happens.
+ * Checks "what is written stays": a member that reopens its log finds all entries, the term and the vote that the log
+ * had reported as durable. The exceptions are entries that a write in flight has replaced, and entries after one that
+ * the cluster has replaced. A member whose log has lost data must not open it, and such a loss may happen only after a
+ * fault has damaged its disk.
  */
 import type { Checker, Report } from './checker.ts'
 import type { Committed } from './committed.ts'
@@ -59,8 +60,9 @@ export class WrittenStays implements Checker {
   }
 
   /**
-   * Whether the log begins after a committed entry in whose place it had another one. A state that was fetched to repair a lost one can be
-   * that far while the log still has its old end. No entry after the other one can be committed, so the next start drops them all.
+   * Whether the log now begins after a committed entry that conflicts with its old entry at that index. This happens
+   * when a member repairs its state from a peer while its log still has an old tail. No entry after the conflict can be
+   * committed, so the next start drops them all.
    */
   private beginsAnew(before: MemberLog, after: MemberLog): boolean {
     const { baseIndex, baseTerm } = after.durable
@@ -73,7 +75,7 @@ export class WrittenStays implements Checker {
 /** The errors with which a member reports that promised data may be lost. */
 const lossCodes: ReadonlySet<string> = new Set(['LogDamaged', 'IdentityLost'])
 
-/** For each index, the terms of the entries that writes under way could have stored there. */
+/** For each index, the terms of the entries that writes in flight could have stored there. */
 function replacements({ pending }: MemberLog): ReadonlyMap<number, ReadonlySet<number>> {
   const out = new Map<number, Set<number>>()
   for (const { index, term } of pending.flat()) out.set(index, (out.get(index) ?? new Set()).add(term))

@@ -1,6 +1,7 @@
 /**
- * Tracks which parts of a node's log have been on disk for a while: they were synced, and then the witness was saved twice. Only
- * these parts may be damaged, because newer data that the witness does not know yet could be lost without a trace.
+ * Tracks which sectors of a simulated node's log are old enough for fault injection: they were synced, and then the
+ * witness (the hard-state file) was saved twice. Newer data, which the witness does not cover yet, could be lost
+ * without the node being able to notice.
  */
 import type { FileHandle } from '../../../base/index.ts'
 import { isLogFile } from './damage.ts'
@@ -13,7 +14,7 @@ const isWitness = (path: string): boolean => path.endsWith('/log/witness')
 interface Sectors {
   /** How many saves of the witness had begun when each sector was synced. */
   readonly synced: Map<number, number>
-  /** Those that were written since. */
+  /** The sectors that were written since the last sync. */
   readonly fresh: Set<number>
 }
 

@@ -1,6 +1,7 @@
 /**
- * Damages the files of a node, as disks do to bytes that were written and synced long ago. Fresh bytes are spared: nothing on
- * the disk shows yet that they were promised, so no log on a single disk could notice their loss (README of src/storage).
+ * Injects bit rot and misdirected writes into the files of a simulated node. Recently synced bytes are spared: nothing
+ * on the disk records yet that they were acknowledged, so no log on a single disk could notice their loss (README of
+ * src/storage).
  */
 import { below } from '../../../base/index.ts'
 import type { MemoryFiles } from '../../storage/index.ts'
@@ -15,8 +16,8 @@ export type Damage = 'rot' | 'misdirected'
 export const isLogFile = (path: string): boolean => path.includes('/log/')
 
 /**
- * Damages one of the files that `choose` accepts. Returns its path, or undefined if there was nothing to damage. `aged` tells
- * whether a sector of a file is old enough to be damaged.
+ * Damages one of the files that `choose` accepts. Returns its path, or undefined if there was nothing to damage. `aged`
+ * returns whether a sector of a file is old enough to be damaged.
  */
 export function damageFile(
   files: MemoryFiles,

@@ -1,13 +1,15 @@
 /**
- * The disk of a device, where its client keeps documents. It outlives the processes of the device. A write is there when its time has come;
- * a process that dies before loses it whole, and one that dies shortly after has written it without knowing.
+ * The simulated storage in which a client device keeps documents. It survives restarts of the device.
+ *
+ * A write takes effect atomically after a random delay, and completes after another. A process that dies during the
+ * first delay loses the write. One that dies during the second has written it without knowing.
  */
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../documents/device/memory.ts'
 import type { Life } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
 
-/** How long the way to the disk takes, and the way back. */
+/** The range of each of the two delays. */
 const wayMs = [0.02, 4] as const
 
 export class DeviceDisk {
@@ -29,12 +31,12 @@ export class DeviceDisk {
     return this.storage
   }
 
-  /** Whether all is written that the present process wanted to write. */
+  /** Whether the current process has no request in flight. */
   get isIdle(): boolean {
     return this.storage?.busy === 0
   }
 
-  /** The process has ended, so nobody holds its lists any more. */
+  /** Releases the change lists that the ended process held. */
   release(): void {
     void this.inner?.close()
     this.inner = undefined
@@ -49,7 +51,7 @@ export class DeviceDisk {
 }
 
 class DeviceStorage implements DocumentStorage {
-  /** How many requests are under way. */
+  /** How many requests are in flight. */
   busy = 0
   private readonly inner: MemoryStorage
   private readonly life: Life

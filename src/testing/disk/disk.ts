@@ -87,7 +87,7 @@ export class VirtualDisk {
     return this.files.image()
   }
 
-  /** Makes the next record that is read from the state wrong. */
+  /** Corrupts the next record that is read from the state. */
   rotState(): void {
     this.kv.rotten = true
   }

@@ -1,7 +1,7 @@
 /**
- * A key-value store that fails as LevelDB can fail: synced batches are missing at the end or in
- * the middle, records are missing, values are wrong, iterators end early, or the database is suddenly empty. Lasting damage
- * can be ordered while the store is closed or open, and takes effect when the store is opened next.
+ * A simulated state database that fails as LevelDB can fail: synced batches are missing at the end or in the middle,
+ * records are missing, values are wrong, iterators end early, or the database is suddenly empty. Lasting damage can be
+ * requested while the store is closed or open, and takes effect when the store is opened next.
  */
 import { below } from '../../../base/index.ts'
 import type { Kv, KvChange, KvFactory, KvRange, KvRecord } from '../../../base/index.ts'
@@ -95,7 +95,10 @@ export class FaultyKvFactory implements KvFactory {
     return wrong
   }
 
-  /** Passes on a read value, or damages it if that was ordered. The value comes from the store or from a separate file. */
+  /**
+   * Passes on a read value, or corrupts it if that was requested. The value comes from the store or from a separate
+   * file.
+   */
   read(value: Uint8Array): Uint8Array {
     if (!this.rotten || value.length === 0) return value
     this.rotten = false

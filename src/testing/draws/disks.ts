@@ -1,4 +1,7 @@
-/** What the disks of members have of the key of draws. */
+/**
+ * Inspects the disks of simulated members for key shares of draws (the random beacon). It verifies that old secrets are
+ * erased, and detects when damage has destroyed the key.
+ */
 import { ByteReader, checksum32, latin1 } from '../../../base/index.ts'
 import { thresholdFor } from '../checkers/draws/log.ts'
 import type { Cluster } from '../cluster.ts'
@@ -7,7 +10,7 @@ import { VirtualProcess } from '../process.ts'
 import { shareAt } from './sharing.ts'
 
 const lookMs = 250
-/** How many stalls of a disk may lie between the end of a round and the erasing. */
+/** How many disk stalls are allowed for between the end of a round and the erasure. */
 const stalls = 4
 
 export class Disks {
@@ -15,7 +18,7 @@ export class Disks {
   /** By member: its life and the round, and since when it has been running with that round applied. */
   private readonly calm = new Map<string, { readonly state: string; sinceMs: number }>()
   private readonly graceMs: number
-  /** An index at which the log had the present ceremony. */
+  /** A log index at which the current ceremony was in effect. */
   private index = 0
 
   constructor(cluster: Cluster, stallMs: number) {
@@ -35,7 +38,7 @@ export class Disks {
     look()
   }
 
-  /** Lets the time pass after which all are searched, if nothing happens. */
+  /** Lets enough time pass for all disks to be searched, provided that no fault or new round intervenes. */
   searchAll(): Promise<void> {
     return this.cluster.run(this.graceMs + 2 * lookMs)
   }

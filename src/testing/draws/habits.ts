@@ -1,4 +1,7 @@
-/** A member's ports for draws. Checkers hear what passes them, and a member that cheats does so here, not in the product. */
+/**
+ * A simulated member's ports for draws (the random beacon). They report to the checkers, and inject the misbehaviour of
+ * a cheating member, so the product needs no code for cheating.
+ */
 import { concatBytes, encodeValue, hex, latin1, utf8 } from '../../../base/index.ts'
 import type { DealTask, Dealing, Keys, Sharing } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
@@ -22,12 +25,14 @@ export interface DrawPorts {
 export const lotName = (number: number): string => `lot/${number}`
 
 const stepMsMax = 8
-/** The share of its messages to peers with which a curious member asks for parts. */
+/**
+ * The probability, per Raft message, that a curious member asks the peer for partial signatures of an uncommitted name.
+ */
 const askRate = 0.02
 
 const spoiled = (bytes: Uint8Array): Uint8Array => bytes.map((byte, at) => (at === 7 ? byte ^ 1 : byte))
 
-/** For one life of a member. */
+/** Creates the ports for one life of a member. */
 export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life, random: SeededRandom): DrawPorts {
   const { log, parts, erased } = cluster.watched.draws
   const honest = simulatedSharing(

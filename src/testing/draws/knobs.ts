@@ -1,21 +1,24 @@
-/** The knobs of draws. They come from a random source of their own, so that they do not affect the other knobs of a seed. */
+/**
+ * The simulator's knobs (random parameters) for draws, the random beacon. They come from a random source of their own,
+ * so that they do not affect the other knobs of a seed.
+ */
 import type { SeededRandom } from '../random.ts'
 import type { DrawFaultKind, Habit } from '../reached/draw-rows.ts'
 
 export interface DrawKnobs {
-  /** How many clients draw; 0 for runs without draws. They work for the whole time of the faults. */
+  /** How many clients draw; 0 for runs without draws. They work throughout the fault phase. */
   readonly drawers: number
   /** Their mean pause, and the share of their requests that ask for a new key. */
   readonly drawEveryMs: number
   readonly renewRate: number
-  /** What members that cheat do. */
+  /** How the cheating members misbehave. */
   readonly habits: readonly Habit[]
   /** The time between two faults of dealings, and how often each kind is chosen. */
   readonly drawPauseMs: readonly [min: number, max: number]
   readonly drawWeights: Readonly<Record<DrawFaultKind, number>>
 }
 
-/** One seed in thirteen draws. No seed that is kept for a bug that it found without draws may be among them. */
+/** One seed in thirteen uses draws. These must not include a regression seed that found its bug without draws. */
 export const drawersOf = (seed: number): number => (seed % 13 === 1 ? 2 : 0)
 
 export function knobsOfDraws(random: SeededRandom): DrawKnobs {

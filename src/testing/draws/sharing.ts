@@ -1,6 +1,7 @@
 /**
- * The mathematics of draws for simulations: Shamir's sharing with Feldman's commitments, modulo a small prime. A "point" is its number in
- * the clear, so nothing is secret and `verifyDraw` accepts no proof. All bytes have their real sizes.
+ * A fast, insecure replacement for the cryptography of draws (the random beacon) in simulations: Shamir's sharing with
+ * Feldman's commitments, modulo a small prime. A "point" is just its number in the clear, so nothing is secret and
+ * `verifyDraw` accepts no proof. All byte strings have their real sizes.
  */
 import { NitroError, concatBytes, equalBytes, sharedKeyBytes, sharedSignatureBytes } from '../../../base/index.ts'
 import type { Sharing } from '../../../base/index.ts'
@@ -15,7 +16,7 @@ const sum = (numbers: readonly bigint[]): bigint => numbers.reduce((a, b) => (a 
 const numberAt = (bytes: Uint8Array, at = 0): bigint => new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(at)
 const hashed = (...parts: Uint8Array[]): bigint => 1n + (numberAt(nodeCrypto.sha256(concatBytes(parts))) % (prime - 1n))
 
-/** Each number is followed by its size, so that no share is a piece of a point. */
+/** Each number is followed by its size, so that the bytes of a share never occur inside those of a point. */
 function bytesOf(numbers: readonly bigint[], size: number): Uint8Array {
   const bytes = new Uint8Array(numbers.length * size)
   for (const [i, number] of numbers.entries()) {
@@ -25,7 +26,7 @@ function bytesOf(numbers: readonly bigint[], size: number): Uint8Array {
   return bytes
 }
 
-/** The coefficients behind commitments; none if these are none. */
+/** Decodes the coefficients from commitments. Returns an empty list if the commitments are malformed. */
 export function coefficientsOf(commitments: Uint8Array): readonly bigint[] {
   const length = Math.floor(commitments.length / sharedKeyBytes)
   const numbers = Array.from({ length }, (_, i) => numberAt(commitments, i * sharedKeyBytes))
@@ -35,7 +36,7 @@ export function coefficientsOf(commitments: Uint8Array): readonly bigint[] {
 const valueAt = (commitments: Uint8Array, place: number): bigint =>
   coefficientsOf(commitments).reduceRight((value, one) => (value * BigInt(place) + one) % prime, 0n)
 
-/** The true share of a place. */
+/** The correct share of the member at position `place`, counted from 1. */
 export const shareAt = (commitments: Uint8Array, place: number): Uint8Array =>
   bytesOf([valueAt(commitments, place)], shareBytes)
 

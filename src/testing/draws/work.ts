@@ -1,6 +1,7 @@
 /**
- * Draws in a run: callers ask any member for new and old names, for the key and now and then for a new one, while nodes fail and fewer
- * than a threshold of them cheat. After the faults all must be as if nothing had happened, and then hold against the cheaters alone.
+ * The simulator's workload for draws (the random beacon). Callers ask any member for new and old names, for the key and
+ * occasionally for a new key, while nodes fail and fewer than a threshold of them cheat. After the faults the cluster
+ * must recover fully, and then keep working with cheating as the only fault.
  */
 import { isNitroError, messageOf, present } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -17,7 +18,7 @@ import { lotName } from './habits.ts'
 
 type Asked = Pick<Client, 'admin' | 'draws'>
 
-/** A member that has asked for dealings in vain waits for up to a minute, by a clock that may be slow. */
+/** After an unsuccessful request for dealings a member waits for up to a minute, by a clock that may be slow. */
 const settleMs = 90_000
 const calmMs = 30_000
 const callMs = 10_000
@@ -66,7 +67,7 @@ export class DrawWork {
     for (const name of cluster.watched.draws.log.cheaters) cluster.member(name).habits = isOn ? knobs.habits : []
   }
 
-  /** Ends the time of faults: callers begin nothing new, and nobody cheats. */
+  /** Ends the fault phase: callers send no new requests, and members stop cheating. */
   calm(): void {
     const { cluster, knobs } = this
     this.isOver = true
@@ -89,7 +90,7 @@ export class DrawWork {
       if (client === undefined) await process.connect().then((one) => (client = one), failed)
       const name = random.chance(0.5) ? random.pick(cluster.names) : undefined
       const asked = name === undefined ? client : cluster.node(name)
-      // Nobody waits for the answer: a node that is killed gives none.
+      // The response is not awaited, because a killed node never sends one.
       if (asked !== undefined && !this.isOver) this.ask(name ?? process.name, asked).catch(failed)
     }
   }
@@ -138,7 +139,7 @@ export class DrawWork {
     if (cluster.watched.draws.log.cheaters.size === 0) return
     this.cheat(true)
     const where = `against ${knobs.habits.join(', ')}`
-    // Once, since a round may get by without the cheater by luck.
+    // No retries, because a later round might avoid the cheater by luck.
     if (await this.persist('honest dealers stay', `no key ${where}`, 0, (nodeOf) => this.renew(nodeOf(first))))
       await this.askAll(where)
     this.cheat(false)
@@ -154,7 +155,10 @@ export class DrawWork {
     })
   }
 
-  /** Asks a cluster that was restored at a revision. It must know what was drawn until then, and draw anew with a key of its own. */
+  /**
+   * Checks a cluster that was restored at a revision. It must return the earlier draws, and make new ones with a key of
+   * its own.
+   */
   async restored({ draws }: Asked, revision: number): Promise<void> {
     const { cluster, values } = this
     if (this.knobs.drawers === 0) return
@@ -167,7 +171,10 @@ export class DrawWork {
     if (wrong !== undefined) cluster.violations.add('draws are true', `the restored cluster gave ${wrong}`)
   }
 
-  /** Tries until it works, and resolves with whether it did. */
+  /**
+   * Retries `attempt` for up to `limitMs`, and resolves with whether it succeeded. If not, reports a violation of
+   * `property`.
+   */
   private async persist(
     property: Property,
     when: string,

@@ -1,4 +1,7 @@
-/** Faults of apps: they are killed, paused, restarted one after the other, and cut off from each other or from the cluster. */
+/**
+ * The faults that the simulator injects into apps: kills, pauses, rolling restarts, and partitions from each other or
+ * from the cluster.
+ */
 import type { AppProcess } from '../app-process.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
@@ -13,7 +16,7 @@ export interface AppStrike {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly app: AppProcess
-  /** Calls `run` later, unless the time of faults is over by then. */
+  /** Calls `run` later, unless the fault phase has ended by then. */
   readonly after: (delayMs: number, run: () => void) => void
 }
 
@@ -59,15 +62,15 @@ const fromTheCluster: AppFault = ({ cluster, app, random, after }) => {
   )
 }
 
-/** Restarts all instances of the app's service, one after the other, as a new version is brought out. */
+/** Restarts all instances of the app's service one after the other, as a rolling deployment does. */
 const restarts: AppFault = ({ cluster, app, after }) => {
   const instances = cluster.guests.apps.filter(({ service, running }) => service === app.service && running)
-  // No further one is stopped once the time of faults is over.
+  // No further instance is stopped once the fault phase has ended.
   void restartInTurn(instances, () => new Promise<void>((resolve) => after(0, resolve)))
   return instances.length > 1
 }
 
-/** Stops and starts apps, one after the other, each when `turn` resolves. */
+/** Stops and starts apps one after the other, and awaits `beforeEach` before each. */
 export async function restartInTurn(
   apps: readonly AppProcess[],
   turn: () => Promise<void> = () => Promise.resolve(),
@@ -88,7 +91,7 @@ export const appFaults: Readonly<Record<AppFaultKind, AppFault>> = {
   'apps restarted in turn': restarts,
 }
 
-/** Draws the faults of apps in a run. Their numbers continue after `before`. */
+/** Plans the faults of apps in a run. Their numbers continue after `before`. */
 export function planAppFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
   const { instances, streamApps, appWeights: weights, appPauseMs: pauseMs, callMs: workMs } = knobs
   if (instances + streamApps === 0) return []

@@ -1,7 +1,7 @@
 /**
- * The atlas knows which copies of the data are good. Damage is placed so that a quorum of nodes keeps a good log and a good state,
- * because data that no quorum has can't be recovered. A node counts as broken from its damage until it is seen whole again. That
- * means: it was opened anew and is ready, or, if its log was damaged, it was replaced and is a voter.
+ * Decides which nodes the simulator may damage. A quorum of nodes must keep a good log and a good state, because data
+ * that no quorum has can't be recovered. A node counts as broken from its damage until it has recovered: it has
+ * reopened and is ready, or, if its log was damaged, it was replaced and is a voter.
  */
 import { faultyOf } from '../../../consensus/simplex/index.ts'
 import type { Cluster } from '../cluster.ts'
@@ -43,7 +43,7 @@ export class Atlas {
     return others.length < this.spare
   }
 
-  /** How many nodes may be gone while the others go on. Who lies counts as gone. */
+  /** How many more nodes may fail while the others continue. Byzantine members count as failed already. */
   get spare(): number {
     const { consensus, liars, names } = this.cluster
     if (consensus === 'bft') return faultyOf(names.length + liars.length) - liars.length
@@ -54,7 +54,7 @@ export class Atlas {
     this.wounds.set(name, { member: name, life: this.cluster.member(name).lives })
   }
 
-  /** The nodes that are damaged, ruined, or not yet seen whole again. */
+  /** The nodes that are permanently damaged or have not recovered yet. */
   broken(): string[] {
     for (const [name, wound] of this.wounds) if (this.healed(name, wound)) this.wounds.delete(name)
     return [...new Set([...this.wounds.keys(), ...this.cluster.ruined])]

@@ -1,4 +1,7 @@
-/** Faults of clients that hold locks: they are paused, killed, or cut off from nodes. */
+/**
+ * The faults that the simulator injects into clients that hold locks: pauses, stalls, kills, partitions and slow
+ * routes.
+ */
 import type { ClientProcess } from '../client-process.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
@@ -13,7 +16,7 @@ export interface ClientStrike {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly client: ClientProcess
-  /** Calls `run` later, unless the time of faults is over by then. */
+  /** Calls `run` later, unless the fault phase has ended by then. */
   readonly after: (delayMs: number, run: () => void) => void
 }
 
@@ -85,7 +88,7 @@ export const clientFaults: Readonly<Record<ClientFaultKind, ClientFault>> = {
   'client slow route': slowRoute,
 }
 
-/** Draws the client faults of a run. Their numbers continue after `before`. */
+/** Plans the client faults of a run. Their numbers continue after `before`. */
 export function planClientFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
   const { syncClients, syncWeights: weights, syncPauseMs: pauseMs, syncMs: workMs } = knobs
   if (syncClients === 0) return []

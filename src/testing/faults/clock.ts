@@ -1,4 +1,7 @@
-/** Faults of time: paused processes, event loops that stall, clocks that are set. */
+/**
+ * The timing faults that the simulator injects into nodes: paused processes, stalled event loops and jumps of the wall
+ * clock.
+ */
 import type { Fault } from './fault.ts'
 
 /** Pauses the node as SIGSTOP does, while its clocks go on. */

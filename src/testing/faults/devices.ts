@@ -1,4 +1,7 @@
-/** Faults of devices: they sleep without a network, start again from their disks, and lose them. */
+/**
+ * The faults that the simulator injects into devices that edit documents: they go offline, pause, restart from their
+ * disks, or lose their disks.
+ */
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { deviceFaultKinds } from '../reached/rows.ts'
@@ -10,7 +13,7 @@ import type { PlannedFault } from './schedule.ts'
 
 type DeviceFault = (strike: ClientStrike) => boolean | void
 
-/** Cuts the device off from all nodes, often for long, while somebody goes on working with it. */
+/** Cuts the device off from all nodes, often for long, while it keeps editing. */
 const asleep: DeviceFault = ({ cluster, client, random, after }) => {
   cluster.partition(client.name, cluster.names, random.chance(0.7) ? 'cut' : 'blackhole')
   after(random.between(50, random.pick([1_000, 5_000, 15_000])), () => cluster.heal(client.name, cluster.names))
@@ -31,7 +34,7 @@ export const deviceFaults: Readonly<Record<DeviceFaultKind, DeviceFault>> = {
   'device without its disk': withoutDisk,
 }
 
-/** Draws the faults of devices in a run. Their numbers continue after `before`. */
+/** Plans the faults of devices in a run. Their numbers continue after `before`. */
 export function planDeviceFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
   const { devices, deviceWeights: weights, devicePauseMs: pauseMs, documentMs: workMs } = knobs
   if (devices === 0) return []

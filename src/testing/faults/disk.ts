@@ -1,4 +1,7 @@
-/** Faults of disks: failed syncs, full disks, and damage to log, state and other files. */
+/**
+ * The disk faults that the simulator injects into nodes: failed syncs, full disks, and damage to the log, the state and
+ * other files.
+ */
 import type { Damage } from '../disk/damage.ts'
 import { isLogFile } from '../disk/damage.ts'
 import type { KvDamage } from '../disk/faulty-kv.ts'

@@ -1,4 +1,7 @@
-/** Faults of the members that keep the key of draws. */
+/**
+ * The faults that the simulator injects into draws (the random beacon): power loss during key generation, and damaged
+ * key shares.
+ */
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import { drawFaultKinds } from '../reached/draw-rows.ts'
@@ -24,7 +27,10 @@ const crashWhileDealing: Fault = (strike) => {
   })
 }
 
-/** Mostly while all members have a share, since otherwise the key may be lost, which ends much of what could be tested. */
+/**
+ * Corrupts a member's share file, mostly while all members have a share. Otherwise the key may be lost, which leaves
+ * little to test.
+ */
 const damagedShares: Fault = (strike) => {
   const { cluster, name, random } = strike
   const { log } = cluster.watched.draws
@@ -42,7 +48,7 @@ export const drawFaults: Readonly<Record<DrawFaultKind, Fault>> = {
   'damaged shares': damagedShares,
 }
 
-/** Their numbers continue after `before`. */
+/** Plans the faults of draws in a run. Their numbers continue after `before`. */
 export function planDrawFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
   const { drawers, drawWeights: weights, drawPauseMs: pauseMs, faultsMs: workMs } = knobs
   if (drawers === 0) return []

@@ -1,6 +1,6 @@
 /**
- * The type of all faults. A new kind of fault needs its name in `faultKinds` (`reached/rows.ts`), a function of this type in the
- * file for its group, and that function's name in `standard.ts`.
+ * The signature of the faults that the simulator injects into nodes. A new kind of fault needs its name in `faultKinds`
+ * (`reached/rows.ts`), a function of this type in the file for its group, and that function's name in `standard.ts`.
  */
 import type { Cluster } from '../cluster.ts'
 import type { SeededRandom } from '../random.ts'
@@ -13,11 +13,11 @@ export interface Strike {
   readonly random: SeededRandom
   /** The node that the fault hits. */
   readonly name: string
-  /** Calls `run` later, unless the time of faults is over by then. */
+  /** Calls `run` later, unless the fault phase has ended by then. */
   readonly after: (delayMs: number, run: () => void) => void
 }
 
-/** Makes the fault happen. Returns false if there was nothing that it could hit. */
+/** Injects the fault. Returns false if there was nothing that it could hit. */
 export type Fault = (strike: Strike) => boolean | void
 
 export function startWithin(strike: Strike, withinMs: number): void {

@@ -1,21 +1,24 @@
-/** When clients and apps meet faults, and which. */
+/**
+ * Plans the times and kinds of the faults for one workload of a simulation: lock clients, apps, devices, runners or
+ * draws.
+ */
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
 import { itemAt } from '../weights.ts'
 import type { PlannedFault } from './schedule.ts'
 
-/** The faults of one sort of processes. */
+/** The faults of one workload. */
 export interface GuestFaults<Kind extends PlannedFault['kind']> {
   readonly kinds: readonly [Kind, ...Kind[]]
   readonly weights: Readonly<Record<Kind, number>>
-  /** How long these processes work before the time of faults is over. */
+  /** How long the workload runs before the fault phase ends. */
   readonly workMs: number
   /** The longest wait for the first fault. */
   readonly firstMs: number
   readonly pauseMs: readonly [min: number, max: number]
 }
 
-/** Draws the faults of a run. Their numbers continue after `before`. */
+/** Plans the faults at random. Their numbers continue after `before`. */
 export function planGuestFaults<Kind extends PlannedFault['kind']>(
   random: SeededRandom,
   { faultsMs }: Knobs,

@@ -1,4 +1,7 @@
-/** Faults of the network: all kinds of partitions, slow and lossy routes, and messages that come twice or out of order. */
+/**
+ * The network faults that the simulator injects: all kinds of partitions, slow and lossy routes, and duplicated or
+ * reordered messages.
+ */
 import type { PartitionMode } from '../../../net/index.ts'
 import type { SeededRandom } from '../random.ts'
 import type { Fault, Strike } from './fault.ts'

@@ -1,4 +1,4 @@
-/** Faults of processes: power losses, and killed and stopped processes. */
+/** The process faults that the simulator injects into nodes: power losses, kills and clean restarts. */
 import { below } from '../../../base/index.ts'
 import { durabilityPoints } from '../reached/rows.ts'
 import type { DurabilityPoint } from '../reached/rows.ts'

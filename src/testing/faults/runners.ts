@@ -1,4 +1,7 @@
-/** Faults of runners and their machines. Many last for longer than a host's lease, and some until its instances start elsewhere. */
+/**
+ * The faults that the simulator injects into runners and their machines. Many last for longer than a host's lease, and
+ * some until the host's instances start elsewhere.
+ */
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
@@ -13,7 +16,7 @@ export interface RunnerStrike {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly machine: RunnerMachine
-  /** Calls `run` later, unless the time of faults is over by then. */
+  /** Calls `run` later, unless the fault phase has ended by then. */
   readonly after: (delayMs: number, run: () => void) => void
 }
 
@@ -30,7 +33,7 @@ const kill: RunnerFault = ({ machine, random, after }) => {
   return true
 }
 
-/** The process is there, and its record is not. */
+/** Kills the runner after it has started a process and before it has recorded it. */
 const killAmidStart: RunnerFault = (strike) => {
   strike.machine.atNext.start = () => strike.after(0, () => kill(strike))
 }
@@ -41,7 +44,7 @@ const pause: RunnerFault = ({ machine: { runner }, random }) => {
   return true
 }
 
-/** It has made its plan, and sends it when another one leads. */
+/** Pauses the planner after it has made a plan, so that it sends the plan when another planner leads. */
 const pauseAmidWrite: RunnerFault = ({ cluster, random }) => {
   const planner = cluster.guests.machines.find(({ isPlanner }) => isPlanner)
   if (planner !== undefined) planner.atNext.write = () => planner.runner.pauseFor(random.between(9_000, 16_000))
@@ -53,7 +56,7 @@ function cutOff({ cluster, random, after }: RunnerStrike, names: readonly string
   after(forMs, () => cluster.heal(names, cluster.names))
 }
 
-/** Hits the machine of the single service, if that runs: the others lose nothing but their runner. */
+/** Prefers the machine that runs the single service. On any other machine this fault would only cut off the runner. */
 const machineCutOff: RunnerFault = (strike) => {
   const { cluster, machine, random } = strike
   const { names } = cluster.guests.machines.find(({ system }) => system.holdsLock) ?? machine
@@ -78,7 +81,7 @@ export const runnerFaults: Readonly<Record<RunnerFaultKind, RunnerFault>> = {
     cluster.guests.machines.some(({ system }) => system.killOne(random, 'lock')),
 }
 
-/** Draws the faults of runners in a run. Their numbers continue after `before`. */
+/** Plans the faults of runners in a run. Their numbers continue after `before`. */
 export function planRunnerFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
   const { runners, runnerWeights: weights, runnerPauseMs: pauseMs, faultsMs: workMs } = knobs
   if (runners === 0) return []

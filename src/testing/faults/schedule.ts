@@ -1,6 +1,7 @@
 /**
- * The schedule of a run's faults. The whole schedule is drawn before the first fault, and each fault has a random source of its own.
- * So a fault can be left out without a change to the others, which is how a failing schedule is made smaller.
+ * Plans and injects the faults of a simulation. The whole schedule is generated before the first fault, and each fault
+ * has a random source of its own. So a fault can be left out without changing the others, which is how a failing
+ * schedule is minimized.
  */
 import { present } from '../../../base/index.ts'
 import { AppProcess } from '../app-process.ts'
@@ -33,7 +34,7 @@ const ofMembers = { ...standardFaults, ...drawFaults }
 
 export interface PlannedFault {
   readonly number: number
-  /** When the fault happens, counted from the beginning of the time of faults. */
+  /** When the fault happens, counted from the beginning of the fault phase. */
   readonly atMs: number
   readonly kind:
     | FaultKind
@@ -64,7 +65,7 @@ export function planFaults(cluster: Cluster, knobs: Knobs): PlannedFault[] {
   return out
 }
 
-/** Makes planned faults happen, from {@link begin} until {@link end}. */
+/** Injects the planned faults, from {@link begin} until {@link end}. */
 export class Faults {
   private readonly cluster: Cluster
   private readonly atlas: Atlas
@@ -83,7 +84,7 @@ export class Faults {
     for (const fault of planned) after(fault.atMs, () => this.strike(fault, after))
   }
 
-  /** Ends the time of faults. The effects of faults end for all nodes, or only for the nodes in `names`. */
+  /** Ends the fault phase. The effects of faults end for all nodes, or only for the nodes in `names`. */
   end(names?: readonly string[]): void {
     this.process.end()
     for (const name of this.cluster.names) this.cluster.crashAtPoint(name, 0)

@@ -1,4 +1,4 @@
-/** All kinds of faults. */
+/** Maps the name of each node fault of the simulator to the function that injects it. */
 import type { FaultKind } from '../reached/rows.ts'
 import { pause, stall, wallClockJump } from './clock.ts'
 import {

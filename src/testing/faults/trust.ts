@@ -1,4 +1,7 @@
-/** Faults of encrypted clusters: somebody wants to get in, or between its members, and plain text is refused or taken again. */
+/**
+ * The faults that the simulator injects into encrypted clusters: an intruder tries to connect or to intercept links,
+ * and the requirement of encryption is switched on and off.
+ */
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
@@ -14,13 +17,13 @@ export interface TrustStrike {
   readonly random: SeededRandom
   /** The node that the fault hits. */
   readonly name: string
-  /** Calls `run` later, unless the time of faults is over by then. */
+  /** Calls `run` later, unless the fault phase has ended by then. */
   readonly after: (delayMs: number, run: () => void) => void
 }
 
 type TrustFault = (strike: TrustStrike) => boolean | void
 
-/** Somebody stands between a node and another one, or a client. */
+/** The intruder intercepts the links to a node from another node or a client. */
 const manInTheMiddle: TrustFault = ({ cluster, thief, random, name, after }) => {
   const others = [...cluster.names, ...cluster.clientNames].filter((one) => one !== name)
   const from = random.pick(others)
@@ -28,7 +31,7 @@ const manInTheMiddle: TrustFault = ({ cluster, thief, random, name, after }) => 
   thief.standBetween(from, name, (leave) => after(lengthMs, leave))
 }
 
-/** Somebody says to be a member, and knows all of it but its keys. */
+/** The intruder impersonates a member, of which it knows everything but the keys. */
 const stolenIncarnation: TrustFault = ({ thief, name }) => thief.pretend(name)
 
 const plainStranger: TrustFault = ({ thief, name }) => thief.enter(name, 'plain text')
@@ -37,7 +40,7 @@ const endedCertificate: TrustFault = ({ thief, name }) => thief.enter(name, 'an 
 
 const revokedCertificate: TrustFault = ({ thief, name }) => thief.enter(name, 'a revoked certificate')
 
-/** Plain text is refused from now on, or taken again. */
+/** Requires encryption from now on, or allows unencrypted links again. */
 const encryptionRequired: TrustFault = ({ cluster, random, name }) => {
   const node = cluster.node(name)
   if (cluster.tls !== 'both' || node === undefined) return false
@@ -54,7 +57,7 @@ export const trustFaults: Readonly<Record<TrustFaultKind, TrustFault>> = {
   'encryption required or not': encryptionRequired,
 }
 
-/** Draws these faults of a run. Their numbers continue after `before`. */
+/** Plans these faults for a run. Their numbers continue after `before`. */
 export function planTrustFaults(cluster: Cluster, knobs: Knobs, before: number): PlannedFault[] {
   const planned: PlannedFault[] = []
   if (cluster.tls === undefined) return planned

@@ -1,13 +1,14 @@
 /**
- * The power of liars over the rest of a run: while faults last, they delay and block routes, and restart honest members. The model of BFT
- * allows all that, and some attacks need it at exact moments, which random faults don't hit.
+ * Lets the Byzantine members of a virtual BFT cluster control their environment: during the fault phase they can delay
+ * and block routes, and restart honest members. The BFT fault model allows all that, and some attacks need it at exact
+ * moments that random faults don't hit.
  */
 import { flagNumbers } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { Cluster } from '../cluster.ts'
 import { VirtualProcess } from '../process.ts'
 
-/** For so long after its upgrade, a member can't reach one of the others. */
+/** For how long after its upgrade a member can't reach one of the others. */
 const unlinkedMs = 3_000
 
 export class Adversary {
@@ -35,7 +36,7 @@ export class Adversary {
     return this.cluster.names.length + this.cluster.liars.length
   }
 
-  /** Makes one honest member start without the newest flag. It is upgraded after half of the time of faults. */
+  /** Makes one honest member start without the newest flag. It is upgraded halfway through the fault phase. */
   holdBackFlag(): void {
     this.outdated = this.cluster.random.split('outdated').pick(this.cluster.names)
     this.cluster.member(this.outdated).flagsUpTo = flagNumbers.streams - 1
@@ -68,7 +69,7 @@ export class Adversary {
     return [...running.filter((one) => one.id > id), ...running.filter((one) => one.id < id)].map(({ name }) => name)
   }
 
-  /** Calls `run` later, unless the time of faults is over by then. */
+  /** Calls `run` later, unless the fault phase has ended by then. */
   after(delayMs: number, run: () => void): void {
     this.scheduler?.after(delayMs, () => {
       if (this.isActive) run()
@@ -83,7 +84,7 @@ export class Adversary {
     })
   }
 
-  /** Holds back everything that some members send to others and to liars. */
+  /** Holds back all traffic from `senders` to `receivers` and to the Byzantine members. */
   block(senders: readonly string[], receivers: readonly string[]): void {
     const { liars, network } = this.cluster
     for (const from of senders) for (const to of [...receivers, ...liars]) network.block(from, to, 'blackhole')
@@ -94,7 +95,7 @@ export class Adversary {
     this.cluster.heal(senders, [...receivers, ...this.cluster.liars])
   }
 
-  /** Makes the routes of liars faster than all others, so that their votes are in most certificates. */
+  /** Makes the routes of Byzantine members faster than all others, so that their votes are in most certificates. */
   favourLiars(): void {
     const { liars, names, network } = this.cluster
     for (const name of names) {

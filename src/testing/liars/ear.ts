@@ -1,4 +1,7 @@
-/** Reports to the checkers what an honest member of a BFT cluster does on its links. */
+/**
+ * Observes the links of an honest member of a virtual BFT cluster, and reports its votes, proposals, batches and closed
+ * links to the checkers.
+ */
 import { voteIn } from '../../../consensus/simplex/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Checkers } from '../checkers/checker.ts'
@@ -15,12 +18,12 @@ export function earFor(node: string, checkers: Checkers): Tongue {
       if (payload[0] !== posts.messages) return undefined
       for (const message of messagesIn(payload)) {
         if (message.type === 'batch') checkers.acted(node, { kind: 'submitted', batch: message.bytes })
-        // Members tell no votes but their own, and blocks of anybody.
+        // A member sends only its own votes, but forwards the blocks of any member.
         if (message.type === 'vote') self = message.vote.signer
         const vote = voteIn(message)
         if (vote?.signer !== self) continue
         checkers.voted(node, vote)
-        // A block that was noted as an ancestor has no proof, and the vote of any member.
+        // A block that the vote log stored as an ancestor has no proof, and carries the vote of an arbitrary member.
         if (message.type === 'proposal' && message.proposal.proof.length > 0)
           checkers.acted(node, { kind: 'proposed', block: message.proposal.block })
       }

@@ -1,6 +1,6 @@
 /**
- * A member that sends a state of its own making to whoever needs one. It tells the right digest of the honest state, and that its own is
- * the shortest, so that it is asked first.
+ * A simulated Byzantine member that sends a forged snapshot to members that need a state transfer. It reports the
+ * correct digest of the honest state, and understates the size of its copy so that it is asked first.
  */
 import { ByteReader, ByteWriter, concatBytes, utf8 } from '../../../base/index.ts'
 import type { KvRecord } from '../../../base/index.ts'
@@ -23,7 +23,7 @@ export function falseSnapshots(): Lie {
       const reader = new ByteReader(payload)
       const id = reader.uint()
       const number = reader.uint()
-      // The head is known when what follows it has come.
+      // The receiver reports the snapshot's head only once the data after it has arrived.
       if (number === 0) {
         const head = async (found: SnapshotHead): Promise<void> => {
           let sent = 0
@@ -48,7 +48,7 @@ function frameOf(header: Uint8Array, numbers: readonly number[], chunk: Uint8Arr
   return writer.take()
 }
 
-/** An answer about a state that says three quarters of its bytes. */
+/** Rewrites a response about a state so that it reports three quarters of the real size. */
 function shortened(payload: Uint8Array): Uint8Array {
   const bytesAt = payload.length - 8
   const writer = new ByteWriter(payload.length)
@@ -57,7 +57,7 @@ function shortened(payload: Uint8Array): Uint8Array {
   return writer.take()
 }
 
-/** A state at the same place of the log, whole in itself, that has one key. */
+/** A self-consistent snapshot at the same log position that contains a single key. */
 function chunksOf(head: SnapshotHead): AsyncIterable<Uint8Array> {
   const { configuration, index, term } = head
   const machine = new Machine({ readBlock: () => undefined })

@@ -1,17 +1,21 @@
 /**
- * A liar that hides a certificate without votes in the proof of a good block, and tries to fork the log with it:
+ * A simulated Byzantine member that hides a certificate without votes in the proof of a valid block, and tries to fork
+ * the log with it:
  *
- * 1. Its block becomes final at a few members, the witnesses, whose messages are held back. The victims need the liar for every quorum.
- * 2. A later view is nullified, and only then do the victims get its notarization, which they don't note.
- * 3. A proof has a forged notarization of that view for a rival of the final block. It is no news, so nobody verifies it.
- * 4. The victims restart, and the liar proposes a child of the rival.
+ * 1. Its block becomes final at a few members, the witnesses, whose messages are held back. The victims need the forger
+ *    for every quorum.
+ * 2. A later view is nullified. Only then do the victims get its notarization, which they don't write to their vote
+ *    logs.
+ * 3. A proof carries a forged notarization of that view for a rival of the final block. It seems redundant, so a faulty
+ *    implementation skips verifying it.
+ * 4. The victims restart, and the forger proposes a child of the rival.
  */
 import { medianOf, nextIndexOf, quorumOf, voteIn } from '../../../consensus/simplex/index.ts'
 import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../../../consensus/simplex/index.ts'
 import { hashOf } from './liar.ts'
 import type { Lie, Liar } from './liar.ts'
 
-/** After so many views a member has written its notes, because its reserved views are used up. */
+/** After this many views a member has written its vote log, because its reserved views are used up. */
 const viewsUntilNoted = 5
 const attemptMsMax = 25_000
 
@@ -105,7 +109,10 @@ class ForkAttempt {
     }
   }
 
-  /** Makes the victims note a proposal with the forged certificate, and ends the view before they can vote to finalize it. */
+  /**
+   * Makes the victims store a proposal with the forged certificate, and ends the view before they can vote to finalize
+   * it.
+   */
   private plant(): void {
     const { block } = this.first
     const [genuine] = this.certificatesAfter('notarize', block.view)
@@ -142,7 +149,7 @@ class ForkAttempt {
     return views.flatMap((one) => this.certificateOf(kind, one) ?? [])
   }
 
-  /** The genuine certificate that the victims' votes make together with the liar's, if there are enough. */
+  /** The genuine certificate that the victims' votes make together with the forger's, if there are enough. */
   private certificateOf(kind: VoteKind, view: number): Certificate | undefined {
     const heard = [...(this.votes.get(`${kind} ${view}`)?.values() ?? [])]
     const [one] = heard

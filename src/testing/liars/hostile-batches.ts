@@ -1,4 +1,7 @@
-/** Liars that attack with batches of their own making. */
+/**
+ * Simulated Byzantine members that craft their own batches: one activates a flag (feature gate) too early, and one
+ * overloads its peers.
+ */
 import { ByteWriter, flagNumbers } from '../../../base/index.ts'
 import { EntryBuilder, encodeCommand, maxEntryCommands, writeProgramSet } from '../../../execution/index.ts'
 import { batchesPerBlock } from '../../replica/simplex/index.ts'
@@ -57,7 +60,7 @@ export function overloader(liar: Liar): Lie {
     const batches = [bait, batchOf(tooMany, view, liar)]
     for (const to of liar.peers) {
       for (const batch of batches) liar.give(to, batch)
-      // Each member gets other ones, so they fill the next block of every leader.
+      // Each member gets different batches, so they fill the next block of every leader.
       for (let left = batchesPerBlock; left > 0; left--) liar.give(to, batchOf(empty, view, liar))
     }
     liar.request(

@@ -1,4 +1,7 @@
-/** Member keys for simulations. A hash replaces real signatures, which cost a large part of a run: nobody in a simulation forges any. */
+/**
+ * Member keys for simulated BFT clusters. A hash replaces real signatures, which would take much of a run's time. That
+ * is sound because no simulated member forges a signature.
+ */
 import { concatBytes, equalBytes, hex } from '../../../base/index.ts'
 import type { Keys } from '../../../base/index.ts'
 import { nodeCrypto, nodeKeys } from '../../storage/index.ts'
@@ -21,7 +24,7 @@ export const simulatedKeys: Keys = {
 /** Nothing is sealed for an operator, so there is no second key. */
 const ofOperator = new Uint8Array(64).fill(7, 0, 32)
 
-/** The key of whoever changes the members of a BFT cluster. */
+/** The key with which the operator signs membership changes of a BFT cluster. */
 export const operatorKey = {
   /** The option `operator` of all members. */
   publicKey: hex(ofOperator.subarray(0, 32)),

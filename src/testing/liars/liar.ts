@@ -1,6 +1,6 @@
 /**
- * A member of a BFT cluster that lies. It is a real one: nothing in the product knows of it. But what it says about the order of commands
- * passes through here, where it is changed, kept back or made anew, and signed with the member's own key.
+ * Makes a member of a virtual BFT cluster Byzantine. The member runs the unmodified product, but its consensus messages
+ * pass through this interceptor, which alters, withholds or fabricates them and signs them with the member's own key.
  */
 import { ByteReader, ByteWriter, concatBytes, fromHex, fromLatin1, latin1 } from '../../../base/index.ts'
 import type { KeyPair, Keys } from '../../../base/index.ts'
@@ -15,41 +15,44 @@ import type { Tongue } from '../socket.ts'
 import type { Adversary } from './adversary.ts'
 import { simulatedKeys } from './keys.ts'
 
-/** How a liar lies. What is left out is honest. */
+/** One Byzantine behaviour. Where a hook is omitted, the member behaves honestly. */
 export interface Lie {
-  /** What a peer is told in place of a message. */
+  /** Returns the messages that a peer receives in place of `message`. */
   readonly says?: (message: Message, to: string) => readonly Message[]
   /** Whether a peer gets a batch of commands. */
   readonly gives?: (to: string) => boolean
-  /** Whether a peer is told of anything else: what this member lacks, and what it does not have. */
+  /**
+   * Whether a peer gets the remaining kinds of frames, such as requests for missing data and replies that data is
+   * unavailable.
+   */
   readonly asks?: (to: string) => boolean
-  /** What leaves in place of a frame of any kind; undefined if the frame is told as what it is. */
+  /** Returns the frames to send in place of a frame of any kind, or undefined to leave the frame to the other hooks. */
   readonly frames?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
-  /** A peer has told something. */
+  /** A peer has sent a message. */
   readonly hears?: (message: Message) => void
   /** A peer has sent a batch. */
   readonly gets?: (batch: Uint8Array) => void
 }
 
-/** The first byte of what members tell each other about the order. */
+/** The first payload byte of a BFT frame, which gives its kind. */
 export const posts = { messages: 0, batch: 1, wanted: 2, state: 8 } as const
 
-/** For so many views a liar's batches can be ordered. */
+/** For how many views a crafted batch can be ordered. */
 export const viewsAhead = 20
 
 export interface LiarOptions {
   readonly adversary: Adversary
   readonly random: SeededRandom
-  /** Facts of the member, once it runs. */
+  /** The member's status, once it runs. */
   readonly status: () => NodeStatus | undefined
-  /** A lie was told. */
+  /** Called whenever the member deviates from the protocol. */
   readonly lied: () => void
 }
 
 export class Liar implements Tongue {
   readonly adversary: Adversary
   readonly random: SeededRandom
-  /** The member's keys, of which this liar gets a copy. */
+  /** The member's port for keys. It captures the key pair, so that altered messages can be signed. */
   readonly keys: Keys
   private readonly options: LiarOptions
   private readonly lie: Lie
@@ -74,7 +77,7 @@ export class Liar implements Tongue {
     return [...this.links.keys()]
   }
 
-  /** Who this member is, once it is one. */
+  /** This member's cluster id and member id, once it has joined. */
   private get member(): Pick<NodeStatus, 'clusterId' | 'id'> | undefined {
     if (this.known !== undefined) return this.known
     const { clusterId = '', id = 0 } = this.options.status() ?? {}

@@ -1,4 +1,7 @@
-/** The ways to lie. The names are those of the coverage table. */
+/**
+ * The behaviours of simulated Byzantine members, such as equivocating, withholding and replaying. Their names are those
+ * of the coverage table.
+ */
 import { below, latin1 } from '../../../base/index.ts'
 import { nextIndexOf } from '../../../consensus/simplex/index.ts'
 import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../../../consensus/simplex/index.ts'
@@ -15,13 +18,13 @@ import { usurper } from './usurper.ts'
 
 const voteKinds: readonly VoteKind[] = ['notarize', 'nullify', 'finalize']
 const kept = 200
-/** So many of the last batches may still be ordered. */
+/** This many of the latest batches may still be ordered. */
 const recent = 30
 
-/** Tells nobody anything. */
+/** Sends no consensus messages at all. */
 const silent = (): Lie => ({ says: () => [], gives: () => false, asks: () => false })
 
-/** Tells blocks and batches to some only, and never what is certified. */
+/** Sends blocks and batches to some peers only, and never sends certificates. */
 const withholder = ({ random }: Liar): Lie => ({
   says(message) {
     if (message.type === 'vote') return [message]
@@ -30,7 +33,7 @@ const withholder = ({ random }: Liar): Lie => ({
   gives: () => random.chance(0.5),
 })
 
-/** Tells some peers, by default half of them, of another block than the others, and votes there for that one. */
+/** Equivocates: sends a different block, and votes for that block, to some of the peers (by default half). */
 function twoFaced(
   liar: Liar,
   other: (proposal: Proposal) => Proposal | undefined,
@@ -59,7 +62,7 @@ function twoFaced(
   }
 }
 
-/** Tells of any time, to each peer of another one, and some of its blocks have a time to come. */
+/** Reports arbitrary clock readings, different for each peer, and stamps some of its blocks with a future time. */
 function wrongClock(liar: Liar): Lie {
   const { random } = liar
   const wrong = (time: number): number =>
@@ -129,7 +132,7 @@ function forker(liar: Liar): Lie {
   }
 }
 
-/** Signs whatever there is to sign in a view: both ways, and for the epoch before, too. */
+/** Signs conflicting votes of every kind in a view, and votes for the previous epoch too. */
 const signer = (liar: Liar): Lie => ({
   says(message) {
     if (message.type !== 'vote' || message.vote.epoch === 0 || !liar.random.chance(0.5)) return [message]
@@ -147,7 +150,7 @@ const signer = (liar: Liar): Lie => ({
   },
 })
 
-/** Tells again what it has heard at any time, to anybody. */
+/** Replays old messages and batches to random peers. */
 function replayer(liar: Liar): Lie {
   const messages: Message[] = []
   const batches: Uint8Array[] = []
@@ -164,10 +167,10 @@ function replayer(liar: Liar): Lie {
   }
 }
 
-/** The newest view that somebody has voted in. */
+/** The view of a vote; 0 for other messages. */
 const viewOf = (message: Message): number => (message.type === 'vote' ? message.vote.view : 0)
 
-/** Has the commands of others ordered again, in batches of its own. */
+/** Resubmits the commands of other members in batches of its own. */
 function repeater(liar: Liar): Lie {
   const entries: Uint8Array[] = []
   let view = 0
@@ -184,7 +187,7 @@ function repeater(liar: Liar): Lie {
   }
 }
 
-/** Keeps batches to itself, also those that its blocks have. */
+/** Withholds batches, even those that its own blocks refer to. */
 const hoarder = (liar: Liar): Lie => ({
   says: twoFaced(liar, (proposal) => {
     const { block } = proposal
@@ -196,7 +199,7 @@ const hoarder = (liar: Liar): Lie => ({
   gives: () => false,
 })
 
-/** Sends more than anybody needs: votes for views to come, batches, and questions. */
+/** Floods its peers with votes for future views, batches and requests. */
 const flooder = (liar: Liar): Lie => ({
   hears(message) {
     const view = viewOf(message)

@@ -1,7 +1,9 @@
 /**
- * A liar that tries to pull honest clocks apart, and then to make log time jump. It tells the next leader of a time far ahead, and all
- * others of time zero. One of these gets its proposals late, so that this member's votes look as if its clock were ahead. After a while the
- * liar tells everybody of the time far ahead, which makes the highest honest clock the median.
+ * A simulated Byzantine member that tries to pull the honest members' clocks apart, and then to make log time jump.
+ *
+ * It reports a time far in the future to the next leader, and time zero to all others. One of these gets its proposals
+ * late, so that this member's votes look as if its clock were ahead. After a while it reports the future time to every
+ * member, which makes the highest honest clock the median.
  */
 import { voteIn } from '../../../consensus/simplex/index.ts'
 import type { Message } from '../../../consensus/simplex/index.ts'

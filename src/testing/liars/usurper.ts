@@ -1,4 +1,7 @@
-/** A liar that names itself as the heir of its blocks, and goes on proposing empty ones for as long as the others vote for them. */
+/**
+ * A simulated Byzantine member that tries to keep the leadership. Its blocks name it as the sticky leader (`heir`), and
+ * it keeps proposing empty blocks for as long as the others vote for them.
+ */
 import { medianOf, nextIndexOf, quorumOf } from '../../../consensus/simplex/index.ts'
 import type { Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
 import type { Lie, Liar } from './liar.ts'

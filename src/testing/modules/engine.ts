@@ -1,4 +1,7 @@
-/** A member's port for WebAssembly: the real engine, but it compiles in virtual time, and may be late or fail. */
+/**
+ * The WebAssembly port of a simulated member. It uses the real engine, but compiling takes virtual time and may be
+ * slow, and compiling and calls may fail.
+ */
 import { latin1, present, systemWasm } from '../../../base/index.ts'
 import type { Wasm, WasmInstance } from '../../../base/index.ts'
 import type { Member } from '../member.ts'
@@ -20,12 +23,12 @@ function compiledOf(bytes: Uint8Array<ArrayBuffer>): object {
   return module
 }
 
-/** For one life of a member. */
+/** Creates the port for one life of a member. */
 export function simulatedWasm(member: Pick<Member, 'engineFaults'>, { scheduler }: Life, random: SeededRandom): Wasm {
   const mayFail = (share: number): void => {
     if (random.chance(share * (member.engineFaults?.failing ?? 0))) throw new RangeError(engineError)
   }
-  // A method fails at its end, when it has done all that must not count.
+  // Fail after the method has run, so that there are effects that must be discarded.
   const failing = (method: () => void) => (): void => {
     method()
     mayFail(1 / 30)
@@ -41,7 +44,7 @@ export function simulatedWasm(member: Pick<Member, 'engineFaults'>, { scheduler 
   }
   return {
     Instance,
-    // A node makes one only to see that it can, and a real one reserves gigabytes of addresses.
+    // A node creates a `Memory` only as a feature test, and a real one reserves gigabytes of address space.
     Memory: Object,
     get Module() {
       return realWasm().Module

@@ -1,12 +1,13 @@
 /**
- * The module that runs deploy; its text is `test/sim/probe.wat`. Each method tells what it finds, and then leaves something in a global,
- * at address 0 and by a fill. All but `read` write the keys `id`, `count` and `edition`, and then:
+ * The probe: the WebAssembly module that simulations deploy and call. Its source is `test/sim/probe.wat`. Each method
+ * returns the state that it finds, and then dirties a global, address 0 and a filled range of memory. All but `read`
+ * write the keys `id`, `count` and `edition`, and then:
  *
  *   add       nothing else
  *   put       writes `key`
  *   lease     writes `key` with a new lease of a second
- *   revoke    ends the lease `n`
- *   loop      takes `n` turns; with 0 it has no end
+ *   revoke    revokes the lease `n`
+ *   loop      runs `n` iterations; with 0 it never ends
  */
 import type { SeededRandom } from '../random.ts'
 
@@ -22,15 +23,15 @@ const binary = [
   'AA==',
 ].join('')
 
-/** What a method has found. */
+/** The result of every method of the probe. */
 export type Found = Readonly<
   Record<'count' | 'edition' | 'revision' | 'time' | 'global' | 'zero' | 'fill' | 'nan', number>
 >
 
-/** No call has the fuel for so many turns, and every call has it for a tenth of them. */
+/** No call has the fuel for this many iterations, and every call has it for a tenth of them. */
 export const tooManyTurns = 5_000_000
 
-/** Editions differ in their last four bytes, which each of them tells. */
+/** Returns one edition (version) of the probe. The edition is in the last four bytes, and every method returns it. */
 export function probe(edition: number): Uint8Array {
   const bytes = Buffer.from(binary, 'base64')
   bytes.writeUInt32LE(edition, bytes.length - 4)
@@ -41,7 +42,7 @@ export function editionOf(module: Uint8Array): number {
   return Buffer.from(module).readUInt32LE(module.length - 4)
 }
 
-/** Bytes that no node may take: cut off, without the magic number, or with an import that is not there. */
+/** A module that every node must reject: truncated, without the magic number, or with an unknown import. */
 export function invalidProbe(random: SeededRandom): Uint8Array {
   const bytes = probe(0)
   if (random.chance(0.3)) return bytes.subarray(0, -1)

@@ -1,6 +1,7 @@
 /**
- * Deployed programs in a run: callers ask nodes and clients to deploy, roll back, remove and call editions of the probe, while nodes fail
- * and their engines are late or fail. After the faults a new edition must answer on every member.
+ * The simulator's workload for deployed WebAssembly modules. Callers deploy, roll back, remove and call editions of the
+ * probe module, through nodes and clients, while nodes fail and their engines are slow or fail. After the faults a new
+ * edition must answer on every member.
  */
 import { isNitroError, messageOf, present } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -19,11 +20,11 @@ import type { Found } from './probe.ts'
 
 type Asked = Pick<Client, 'admin' | 'leases' | 'programs' | 'store'>
 
-/** A deploy may have to wait for the switch of the one before, by a clock that may be slow. */
+/** A deploy may have to wait until the previous one has become active, by a clock that may be slow. */
 const settleMs = 60_000
 const callMs = 10_000
 const againMs = 200
-/** More than the fuel of one entry. */
+/** This many calls that run out of fuel exceed the fuel of one entry. */
 const burst = 6
 const strayKeys = ['../outside', '/outside', '../probe2/count', '..', '', '\0mhprobe', 'a/../../outside']
 const rowsOfCodes: Readonly<Record<string, ModuleRow>> = {
@@ -61,7 +62,7 @@ export class ModuleWork {
       void this.work(cluster.client(`prober${i}`, laterNames, random.chance(0.5)))
   }
 
-  /** Ends the time of faults: callers begin nothing new, and engines work. */
+  /** Ends the fault phase: callers send no new requests, and engines stop failing. */
   calm(): void {
     this.isOver = true
     for (const name of this.cluster.names) this.cluster.member(name).engineFaults = undefined
@@ -76,7 +77,7 @@ export class ModuleWork {
       if (this.isOver) return
       for (const name of cluster.names) cluster.member(name).engineFaults = knobs.engineFaults
       const asked = random.chance(0.5) ? cluster.node(random.pick(cluster.names)) : client
-      // Nobody waits for the answer: a node that is killed gives none.
+      // The response is not awaited, because a killed node never sends one.
       if (asked !== undefined) this.ask(asked, random.pick(programNames)).catch(expected)
     }
   }
@@ -184,7 +185,7 @@ export class ModuleWork {
   async restored({ programs }: Asked, revision: number): Promise<void> {
     const { cluster, log, report } = this
     for (const name of programNames) {
-      // A program that had not answered by then may still wait for its first switch.
+      // A program that had not answered by then may still be waiting for its first version to become active.
       const last = [...log.counted.values()].findLast((one) => one.name === name && one.revision <= revision)
       const isRemoved = (one: Change): boolean => one.edition === undefined && one.revision <= revision
       if (last === undefined || (log.changesOf(name).findLast(isRemoved)?.revision ?? 0) > last.revision) continue

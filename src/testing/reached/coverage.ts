@@ -1,11 +1,14 @@
-/** Counts how often runs have reached each row of the coverage table. */
+/** The simulator's coverage table: counts how often runs have reached each of a list of situations (rows). */
 import { coverageRows } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
 /** From this many runs on, no row may be zero. */
 export const coverageRunsMin = 300
 
-/** The same for BFT. Its runs are short, and disks are damaged only where nobody lies. */
+/**
+ * The same for BFT. Its runs are short, and disks are damaged only in runs with fewer Byzantine members than the
+ * cluster tolerates.
+ */
 export const bftCoverageRunsMin = 2_000
 
 /** The least fraction of operations that many runs must answer. With fewer answers, the faults would prevent the tests themselves. */
@@ -43,7 +46,7 @@ export class Coverage {
     return reached
   }
 
-  /** Those of the rows that were not reached. */
+  /** Returns the rows that were never reached. */
   missing(rows: readonly CoverageRow[] = coverageRows): CoverageRow[] {
     return rows.filter((row) => this.count(row) === 0)
   }

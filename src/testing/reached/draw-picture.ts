@@ -1,4 +1,4 @@
-/** Counts the rows of the coverage table that rounds of dealing reach. */
+/** Counts the outcomes of key generation rounds of draws (the random beacon) in the simulator's coverage table. */
 import type { CeremonyListener } from '../checkers/draws/log.ts'
 import type { Coverage } from './coverage.ts'
 

@@ -1,6 +1,9 @@
-/** The rows of the coverage table that are about draws. */
+/**
+ * The rows of the simulator's coverage table for draws (the random beacon), including the names of their faults and
+ * ways to cheat.
+ */
 
-/** What a member may do otherwise than an honest one. `draws/habits.ts` does it. */
+/** The ways in which a member can misbehave in draws. `draws/habits.ts` implements them. */
 const habits = ['false dealer', 'false accuser', 'false parts', 'curious member', 'no package'] as const
 
 export type Habit = (typeof habits)[number]

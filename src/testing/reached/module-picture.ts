@@ -1,4 +1,7 @@
-/** Counts the rows of deployed programs that only members can show. */
+/**
+ * Counts the situations of deployed WebAssembly modules that are visible only inside members, for the simulator's
+ * coverage table.
+ */
 import { decodeValue } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'

@@ -1,4 +1,4 @@
-/** The rows of the coverage table that are about deployed programs. */
+/** The rows of the simulator's coverage table for deployed WebAssembly modules. */
 const seen = [
   'deployed',
   'rolled back',

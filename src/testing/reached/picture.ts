@@ -1,4 +1,6 @@
-/** Turns the reports of a run into rows of the coverage table. */
+/**
+ * Counts the elections, log changes, reads and client outcomes of a virtual cluster in the simulator's coverage table.
+ */
 import type { Entry, Message, Ready } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'

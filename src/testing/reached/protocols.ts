@@ -1,9 +1,9 @@
-/** Which rows of the coverage table the runs of a protocol can reach. */
+/** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
 import { drawRows } from './draw-rows.ts'
 import { coverageRows, deviceFaultKinds, runnerFaultKinds, trustFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
-/** What only runs of Raft reach: what its core does, and what BFT does without. */
+/** The rows that only Raft runs reach: events of the Raft core, and features that BFT runs leave out. */
 const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   'cluster: leadership handed over',
   'cluster: vote refused',
@@ -21,13 +21,16 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   'read: asked again',
   'operator: transfer',
   ...drawRows,
-  // What too few runs of BFT would reach.
+  // Rows that too few BFT runs would reach.
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
   ...[...trustFaultKinds, ...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
 ])
 
-/** The rows that runs of a protocol can reach. Only runs of Raft have calls, documents and runners, which are alike on any, and modules. */
+/**
+ * The rows that runs of a protocol can reach. Only Raft runs have modules, and service calls, documents and runners,
+ * which work alike on both protocols.
+ */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
   return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner|module): /.test(row))

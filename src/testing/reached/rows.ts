@@ -1,9 +1,9 @@
 /**
- * The list of situations that runs must reach, because a simulator that never reaches a situation proves nothing about it. Over 300
- * runs no row may stay at zero.
+ * The rows of the simulator's coverage table: the situations that runs must reach, because a simulator that never
+ * reaches a situation proves nothing about it. Over 300 runs no row may stay at zero.
  *
- * A new row needs its name here, and a call of `hit` where the situation is seen. A row that comes from the nodes' log needs only a
- * line in {@link marks}; a row that comes from reports needs a handler in `picture.ts`.
+ * A new row needs its name here, and a call of `hit` where the situation is seen. A row that comes from the nodes' log
+ * needs only a line in {@link rowsByLogMessage}; a row that comes from reported events needs a handler in `picture.ts`.
  */
 import { drawRows } from './draw-rows.ts'
 import { moduleRows } from './module-rows.ts'
@@ -120,7 +120,7 @@ export const runnerFaultKinds = [
 
 export type RunnerFaultKind = (typeof runnerFaultKinds)[number]
 
-/** The ways in which members of a BFT cluster lie. `liars/lies.ts` has one function for each. */
+/** The behaviours of Byzantine members. `liars/lies.ts` has one function for each. */
 export const lieNames = [
   'silent',
   'twins',

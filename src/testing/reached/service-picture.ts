@@ -1,4 +1,4 @@
-/** Turns reports about calls between apps into rows of the coverage table. */
+/** Counts the outcomes of calls between apps in the simulator's coverage table. */
 import type { Picture } from '../checkers/checker.ts'
 import type { Fact } from '../checkers/facts.ts'
 import type { CallBegan } from '../checkers/services/facts.ts'

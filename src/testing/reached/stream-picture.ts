@@ -1,4 +1,4 @@
-/** Turns reports about streams into rows of the coverage table. */
+/** Counts the outcomes of stream appends, reads and consumer groups in the simulator's coverage table. */
 import type { StreamPlace } from '../../../execution/index.ts'
 import type { Picture } from '../checkers/checker.ts'
 import type { Fact } from '../checkers/facts.ts'

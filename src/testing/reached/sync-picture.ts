@@ -1,4 +1,4 @@
-/** Turns reports about locks and elections into rows of the coverage table. */
+/** Counts the outcomes of lock requests and elections in the simulator's coverage table. */
 import type { Picture } from '../checkers/checker.ts'
 import type { Fact } from '../checkers/facts.ts'
 import { isUntold } from '../checkers/sync/log.ts'

@@ -1,6 +1,7 @@
 /**
- * Certificates for simulations. Real ones are signed with numbers that differ from run to run, and cost milliseconds. These only say who
- * has issued them: nobody in a simulation forges any.
+ * Fake certificates for virtual clusters. Real ones are signed with numbers that differ from run to run, and cost
+ * milliseconds. These are unsigned and only name their issuer, which is enough because no simulated process forges an
+ * issuer.
  */
 import { ByteReader, ByteWriter, NitroError, hex } from '../../../base/index.ts'
 import type { CertificateFacts, Certificates, CertificateWish } from '../../../base/index.ts'
@@ -12,7 +13,7 @@ const magic = 0x7e57
 const keyBytes = 32
 const idBytes = 16
 
-/** Members look every ten seconds whether their certificates are good, by clocks that may be slow by a fifth. */
+/** Members check their certificates every ten seconds, by clocks that may be slow by a fifth. */
 export const certifyMs = 12_500
 
 interface Content extends Omit<CertificateWish, 'hosts'> {
@@ -44,14 +45,14 @@ export function simulatedCertificates(random: SeededRandom): Certificates {
   }
 }
 
-/** What a certificate of a simulation says. */
+/** Decodes the fields of a simulated certificate. */
 export function factsOf(certificate: Uint8Array): CertificateFacts {
   const { holder, issuer, serial, startMs, endMs } = decode(certificate)
   const named = holder === '' ? undefined : holder
   return { holder: named, trust: idOf(issuer), commonName: '', serial, startMs, endMs }
 }
 
-/** The same certificate with other dates, for whoever kept one for too long. */
+/** The same certificate with another validity period, to simulate an expired one. */
 export function withDates(certificate: Uint8Array, startMs: number, endMs: number): Uint8Array {
   return encode({ ...decode(certificate), startMs, endMs })
 }

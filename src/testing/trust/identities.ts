@@ -1,4 +1,7 @@
-/** Identities in a simulated cluster that is encrypted: whoever needs one asks a member for an invite, and uses it. */
+/**
+ * Gives identities to the clients of an encrypted virtual cluster: a client asks a member for an invite, and redeems
+ * it.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { ClientPorts, IdentityContent } from '../../client/index.ts'
 import { Identity, enter } from '../../client/index.ts'
@@ -17,7 +20,10 @@ export interface Inviters {
   node(name: string): Node | undefined
 }
 
-/** An invite from any member: for a machine, or for a user with the role `root`. Throws what the member answers, or `Unavailable`. */
+/**
+ * Requests an invite from a random member: for a machine, or for a user with the role `root`. Throws the member's
+ * error, or `Unavailable`.
+ */
 export async function inviteFrom(world: Inviters, life: Life, random: SeededRandom, user?: string): Promise<string> {
   const ready = world.names.flatMap((name) => world.node(name) ?? [])
   if (ready.length === 0) throw new NitroError('Unavailable', 'no member runs that could make an invite')
@@ -27,7 +33,7 @@ export async function inviteFrom(world: Inviters, life: Life, random: SeededRand
   return invite
 }
 
-/** Makes an identity of a new invite. */
+/** Requests an invite and redeems it for an identity. */
 export async function newIdentity(
   world: Inviters,
   user: string,
@@ -52,14 +58,17 @@ export class LiveIdentity extends Identity {
     this.take(content)
   }
 
-  /** Whether no right clock is within the dates of the certificate. */
+  /** Whether `wallMs` is outside the certificate's validity period. */
   isVoidAt(wallMs: number): boolean {
     const { startMs, endMs } = factsOf(this.content.certificate)
     return wallMs < startMs || wallMs > endMs
   }
 }
 
-/** Waits for the answer of a member. It enters the process as everything does, so whoever has been killed meanwhile does not get it. */
+/**
+ * Waits for a member's response. It arrives through the process's scheduler, so a process that was killed meanwhile
+ * does not get it.
+ */
 function within<T>(life: Life, answer: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const late = (): void => reject(new NitroError('Unavailable', 'no answer'))

@@ -1,12 +1,15 @@
-/** Somebody between two machines, who accepts links in place of one of them and passes everything on with links of its own. */
+/**
+ * A man in the middle on the simulated network. It accepts one machine's links in place of another machine, and relays
+ * all frames over links of its own.
+ */
 import type { Encryption, Link, MemoryNetwork } from '../../../net/index.ts'
 
-/** What went through whose hands. */
+/** A frame that the intruder has relayed or received. */
 export interface Passed {
   readonly from: string
   readonly to: string
   readonly frame: Uint8Array
-  /** Whether the frame was for somebody who only said to be `to`. */
+  /** Whether the frame went to an impostor that claimed to be `to`. */
   readonly isPretended?: boolean
 }
 
@@ -14,20 +17,20 @@ export interface MiddleOptions {
   readonly network: MemoryNetwork
   /** The name of the machine in the middle. */
   readonly name: string
-  /** Whoever dials, and the machine at `address` that it wants to reach. */
+  /** The machine that dials, and the machine at `address` that it wants to reach. */
   readonly from: string
   readonly to: string
   readonly address: string
   /** The port of `address`. */
   readonly port: number
-  /** With the certificate that it shows to both. */
+  /** Includes the certificate that the intruder presents to both ends. */
   readonly encryption: Encryption
   readonly passed: (what: Passed) => void
 }
 
 const dialMs = 3_000
 
-/** Stands in the way until the returned function is called. */
+/** Intercepts the route until the returned function is called. */
 export async function standBetween(options: MiddleOptions): Promise<() => void> {
   const { network, name, from, to, port, encryption } = options
   const listener = await network

@@ -1,6 +1,6 @@
 /**
- * Whoever wants to get into an encrypted cluster, or between its members. It has an identity of its own, and keeps what comes into its
- * hands: hellos of members, and certificates that are void by now.
+ * The simulated intruder, which tries to enter an encrypted virtual cluster or to intercept its members' links. It has
+ * a valid identity of its own, and also uses captured hellos of members and expired or revoked certificates.
  */
 import { decodeHandshake, encodeHello, linkMessage, protocolVersions } from '../../../net/index.ts'
 import type { Encryption, Hello } from '../../../net/index.ts'
@@ -25,7 +25,7 @@ const patienceMs = 2_000
 const dayMs = 86_400_000
 const seedBytes = 32
 
-/** What the thief shows when it wants to be let in as a client. */
+/** The credential that the intruder presents when it connects as a client. */
 export type Shown = 'plain text' | 'an ended certificate' | 'a revoked certificate'
 
 export class Thief {
@@ -50,19 +50,19 @@ export class Thief {
     return { clock: life.clock, scheduler: life.scheduler, random, transport }
   }
 
-  /** The thief's own identity, which was given to it in good faith. */
+  /** The intruder's own, legitimately issued identity. */
   private async own(): Promise<IdentityContent> {
     return (this.identity ??= await newIdentity(this.cluster, name, this.life, this.random, this.ports))
   }
 
-  /** Does something that may fail: whoever wants to get in tries again later. */
+  /** Runs an attempt in the background and ignores the product's errors. A later fault tries again. */
   private attempt(work: () => Promise<void>): void {
     work().catch((error: unknown) => {
       if (!isNitroError(error)) throw error
     })
   }
 
-  /** Stands between two machines, until the function that `begun` gets is called. */
+  /** Intercepts the route between two machines, until the function passed to `begun` is called. */
   standBetween(from: string, to: string, begun: (leave: () => void) => void): void {
     this.attempt(async () => begun(await this.between(from, to)))
   }
@@ -94,7 +94,10 @@ export class Thief {
     if (read.kind === 'hello' && read.hello.role === 'peer') this.hellos.set(read.hello.name, read.hello)
   }
 
-  /** Says to be a member, and has everything of it but its private keys. Returns false if the thief has seen no member's hello yet. */
+  /**
+   * Impersonates a member, with its hello but without its private keys. Returns false if no member's hello has been
+   * captured yet.
+   */
   pretend(to: string): boolean {
     const known = [...this.hellos.values()].filter((one) => one.name !== to && one.channel !== 'client')
     if (known.length === 0) return false
@@ -118,7 +121,7 @@ export class Thief {
     link.send(encodeHello({ ...hello, signature }))
   }
 
-  /** Tries to work as a client. What members make of it is watched on their side. */
+  /** Tries to connect and read as a client. The checkers observe the member's side of the link. */
   enter(to: string, shown: Shown): void {
     const { life, ports, random } = this
     this.attempt(async () => {

@@ -1,4 +1,7 @@
-/** What workloads with apps have in common: the clocks of their processes, and a supervisor that starts them. */
+/**
+ * Code shared by the simulator's workloads that run apps: random clock skew for their processes, and a supervisor that
+ * starts them.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import { holderBound } from '../../store/index.ts'
 import type { AppProcess } from '../app-process.ts'
@@ -10,14 +13,17 @@ import type { SeededRandom } from '../random.ts'
 
 const startAgainMs = 500
 
-/** Draws how the process of an app behaves. It also knows the nodes `extra`, which may be added later. */
+/**
+ * Picks the clock and connection behaviour of an app's process at random. It also knows the nodes `extra`, which may be
+ * added later.
+ */
 export function appTraits(random: SeededRandom, { skew, tickMs }: Knobs, extra: readonly string[]): GuestTraits {
   const rate = 1 + skew * random.pick([-1, 1, random.between(-1, 1)])
   const wallOffsetMs = random.between(-5_000, 5_000)
   return { extra, followLeader: random.chance(0.5), skew: { rate, wallOffsetMs }, holderMs: holderBound(skew, tickMs) }
 }
 
-/** Looks after apps from outside, whatever happens to their processes. */
+/** Controls apps from outside their processes, so faults do not affect it. */
 export class Supervisor {
   /** Once this is set, no start is tried again. */
   isOver = false
@@ -29,14 +35,14 @@ export class Supervisor {
     this.cluster = cluster
   }
 
-  /** Does something later. */
+  /** Calls `run` after a delay, outside any app's process. */
   outside(delayMs: number, run: () => void): void {
     new VirtualProcess(this.name, this.cluster.time).outside(delayMs, run)
   }
 
   /**
-   * Starts an app. A member whose clock was set right shows its next certificate a little later, and until then apps that meet no other
-   * member rightly refuse to start.
+   * Starts an app, and retries on `CertificateInvalid`. A member whose clock was corrected gets a valid certificate
+   * only a little later, and until then apps that reach no other member rightly refuse to start.
    */
   async started(app: AppProcess): Promise<void> {
     while (!this.isOver) {

@@ -1,4 +1,7 @@
-/** Counters. Their program reads and writes, so that every additional execution of a command would show. */
+/**
+ * The simulator's counter workload. Its program reads and increments a key, so that any repeated execution of a command
+ * shows.
+ */
 import { ProgramError } from '../../../execution/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { WorkloadOperation } from './operation.ts'

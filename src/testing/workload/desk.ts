@@ -1,4 +1,7 @@
-/** The data that clients of the state engine share in a run: the answers so far, their leases, and their watches. */
+/**
+ * The state that the simulator's store clients share in a run: the newest revision that they have seen, their leases
+ * and their watches. It also forwards their facts to the checkers and the trace.
+ */
 import type { Fact, Known } from '../checkers/facts.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Watcher } from './watchers.ts'

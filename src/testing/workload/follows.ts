@@ -1,4 +1,7 @@
-/** Followers. They get a state and its changes, from which they compute the state at each revision. */
+/**
+ * The simulator's workload for `store.follow`. A client receives a state and its changes, and reports the resulting
+ * state at each revision to the checkers.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import { createStore } from '../../store/index.ts'
 import type { KeyedRecord } from '../checkers/facts.ts'

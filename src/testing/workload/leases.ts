@@ -1,4 +1,7 @@
-/** Leases. They are granted, get keys, are kept alive for a while, and are then revoked or left until they expire. */
+/**
+ * The simulator's lease workload. Leases are granted, get keys, are kept alive for a while, and are then revoked or
+ * left to expire.
+ */
 import { leasePrefix } from '../checkers/lease-bound.ts'
 import type { Turn, WorkloadOperation } from './operation.ts'
 

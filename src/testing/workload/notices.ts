@@ -1,4 +1,7 @@
-/** Notices. Their program writes a key and emits an event to watchers, and sometimes fails after it has done both. */
+/**
+ * The simulator's workload for events that programs emit. Its program writes a key and emits an event to watchers, and
+ * sometimes fails after it has done both.
+ */
 import { ProgramError } from '../../../execution/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { WorkloadOperation } from './operation.ts'

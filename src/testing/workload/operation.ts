@@ -1,6 +1,7 @@
 /**
- * The operations of clients in a run, and their context. A new kind of operation needs a {@link WorkloadOperation} in a file of
- * this folder, and its name in `standard.ts`. The model of the history must know the operations that it records.
+ * The interface of the store operations that simulated clients run, and the context that records their outcomes. A new
+ * kind of operation needs a {@link WorkloadOperation} in a file of this folder, and its name in `standard.ts`. The
+ * linearizability model must know the operations that it records.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { ErrorCode } from '../../../base/index.ts'
@@ -29,7 +30,7 @@ export interface Answer {
   readonly deleted?: boolean | undefined
 }
 
-/** The parts that all turns of a run share. */
+/** The parts that all operations of a run share. */
 export interface TurnWorld {
   readonly history: History
   readonly random: SeededRandom
@@ -48,12 +49,12 @@ export interface TurnWorld {
   readonly fewSessions: boolean
 }
 
-/** A worker's turn, in which it does one operation. */
+/** The context in which a worker runs one operation. */
 export class Turn {
   readonly client: ClusterClient
   readonly connection: Client
   readonly world: TurnWorld
-  /** Deadline and signal for the one request of this turn. */
+  /** Deadline and signal for this operation. */
   readonly options: RequestOptions
   /** Replaces the client's connection by a new connection with a new session. */
   readonly reconnect: () => Promise<void>

@@ -1,4 +1,4 @@
-/** Reads of ranges, now and at past revisions, and compaction. */
+/** The simulator's workload of range reads, at the current and at past revisions, and of history compaction. */
 import type { NitroError } from '../../../base/index.ts'
 import type { Entry } from '../../api/index.ts'
 import type { KeyedRecord, ReadAnswer } from '../checkers/facts.ts'

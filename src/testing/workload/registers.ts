@@ -1,4 +1,4 @@
-/** Registers: keys with puts of unique values, deletes and linearizable gets. */
+/** The simulator's register workload: puts of unique values, deletes and linearizable gets on a few keys. */
 import type { WorkloadOperation } from './operation.ts'
 
 const keys = ['r1', 'r2', 'r3']

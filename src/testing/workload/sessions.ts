@@ -1,4 +1,4 @@
-/** Sessions. A client disconnects and comes back with a new session, as after a restart. */
+/** The simulator's session workload: a client disconnects and comes back with a new session, as after a restart. */
 import type { WorkloadOperation } from './operation.ts'
 
 /** Closes the connection, even if other workers of the client wait for answers, and opens a new connection. */

@@ -1,4 +1,4 @@
-/** The operations from which clients of a run choose. */
+/** Lists the store operations from which the simulator's clients choose, and the programs that they need. */
 import type { Program } from '../../../execution/index.ts'
 import { counterProgram, incrementOperation } from './counters.ts'
 import { followOperation } from './follows.ts'

@@ -1,4 +1,7 @@
-/** Transactions on few keys. They have a condition on an earlier read, nested transactions, and reads before and after their changes. */
+/**
+ * The simulator's transaction workload, on a few keys. Its transactions have a condition on an earlier read, nested
+ * transactions, and reads before and after their changes.
+ */
 import type { Entry, Op } from '../../api/index.ts'
 import { del, get, key, put, txn } from '../../store/index.ts'
 import type { Change } from '../checkers/watch.ts'

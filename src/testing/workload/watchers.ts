@@ -1,6 +1,7 @@
 /**
- * Long watches of keys, prefixes and everything, from the current or a past revision. Some have little credit and slow readers.
- * Their batches are kept, and compared with the history at the end.
+ * The simulator's watch workload: long watches of keys, prefixes and everything, from the current or a past revision.
+ * Some have little flow-control credit and slow readers. Their batches are kept, and compared with the history at the
+ * end.
  */
 import { isNitroError, text } from '../../../base/index.ts'
 import type { Engine, Entry, Watch, WatchBatch, WatchOptions } from '../../api/index.ts'

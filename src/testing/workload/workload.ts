@@ -1,6 +1,6 @@
 /**
- * The clients of a run. Each client has some workers, which do one operation after the other, drawn from `standard.ts`. Most workers
- * wait for their answer; some give up early, by a deadline or by cancelling.
+ * Runs the simulator's store clients. Each client has some workers, which run one operation after the other, picked at
+ * random from `standard.ts`. Most requests wait for their response; some give up early, by a deadline or by cancelling.
  */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
@@ -154,7 +154,7 @@ export class Workload {
       history.answered(operation, entry?.text(), entry?.modRevision)
       return [key, entry === undefined ? undefined : { value: entry.text(), revision: entry.modRevision }]
     }
-    // At once: one after the other they would take long where each read has a place in the log.
+    // In parallel, because sequential reads would take long where each read goes through the log.
     const found = await Promise.all([...history.keys()].map(read))
     await connection.close()
     return new Map(found)

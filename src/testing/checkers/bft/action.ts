@@ -1,15 +1,15 @@
-/** What honest members of a BFT cluster are seen to do, beside voting. */
+/** The actions of honest BFT members, other than votes, that are reported to checkers. */
 import type { NitroError } from '../../../../base/index.ts'
 import type { Block, Note } from '../../../../consensus/simplex/index.ts'
 
 /** An action that goes to several peers, or is retransmitted, is reported each time. */
 export type BftAction =
-  /** These notes are durable in its vote log. */
+  /** These records are durable in the member's vote log. */
   | { readonly kind: 'noted'; readonly notes: readonly Note[] }
   | { readonly kind: 'proposed'; readonly block: Block }
-  /** It sends a small batch that it has just made. */
+  /** The member sends a small batch that it has just created. */
   | { readonly kind: 'submitted'; readonly batch: Uint8Array }
-  /** It sends a batch that was requested, or a large or late one of its own. */
+  /** The member sends a requested batch, or a large or late batch of its own. */
   | { readonly kind: 'served'; readonly peer: string; readonly bytes: number }
-  /** It ends a link. */
+  /** The member closes a link. */
   | { readonly kind: 'closed'; readonly peer: string; readonly error: NitroError }

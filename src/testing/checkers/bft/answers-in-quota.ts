@@ -1,8 +1,14 @@
-/** Answers keep their quota: however much a peer requests, an honest member sends it a bounded amount of batches in each second. */
+/**
+ * Checks "answers keep their quota": however much a peer requests, an honest BFT member sends it a bounded number of
+ * batch bytes per second.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { BftAction } from './action.ts'
 
-/** A full bucket and its refill, and as much again for the answer that overdraws it, for own batches and for a fast clock. */
+/**
+ * Two quotas for a full token bucket and its refill. Two more allow for the response that overdraws the bucket, the
+ * member's own batches and a fast clock.
+ */
 const quotasPerSecond = 4
 
 export class AnswersInQuota implements Checker {

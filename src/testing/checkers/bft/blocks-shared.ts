@@ -1,4 +1,7 @@
-/** Blocks are shared: an honest leader does not fill its block with the batches of others while its own clients' commands wait. */
+/**
+ * Checks "blocks are shared": an honest BFT leader does not fill its block with other members' batches while its own
+ * clients' commands wait.
+ */
 import { ByteReader } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
 import { decodeBlock } from '../../../../consensus/simplex/index.ts'
@@ -11,7 +14,7 @@ import type { BftAction } from './action.ts'
 
 export class BlocksShared implements Checker {
   readonly property = 'blocks are shared'
-  /** The batches with commands of clients that running members have made, until they are ordered. */
+  /** Batches of client commands that running members have created and that are not ordered yet. */
   private readonly waiting = new Map<
     string,
     { readonly node: string; readonly epoch: number; readonly lastView: number }

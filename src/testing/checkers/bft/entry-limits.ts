@@ -1,4 +1,7 @@
-/** Entries keep their limits: no member has to apply more commands or bytes in one entry than an honest member would put into it. */
+/**
+ * Checks "entries keep their limits": no BFT member has to apply more commands or bytes in one entry than an honest
+ * member would put into it.
+ */
 import type { Entry } from '../../../../consensus/index.ts'
 import { maxEntryBytes, maxEntryCommands, readEntryHeader } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'

@@ -1,4 +1,7 @@
-/** Final blocks are durable: every honest member that votes to finalize a block has it on its disk, so f + 1 honest disks hold it. */
+/**
+ * Checks "final blocks are durable": an honest BFT member votes to finalize a block only when the block is on its disk.
+ * So f + 1 honest disks hold every final block.
+ */
 import type { Vote } from '../../../../consensus/simplex/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { BftAction } from './action.ts'

@@ -1,4 +1,7 @@
-/** Honest links stay: no honest member ends a link because it takes a frame of another honest member for malformed. */
+/**
+ * Checks "honest links stay": no honest BFT member rejects another honest member's frame as malformed and closes the
+ * link.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { BftAction } from './action.ts'
 

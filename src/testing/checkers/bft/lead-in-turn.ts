@@ -1,4 +1,7 @@
-/** Members lead in turn: no honest member takes the turn of the next one. The argument for the progress of Simplex assumes that. */
+/**
+ * Checks "members lead in turn": no honest BFT member leads two consecutive views. The liveness argument of Simplex
+ * assumes this rotation.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { BftAction } from './action.ts'
 

@@ -1,4 +1,4 @@
-/** The checkers of what a hostile member of a BFT cluster can cost the honest ones. */
+/** Registers the checkers that bound the harm that a Byzantine member of a BFT cluster can do to the honest members. */
 import type { Checkers } from '../checker.ts'
 import { AnswersInQuota } from './answers-in-quota.ts'
 import { BlocksShared } from './blocks-shared.ts'

@@ -1,4 +1,7 @@
-/** Anchored changes stay: what a receipt called anchored is in the log at that moment, and in what the log answers at the end. */
+/**
+ * Checks "anchored changes stay": a document change whose receipt reports it as anchored (committed) is in the log at
+ * that moment, and is still in the document at the end of the run.
+ */
 import type { DocumentValues } from '../../../api/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
@@ -27,9 +30,9 @@ export class AnchoredChangesStay implements Checker {
     }
   }
 
-  /** Checks what the log answers for a document when everything has settled. */
+  /** Checks the document that the cluster returns once all activity has stopped. */
   check(document: string, created: number, doc: DocumentValues): void {
-    // The documents of a picture that has missed something may have ended, and others may have their names.
+    // If the model has missed part of the log, its documents may have been deleted and their names reused.
     if (!this.log.whole) return
     for (const { by, change, ...one } of this.anchored) {
       if (one.document !== document || one.created !== created || hasChange(doc, change)) continue

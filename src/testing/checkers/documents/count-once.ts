@@ -1,4 +1,7 @@
-/** Changes count once, however often they were sent, made again, or found on a disk: in the log after each merge, and in what users see. */
+/**
+ * Checks "changes count once": a document change takes effect once, however often it was sent, rebased or recovered
+ * from a disk. Both the log after each merge and the copies that users read are checked.
+ */
 import type { DocumentValues } from '../../../api/index.ts'
 import type { Report } from '../checker.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'

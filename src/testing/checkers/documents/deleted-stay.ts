@@ -1,4 +1,7 @@
-/** Deleted documents stay deleted: no change that was made in one document comes into a later one of the same name. */
+/**
+ * Checks "deleted documents stay deleted": a change made in one document never appears in a later document of the same
+ * name.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
@@ -6,7 +9,7 @@ import { changeCount, changesIn } from './marks.ts'
 
 export class DeletedDocumentsStay implements Checker, DocumentListener {
   readonly property = 'deleted documents stay deleted'
-  /** The document in which each change was made. */
+  /** For each change, the create revision of the document in which it was made. */
   private readonly madeIn = new Map<string, number>()
   private readonly counts = new Map<number, number>()
   private readonly report: Report

@@ -1,6 +1,6 @@
 /**
- * Documents converge: whatever is merged fits what the log has. When nobody changes anything any more, all copies have the value of the
- * log; the run asks for that.
+ * Checks "documents converge": every update that the log accepts applies to the logged document. Once editing has
+ * stopped, all copies must equal the logged document; the workload calls `difference` to verify that.
  */
 import { equalValues } from '../../../../base/index.ts'
 import type { Value, ValueMap } from '../../../../base/index.ts'
@@ -23,7 +23,7 @@ export class DocumentsConverge implements DocumentListener {
     if (problem !== undefined) this.report(`the log took an update of ${name} at ${revision}, but ${problem}`)
   }
 
-  /** How an open document differs from the log; undefined for not at all. */
+  /** Describes how an open document differs from the logged one. Returns undefined if they are equal. */
   difference(note: LiveDocument): string | undefined {
     const { key, open, createRevision } = note
     if (open > 0) return `${open} changes of ${key} are open`
@@ -36,7 +36,7 @@ export class DocumentsConverge implements DocumentListener {
   }
 }
 
-/** What differs, for people. */
+/** Describes the difference for a failure message. */
 function differing(here: DocumentValues, there: DocumentValues): string {
   const mine = changesIn(here)
   const theirs = changesIn(there)

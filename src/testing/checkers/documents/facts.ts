@@ -1,4 +1,7 @@
-/** Facts about documents, for their checkers. Each change has a number of its own, which it also writes into the document (`marks.ts`). */
+/**
+ * The events that the document workload reports to its checkers. Each change has a unique id, which it also writes into
+ * the document (`marks.ts`).
+ */
 
 /** A process makes a change, for the first time or once more after it was refused. */
 export interface DocumentChanged {
@@ -16,7 +19,7 @@ export interface DeviceWrote {
   readonly by: string
 }
 
-/** A process was told that the log has its change. */
+/** A process has learned that its change is committed. */
 export interface ChangeAnchored {
   readonly kind: 'change anchored'
   readonly by: string
@@ -25,7 +28,7 @@ export interface ChangeAnchored {
   readonly change: string
 }
 
-/** A process was told that the log refused changes, and got a copy with them. */
+/** A process has learned that the log refused changes, and has received a copy of the document that contains them. */
 export interface ChangesRefused {
   readonly kind: 'changes refused'
   readonly by: string
@@ -34,7 +37,10 @@ export interface ChangesRefused {
   readonly changes: readonly string[]
 }
 
-/** A process has ended, and with it what was not on its disk; all that it had, if it has no disk or has lost it. */
+/**
+ * A process has ended and lost the changes that were not on its disk. With `isLost` it has no disk or has lost it, so
+ * all its pending changes are gone.
+ */
 export interface WriterOver {
   readonly kind: 'writer over'
   readonly by: string

@@ -1,6 +1,6 @@
 /**
- * Folds keep values: what stands in the log after a fold says the same as all that was ever merged: values, names, marks and counts. This
- * checker opens each new base, with the updates that the log has kept beside it.
+ * Checks "folds keep values": after a fold (compaction), a document has the same values, names, marks and counts as the
+ * merge of all its updates. The checker decodes each new base and applies the updates that the log has kept after it.
  */
 import { messageOf } from '../../../../base/index.ts'
 import { Doc, differenceOf } from '../../../../crdt/index.ts'
@@ -9,12 +9,12 @@ import type { Machine } from '../../../../execution/index.ts'
 import type { Report } from '../checker.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
 
-/** The writers that a folded document knows at least. */
+/** The minimum number of writers that a folded document remembers. */
 const writersKept = 1_000
 
 export class FoldsKeepValues implements DocumentListener {
   readonly property = 'folds keep values'
-  /** How many folds were compared, and how many of them had forgotten some history. */
+  /** How many folds were compared, and how many of them had discarded some history. */
   folds = 0
   floors = 0
   private readonly report: Report
@@ -31,7 +31,7 @@ export class FoldsKeepValues implements DocumentListener {
       const foldedAt = state.records.mod(head.base.record)
       if (foldedAt <= document.foldedAt) continue
       document.foldedAt = foldedAt
-      // What was written in this entry is still in memory, so no damage of a disk can be met here.
+      // The values that this entry wrote are still in memory, so this read cannot hit disk damage.
       const { document: base, upTo } = decodeDocumentBase(state.valueOf(head.base.record))
       const updates = document.updates.filter(({ revision }) => revision > upTo)
       const kept = head.tail?.updates.length ?? 0

@@ -1,6 +1,6 @@
 /**
- * All documents according to the log, with all that was ever merged: nothing is folded or forgotten here. Checkers compare the documents of
- * members, clients and devices with it. It reports no violations itself.
+ * The reference model for the document checkers: every document in the log, with all updates ever merged and nothing
+ * compacted. Checkers compare the documents of members, clients and devices with it. It reports no violations itself.
  */
 import { fromLatin1, messageOf, text } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
@@ -9,12 +9,12 @@ import { readDocumentKey } from '../../../../execution/index.ts'
 import type { EventView, Machine } from '../../../../execution/index.ts'
 import type { Picture } from '../checker.ts'
 
-/** A document from its beginning to its end. */
+/** One document, from its creation to its deletion. */
 export interface LoggedDocument {
   readonly name: string
-  /** The revision at which it began. */
+  /** The revision at which it was created. */
   readonly created: number
-  /** All that was merged. */
+  /** The merge of all its updates. */
   readonly doc: Doc
   readonly updates: { readonly revision: number; readonly update: Uint8Array }[]
   /** The revision of its newest base, as far as checkers have seen it. */
@@ -23,18 +23,18 @@ export interface LoggedDocument {
 
 /** Gets changes in the order of the log. */
 export interface DocumentListener {
-  /** An update is in the log, and in the document; `problem` says why it does not fit. */
+  /** An update was committed and merged into the document. `problem` is the reason if it could not be applied. */
   merged?(document: LoggedDocument, revision: number, problem: string | undefined): void
-  /** An entry is applied; `live` has all documents that there are. */
+  /** An entry has been applied. `live` has all existing documents. */
   settled?(machine: Machine, live: Iterable<LoggedDocument>): void
 }
 
 export class DocumentLog implements Picture {
-  /** Whether the picture is complete. It becomes false for good when a part of the log is missed. */
+  /** Whether the model is complete. It becomes false permanently when a part of the log is missed. */
   whole = true
-  /** By name. */
+  /** The existing documents, by name. */
   readonly live: Map<string, LoggedDocument> = new Map()
-  /** By create revision, those that have ended included. */
+  /** All documents, including deleted ones, by create revision. */
   readonly all: Map<number, LoggedDocument> = new Map()
   private readonly listeners: DocumentListener[] = []
   private revision = 0
@@ -94,7 +94,7 @@ export class DocumentLog implements Picture {
   }
 }
 
-/** Returns why an update does not fit. */
+/** Applies an update. Returns the reason if that fails. */
 function merge(doc: Doc, update: Uint8Array): string | undefined {
   try {
     doc.apply(update)
@@ -104,7 +104,7 @@ function merge(doc: Doc, update: Uint8Array): string | undefined {
   return doc.pending > 0 ? 'it builds on what the log does not have' : undefined
 }
 
-/** Members of older releases have none. */
+/** The state machines of older releases have no documents. */
 function hasDocuments(machine: Machine): boolean {
   return (machine as Partial<Machine>).documents?.state !== undefined
 }

@@ -1,6 +1,6 @@
 /**
- * What every change of a run leaves in its document beside its own work: its number, and one more in a counter. So any copy shows which
- * changes are there, and whether one counts twice.
+ * Markers that make document changes traceable in a simulation. Every change also writes its id into the document and
+ * increments a counter. So any copy shows which changes it contains, and whether one was applied twice.
  */
 import { encodeValue, latin1 } from '../../../../base/index.ts'
 import type { DocumentChanges, DocumentValues } from '../../../api/index.ts'
@@ -14,13 +14,15 @@ export function markChange(doc: DocumentChanges, change: string): void {
   doc.counter(countName).add(1)
 }
 
-/** Fills a document that is missing. Whoever does it at the same time has done it once. */
+/**
+ * Writes the initial content of a new document. It must take effect once, even if several writers do it concurrently.
+ */
 export function fillDocument(doc: DocumentChanges): void {
   doc.text('body').insert(0, 'begun ')
   doc.counter(filledName).add(1)
 }
 
-/** The numbers of the changes that are in a document. */
+/** The ids of the changes that a document contains. */
 export function changesIn(doc: DocumentValues): string[] {
   return doc.map(changesName).keys()
 }
@@ -33,7 +35,7 @@ export function hasChange(doc: DocumentValues, change: string): boolean {
   return doc.map(changesName).has(change)
 }
 
-/** What counts wrongly in a document; undefined for nothing. */
+/** Describes a change that was applied the wrong number of times. Returns undefined if there is none. */
 export function miscounted(doc: DocumentValues): string | undefined {
   const changes = changeCount(doc)
   const counted = Number(doc.counter(countName).value)

@@ -1,6 +1,6 @@
 /**
- * Refused changes are told: in the end each change is in the log, or its author has got a copy with it. Nothing vanishes but what was lost
- * with a process or a disk.
+ * Checks "refused changes are told": in the end each document change is in the log, or its author has received a copy
+ * that contains it. A change may disappear only with a crashed process or a lost disk.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
@@ -16,7 +16,7 @@ interface Open {
 
 export class RefusedChangesAreTold implements Checker {
   readonly property = 'refused changes are told'
-  /** By its number, each change that is not in the log and was not refused, as far as its author knows. */
+  /** By id, the changes that are neither committed nor refused, as far as their authors know. */
   private readonly open = new Map<string, Open>()
   private readonly log: DocumentLog
   private readonly report: Report
@@ -49,7 +49,7 @@ export class RefusedChangesAreTold implements Checker {
     }
   }
 
-  /** To be called when every author has opened every document again, and nothing is open any more. */
+  /** Call this when every author has reopened every document and no change is pending. */
   settled(): void {
     if (!this.log.whole) return
     const documents = [...this.log.all.values()]

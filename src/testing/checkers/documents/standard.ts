@@ -1,4 +1,4 @@
-/** The checkers of documents, over one picture of the log. */
+/** Registers the document checkers, which share one model of the log. */
 import type { Checkers } from '../checker.ts'
 import { AnchoredChangesStay } from './anchored-stay.ts'
 import { ChangesCountOnce } from './count-once.ts'
@@ -8,7 +8,7 @@ import { FoldsKeepValues } from './folds-keep.ts'
 import { DocumentLog } from './log.ts'
 import { RefusedChangesAreTold } from './refused-told.ts'
 
-/** The checkers of documents that a run itself uses. */
+/** The document checkers that the workload calls directly. */
 export interface DocumentCheckers {
   readonly log: DocumentLog
   readonly converge: DocumentsConverge

@@ -1,20 +1,26 @@
-/** The common picture of draws: the ceremony as the first node applies it, the names in the log, and who is no honest member. */
+/**
+ * The shared model for the checkers of draws (the random beacon). It tracks the key ceremony as the first node applies
+ * it, the names drawn in the log, and the members that cheat or have damaged disks.
+ */
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Ceremony, Machine } from '../../../../execution/index.ts'
 import type { ObservedMember } from '../../../replica/index.ts'
 import type { Picture } from '../checker.ts'
 
-/** Hears of each change of the ceremony. */
+/** Called for each change of the key ceremony. */
 export type CeremonyListener = (before: Ceremony | undefined, after: Ceremony) => void
 
-/** The threshold as the design has it, apart from the product: one more than may fail, and at least two of several. */
+/**
+ * The specified threshold, computed independently of the product: one more than the number of members that may fail,
+ * and at least two if there are several members.
+ */
 export const thresholdFor = (members: number): number => (members === 2 ? 2 : Math.ceil(members / 2))
 
-/** Members of older releases have none. */
+/** The state machines of older releases have no draws. */
 const drawsOf = (machine: Machine): Machine['draws'] | undefined => (machine as Partial<Machine>).draws
 
 export class DrawLog implements Picture {
-  /** Undefined until somebody wants a key. */
+  /** Undefined until a key is requested. */
   ceremony: Ceremony | undefined
   /** The members that cheat at some time of the run. */
   readonly cheaters: Set<string> = new Set()
@@ -40,7 +46,7 @@ export class DrawLog implements Picture {
     return this.names.has(name)
   }
 
-  /** The newest revision, also of an entry that is not through yet. */
+  /** The newest revision on any node, including that of a partly applied entry. */
   get revision(): number {
     return Math.max(0, ...[...this.nodes.values()].map(({ machine }) => machine.revision))
   }
@@ -66,7 +72,7 @@ export class DrawLog implements Picture {
     if (known === undefined || draws === undefined || draws.version === known.version) return
     known.version = draws.version
     if (!isFirst || machine.damage !== undefined) return
-    // What has just changed is in memory: no value is read, which a fault could damage.
+    // The ceremony has just changed and is still in memory, so this read cannot hit disk damage.
     const before = this.ceremony
     this.ceremony = draws.ceremony
     for (const listener of this.listeners) listener(before, this.ceremony)

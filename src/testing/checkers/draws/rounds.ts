@@ -1,4 +1,7 @@
-/** What rounds must keep: a threshold as high as the design has it, and every honest dealer that answers. */
+/**
+ * Checks the key generation rounds of draws (the random beacon): the threshold is as high as specified, and no honest
+ * dealer that responds is excluded.
+ */
 import { coefficientsOf } from '../../draws/sharing.ts'
 import type { Report } from '../checker.ts'
 import { thresholdFor } from './log.ts'
@@ -16,7 +19,10 @@ export function fewAreNotEnough(report: Report): CeremonyListener {
   }
 }
 
-/** No honest member accuses an honest dealer, and one that others accuse is dropped only if it has had its turn and was silent. */
+/**
+ * No honest member accuses an honest dealer. An honest dealer that cheaters accuse is dropped only if it stayed silent
+ * in the reveal phase.
+ */
 export function honestDealersStay(log: Pick<DrawLog, 'cheaters' | 'nameOf'>, report: Report): CeremonyListener {
   const isHonest = ({ by }: { readonly by: number }): boolean => !log.cheaters.has(log.nameOf(by))
   return (before, { round, rounds }) => {
@@ -29,7 +35,8 @@ export function honestDealersStay(log: Pick<DrawLog, 'cheaters' | 'nameOf'>, rep
       if (earlier.phase === 'reveal' && wasAccused && !round.revealed.some((one) => one.by === by)) continue
       const accuser = verdicts.find(({ good }) => !good.includes(by))
       if (accuser !== undefined) report(`${where} is accused by ${log.nameOf(accuser.by)}, which is honest too`)
-      // In the end a dealer needs a threshold of verdicts, and a key is dealt again by no more dealers than it takes.
+      // In the last phase a dealer needs a threshold of verdicts, and resharing an existing key keeps only as many
+      // dealers as it needs.
       const mayGo = round.phase === 'hold' && (!round.isNew || verdicts.length < thresholdFor(round.members.length))
       if (!mayGo && !round.dealings.some((one) => one.by === by)) report(`${where} is dropped`)
     }

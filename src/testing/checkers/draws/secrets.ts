@@ -1,4 +1,7 @@
-/** What members keep to themselves: no part of a name before it is committed, and no secret of an earlier round on a disk. */
+/**
+ * Checks the secrecy of draws (the random beacon): no member makes a partial signature for a name before the name is
+ * committed, and no secret of an earlier round remains on a disk.
+ */
 import { equalBytes, latin1 } from '../../../../base/index.ts'
 import type { Report } from '../checker.ts'
 import type { DrawLog } from './log.ts'
@@ -12,7 +15,7 @@ export class PartsWait {
     this.report = report
   }
 
-  /** A member makes its parts of these names. */
+  /** A member makes its partial signatures for these names. */
   signs(node: string, names: readonly string[]): void {
     for (const name of names) if (!this.log.has(name)) this.report(`${node} signs ${name}, which is not in the log`)
   }
@@ -26,13 +29,16 @@ export class SecretsAreErased {
     this.report = report
   }
 
-  /** A member has had a share or the seed of a round. */
+  /** Records a share or a round's seed that a member has held. */
   had(node: string, secret: Uint8Array): void {
     const known = this.secrets.get(node) ?? new Map<string, Uint8Array>()
     this.secrets.set(node, known.set(latin1(secret), secret))
   }
 
-  /** Searches the files of a member that has long known that no round is under way. `present` is the share that it may have. */
+  /**
+   * Searches a member's files for old secrets. Call it some time after the member has seen the last round end.
+   * `present` is the current share, which it may keep.
+   */
   search(node: string, files: ReadonlyMap<string, Uint8Array>, present: Uint8Array | undefined): void {
     const old = [...(this.secrets.get(node) ?? [])].filter(([, one]) => !(present && equalBytes(one, present)))
     for (const [path, bytes] of files) {

@@ -1,10 +1,13 @@
-/** The checkers of draws, over one picture of the log. */
+/** Registers the checkers of draws (the random beacon), which share one model of the log. */
 import type { Checkers } from '../checker.ts'
 import { DrawLog } from './log.ts'
 import { fewAreNotEnough, honestDealersStay } from './rounds.ts'
 import { PartsWait, SecretsAreErased } from './secrets.ts'
 
-/** The checkers of draws that the ports of members report to. Those of `values.ts` need a caller's reports. */
+/**
+ * The checkers of draws that the members' ports report to. The checkers in `values.ts` need reports from callers
+ * instead.
+ */
 export interface DrawCheckers {
   readonly log: DrawLog
   readonly parts: PartsWait

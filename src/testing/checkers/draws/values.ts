@@ -1,4 +1,7 @@
-/** What callers get: one true value for a name for ever, and a key that stays unless it is renewed. */
+/**
+ * Checks the results of draws (the random beacon): each name always has the same, correctly signed value, and the key
+ * changes only on request.
+ */
 import { equalBytes, hex, sharedSignatureBytes, utf8 } from '../../../../base/index.ts'
 import { keyOf } from '../../../../execution/index.ts'
 import type { Ceremony } from '../../../../execution/index.ts'
@@ -17,7 +20,7 @@ export class KeyStays {
     this.report = report
   }
 
-  /** Somebody asks for a new key. */
+  /** Records a request for a new key. */
   renews(): void {
     this.renewals++
   }
@@ -30,7 +33,7 @@ export class KeyStays {
     if (this.keys.length > this.renewals + 1) this.report(`round ${rounds} has made a key that nobody asked for`)
   }
 
-  /** A caller has got a key. `known` is how many there were when it asked. */
+  /** A caller has received a key. `known` is the number of keys that existed when it sent the request. */
   got(by: string, key: string, known: number): void {
     if (!this.keys.includes(key, Math.max(0, known - 1))) this.report(`${by} got a key that was not the present one`)
   }
@@ -53,7 +56,7 @@ export class OneValue {
   }
 }
 
-/** What is wrong with a draw, if these are the keys of the log. */
+/** Describes why a draw is invalid, given all keys that the log has had. Returns undefined if it is valid. */
 export function falseIn(name: string, { value, proof }: Draw, keys: readonly string[]): string | undefined {
   const signature = proof.subarray(0, sharedSignatureBytes)
   const key = proof.subarray(sharedSignatureBytes)

@@ -1,4 +1,7 @@
-/** Compares calls and queries with the log, at the end of the run: an answer may come before its entry is through. */
+/**
+ * Checks the results of calls and queries to deployed WebAssembly modules against the log. The comparison waits for the
+ * end of the run, because a response may arrive before its entry is fully applied.
+ */
 import { tooManyTurns } from '../../modules/probe.ts'
 import type { Found } from '../../modules/probe.ts'
 import type { Picture, Property } from '../checker.ts'
@@ -10,11 +13,11 @@ export interface Request {
   readonly method: 'read' | 'add' | 'put' | 'lease' | 'revoke' | 'loop'
   readonly args: { readonly id: number; readonly key?: string; readonly n?: number }
   readonly isQuery: boolean
-  /** The editions whose deploys had returned when it began; none for a query that may lag. */
+  /** The editions whose deploys had returned when the request began; empty for a query that may be stale. */
   readonly after: readonly number[]
 }
 
-/** The code is the module's own if the method has failed. */
+/** If the method itself has failed, `code` is the module's own error code. */
 interface Refusal {
   readonly code: string
   readonly mayHaveRun: boolean
@@ -23,7 +26,7 @@ interface Refusal {
 const afresh = { global: 0, zero: 0, fill: 0 } as const
 const canonicalNan = 0x7fc0_0000
 
-/** The codes with which a method must fail, and the promise behind that. */
+/** If a request must fail, returns the property that requires this and the allowed error codes. */
 function dueFailure({ args: { n = 1 }, isQuery, method }: Request): readonly [Property, ...string[]] | undefined {
   if (isQuery && method !== 'read') return ['queries of modules change nothing', 'ReadOnly']
   if (method === 'revoke') return ['modules keep to their folder', 'PermissionDenied', 'LeaseNotFound']
@@ -44,7 +47,7 @@ export class ModuleAnswers implements Picture {
     this.report = report
   }
 
-  /** A method has failed by itself. */
+  /** Records that the method itself has failed. */
   failedWith(request: Request, code: string): void {
     if (dueFailure(request)?.includes(code) !== true)
       this.report('modules compute alike', `${described(request)} has failed with ${code}`)

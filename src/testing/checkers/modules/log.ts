@@ -1,6 +1,7 @@
 /**
- * Deployed programs as the first node applies them: which edition of the probe is in force when, and which calls have counted. Each call
- * writes its id and its edition, so it is judged here even if its answer is lost.
+ * The model of deployed WebAssembly modules for their checkers, built as the first node applies the log. It tracks
+ * which edition (version) of the probe module is active when, and which calls have taken effect. Each call writes its
+ * id and edition, so it is checked here even if its response is lost.
  */
 import { decodeValue, latin1 } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
@@ -8,14 +9,14 @@ import type { EventView, Machine } from '../../../../execution/index.ts'
 import { editionOf } from '../../modules/probe.ts'
 import type { Picture, Property } from '../checker.ts'
 
-/** What a deploy, a rollback or a removal has brought. A removal has no edition. */
+/** The effect of a deploy, a rollback or a removal. A removal has no edition. */
 export interface Change {
   readonly revision: number
   readonly fromMs: number
   readonly edition: number | undefined
 }
 
-/** A call that has counted, with the other keys that it has written. */
+/** A call that has taken effect, with the other keys that it has written. */
 interface Counted {
   readonly name: string
   readonly revision: number
@@ -23,7 +24,7 @@ interface Counted {
   readonly others: readonly string[]
 }
 
-/** Reports that one of several promises was broken. */
+/** Reports a violation of the given property. */
 export type Reports = (property: Property, what: string) => void
 
 export const programNames: readonly string[] = ['probe', 'probe2']
@@ -44,7 +45,7 @@ export class ModuleLog implements Picture {
     this.report = report
   }
 
-  /** The newest revision, also of an entry that is not through yet. */
+  /** The newest revision on any node, including that of a partly applied entry. */
   get newest(): number {
     return Math.max(this.revision, ...[...this.machines.values()].map(({ revision }) => revision))
   }
@@ -53,7 +54,7 @@ export class ModuleLog implements Picture {
     return this.changes.get(name) ?? []
   }
 
-  /** The change that counts behind a revision, at a log time. */
+  /** The change that is active after a revision, at a log time. */
   inForce(name: string, revision: number, time: number): Change | undefined {
     return this.changesOf(name).findLast((one) => one.revision <= revision && one.fromMs <= time)
   }
@@ -80,7 +81,7 @@ export class ModuleLog implements Picture {
     this.revision = machine.revision
   }
 
-  /** Takes the next revision. */
+  /** Records the next revision. */
   add(revision: number, time: number, written: Written): void {
     this.revision = revision
     for (const [name, changes] of this.changes) {

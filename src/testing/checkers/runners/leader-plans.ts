@@ -1,7 +1,8 @@
 /**
- * Only the leader plans: whatever a planner writes enters the log before the next one is elected.
+ * Checks "only the leader plans": every write of a runner's planner enters the log before the next planner is elected.
  *
- * The log does not say who has sent a command. But the wall clocks of simulated planners are months apart, so a time in a value does.
+ * The log does not record the sender of a command. But the wall clocks of simulated planners are months apart, so a
+ * timestamp in a value identifies its writer.
  */
 import { placedPrefix, plannerElection, progressPrefix } from '../../../platform/runner/codec.ts'
 import type { Placed, Progress } from '../../../platform/runner/codec.ts'
@@ -45,7 +46,7 @@ export class OnlyLeaderPlans implements Checker {
     }
   }
 
-  /** The time that a planner has newly put into a value. */
+  /** Returns the timestamp that a planner has written with this event, if there is a new one. */
   private timeIn({ type, key, value }: TrueEvent, revision: number): number | undefined {
     if (type !== 'put') return undefined
     if (key.startsWith(placedPrefix())) return (JSON.parse(value) as Placed).at

@@ -1,4 +1,7 @@
-/** A single service never runs twice: its program begins only when that of the instance before has ended, on whatever machine. */
+/**
+ * Checks "single services run once": the program of a singleton service starts only after its previous instance has
+ * ended, on any machine.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 

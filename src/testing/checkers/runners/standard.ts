@@ -1,4 +1,4 @@
-/** The checkers of runners. */
+/** Registers the checkers of the runner, which keeps deployed services running. */
 import type { Checkers } from '../checker.ts'
 import type { OneHistory } from '../one-history.ts'
 import type { SyncLog } from '../sync/log.ts'

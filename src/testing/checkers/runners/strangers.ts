@@ -1,4 +1,7 @@
-/** A runner adopts the processes that the one before has started, and no others. It sends no signal to a process that is not its own. */
+/**
+ * Checks "strangers are left alone": a restarted runner adopts exactly the processes that its predecessor started, and
+ * sends no signal to an unrelated process.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 

@@ -1,9 +1,15 @@
-/** Once all is healed, exactly what is wanted runs. The keys are those of the log, and the processes those of the machines. */
+/**
+ * Checks "what is wanted runs": once all faults have healed, the processes on the runners' machines match the desired
+ * state in the log.
+ */
 import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../platform/runner/codec.ts'
 import type { Progress, Release, ServicePlace, Wanted } from '../../../platform/runner/codec.ts'
 import type { OneHistory } from '../one-history.ts'
 
-/** The variable that names the code of a release. No two have the same, and that of a release that works begins with `sound`. */
+/**
+ * The environment variable that identifies the code of a release. Its value is unique, and begins with `sound` if the
+ * release works.
+ */
 export const codeVariable = 'CODE'
 
 export interface SeenMachine {
@@ -15,7 +21,7 @@ export interface SeenMachine {
 
 type Keys = Pick<OneHistory, 'get' | 'revision'>
 
-/** How what runs of a service differs from what is wanted; undefined if it does not. */
+/** Describes how a service's processes differ from its desired state. Returns undefined if they match. */
 export function unwanted(keys: Keys, service: ServicePlace, machines: readonly SeenMachine[]): string | undefined {
   const id = `${service.namespace}/${service.name}`
   const starts = machines.flatMap(({ name, starts: all }) =>
@@ -33,7 +39,7 @@ export function unwanted(keys: Keys, service: ServicePlace, machines: readonly S
   if (progress.state !== (works ? 'done' : 'failed')) {
     return wrong(`is ${progress.state} with ${codeOf(keys, service, wanted.release)} (${progress.failure?.message})`)
   }
-  // Nothing of it was ever ready, so its runners go on trying.
+  // No release of the service was ever ready, so its runners keep retrying.
   if (!works && progress.good === 0) return undefined
   const code = codeOf(keys, service, works ? wanted.release : progress.good)
   const suited = machines

@@ -1,4 +1,7 @@
-/** Facts about services, for their checkers. Each call has a number of its own, which travels in a header, so its handler can name it. */
+/**
+ * The events that simulated apps report to the checkers of service calls. Each call carries a unique id in a header, so
+ * its handler can report it.
+ */
 
 /** An app begins a call. */
 export interface CallBegan {
@@ -20,7 +23,7 @@ export interface CallSeen {
   readonly instance: string
 }
 
-/** The caller knows what became of its call. */
+/** The caller knows the outcome of its call. */
 export interface CallEnded {
   readonly kind: 'call ended'
   readonly call: string
@@ -39,7 +42,7 @@ export interface InstancesListed {
   readonly instances: readonly { readonly id: string; readonly address: string }[]
 }
 
-/** From here on, or no longer, nothing happens to apps but that they are stopped and started one after the other. */
+/** Begins or ends a period in which rolling restarts are the only disturbance of apps. */
 export interface OnlyRestarts {
   readonly kind: 'only restarts'
   readonly begins: boolean

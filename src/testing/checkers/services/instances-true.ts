@@ -1,6 +1,7 @@
 /**
- * Instances are those of the registry: each list that an app reads is the registry's at the revision that the list names. When nothing has
- * happened for as long as an entry outlives its process, it is also the truth; the run asks for that when it should hold.
+ * Checks "instances are those of the registry": each list of service instances that an app reads equals the registry at
+ * the list's revision. After a quiet period in which the entries of dead processes expire, the list must also match the
+ * running instances; the workload then calls `wrong` to verify that.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

@@ -1,6 +1,6 @@
 /**
- * Effects under a key are there once: what handlers write by `txn()` for one idempotency key is written by one of their runs, and every
- * call with the key is answered with the answer of that run. So no call is answered whose effect is not there.
+ * Checks "keyed effects are there once": of all handler runs for one idempotency key, only one commits its `txn()`
+ * writes, and every call with that key gets the response of that run. So no call succeeds without its effect.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

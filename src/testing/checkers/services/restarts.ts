@@ -1,8 +1,11 @@
-/** Rolling restarts fail no call: while instances are only stopped and started, one after the other, every call is answered. */
+/**
+ * Checks "restarts fail no call": during a rolling restart of a service's instances, with no other faults, every call
+ * succeeds.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 
-/** Watches the calls that begin during such a time. */
+/** Watches the calls that begin during a rolling restart. */
 export class RestartsFailNoCall implements Checker {
   readonly property = 'restarts fail no call'
   private isQuiet = false
@@ -34,7 +37,7 @@ export class RestartsFailNoCall implements Checker {
     }
   }
 
-  /** Calls of that time without an answer. */
+  /** The calls of that period that are still in flight. */
   get pending(): readonly string[] {
     return [...this.calls].map(([call, what]) => `${call} (${what})`)
   }

@@ -1,11 +1,14 @@
-/** A call that is not idempotent and has no key runs at most once, whatever is lost on the way. */
+/**
+ * Checks "calls run at most once": a service call that is not idempotent and has no idempotency key runs at most once,
+ * even if messages are lost.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 
 /** Counts how often handlers get each call that may not run twice. */
 export class RunsOnce implements Checker {
   readonly property = 'calls run at most once'
-  /** Of each such call, what it is and who has handled it. */
+  /** For each such call, its description and the instance that has handled it. */
   private readonly calls = new Map<string, { readonly what: string; instance: string | undefined }>()
   private readonly report: Report
 

@@ -1,4 +1,4 @@
-/** The checkers of services. */
+/** Registers the checkers of calls between services and of service discovery. */
 import type { Checkers } from '../checker.ts'
 import type { OneHistory } from '../one-history.ts'
 import { InstancesAreTrue } from './instances-true.ts'
@@ -7,7 +7,7 @@ import { RestartsFailNoCall } from './restarts.ts'
 import { RunsOnce } from './runs-once.ts'
 import { UnexecutedIsUnseen } from './unexecuted-unseen.ts'
 
-/** The checkers of services that a run itself uses. */
+/** The service checkers that the workload calls directly. */
 export interface ServiceCheckers {
   readonly instances: InstancesAreTrue
   readonly restarts: RestartsFailNoCall

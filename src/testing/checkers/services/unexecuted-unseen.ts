@@ -1,8 +1,11 @@
-/** What ended as not executed was seen by no handler, neither before its caller heard that nor later. */
+/**
+ * Checks "not executed is never seen": a service call that fails with `executed: 'no'` never reaches a handler, before
+ * or after the failure.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 
-/** Compares calls whose error says `executed: 'no'` with the calls that handlers have got. */
+/** Compares the calls that failed with `executed: 'no'` with the calls that handlers have received. */
 export class UnexecutedIsUnseen implements Checker {
   readonly property = 'not executed is never seen'
   private readonly seen = new Map<string, string>()

@@ -1,12 +1,12 @@
 /**
- * Events are appended once: no append is in the log twice, none that surely was not executed is there at all, and no id is there again
- * while its stream still has to know it.
+ * Checks "events are appended once": no append to a stream is in the log twice, an append reported as not executed is
+ * not there at all, and no event id repeats within the stream's deduplication window.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { LoggedEvent, LoggedStream, StreamListener } from './log.ts'
 
-/** Compares each new event with those before it, and with what its producer was told. */
+/** Compares each new event with the earlier ones, and with the response to its producer. */
 export class AppendedOnce implements Checker, StreamListener {
   readonly property = 'events are appended once'
   /** Where each label is, as text. */

@@ -1,6 +1,7 @@
 /**
- * Effects of events are there once: what a handler writes by `context.txn()` is written once for each event, in the step that moves
- * its group behind the event. Otherwise the event is a dead letter, once; it is never both.
+ * Checks "effects of events are there once": a stream handler's `context.txn()` writes commit once for each event,
+ * together with the move of its consumer group past the event. Otherwise the event becomes a dead letter, once; never
+ * both.
  */
 import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'

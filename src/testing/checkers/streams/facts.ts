@@ -1,9 +1,9 @@
 /**
- * Facts about streams, broadcasts and settings, for their checkers. Each event has a label, a number that no other one has. Labels rise
- * with the calls that append them.
+ * The facts that simulated apps report to the checkers of streams, broadcasts and settings. Each stream event has a
+ * unique number, its label. Labels increase in the order of the append calls.
  */
 
-/** The value of an event with this label, filled up to a length. */
+/** The value of an event with this label, padded to a length. */
 export function labelled(label: number, length: number): string {
   return `#${label}`.padEnd(length, '.')
 }
@@ -13,12 +13,12 @@ export function labelOf(value: string): number {
   return Number(/#(\d+)/.exec(value)?.[1] ?? 0)
 }
 
-/** Where groups with transactions write that they have handled an event. */
+/** The key under which a transactional consumer group records that it has handled an event. */
 export function effectKey({ stream, group, sequence }: Handling): string {
   return `streams/effects/${stream}/${group}/${sequence}`
 }
 
-/** An event as a group gets it. */
+/** Identifies the delivery of an event to a consumer group. */
 export interface Handling {
   readonly stream: string
   readonly group: string
@@ -32,19 +32,22 @@ export interface AppendBegan {
   readonly labels: readonly number[]
   readonly key: string | undefined
   readonly id: string | undefined
-  /** The life of a process, whose appends with one key keep their order; undefined within a transaction, where they don't. */
+  /**
+   * The process incarnation, whose appends with one key keep their order. Undefined within a transaction, where they
+   * don't.
+   */
   readonly source: string | undefined
 }
 
-/** An app knows what became of an append. */
+/** An app knows the outcome of an append. */
 export interface AppendEnded {
   readonly kind: 'append ended'
-  /** That of its last event. */
+  /** The label of the append's last event. */
   readonly label: number
   readonly outcome: { readonly sequence: number } | { readonly executed: string }
 }
 
-/** A handler gets an event, or has come to its end without an error. */
+/** A handler receives an event, or has finished without an error. */
 export interface EventHandled extends Handling {
   readonly kind: 'event begun' | 'event handled'
   readonly label: number
@@ -78,9 +81,9 @@ export interface ReadingEnded {
 export interface NoticeHandled {
   readonly kind: 'notice handled'
   readonly notice: number
-  /** Undefined for a subscription that shares with nobody. */
+  /** Undefined for a subscription that is in no queue. */
   readonly queue: string | undefined
-  /** The life of the process. */
+  /** The process incarnation. */
   readonly source: string
 }
 
@@ -91,13 +94,13 @@ export interface SettingsSeen {
   readonly value: string
 }
 
-/** Nobody changes the settings any more, and the cluster has answered with these. */
+/** The settings no longer change, and this is their value in the cluster. */
 export interface SettingsFinal {
   readonly kind: 'settings final'
   readonly value: string
 }
 
-/** A fact about what apps tell each other. */
+/** A fact about streams, broadcasts or settings. */
 export type StreamFact =
   | AppendBegan
   | AppendEnded

@@ -1,4 +1,7 @@
-/** Which events each group is done with, by what its handlers report and by the log. It reports no violations itself. */
+/**
+ * Tracks which stream events each consumer group has finished, from the reports of its handlers and from the log. The
+ * stream checkers share this model; it reports no violations itself.
+ */
 import type { Picture } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { OneHistory } from '../one-history.ts'
@@ -31,8 +34,8 @@ export class Handled implements Picture {
   }
 
   /**
-   * Whether a group may go past an event: it is handled, buried, dropped by retention, or from before the group began. Of reports only the
-   * first `reports` count.
+   * Whether a group may move past an event: it is handled, dead-lettered, dropped by retention, or older than the
+   * group's start. Only the first `reports` reports of handlers count.
    */
   isDone(event: Handling, reports: number = this.reports): boolean {
     const { stream, group, sequence } = event

@@ -1,6 +1,6 @@
 /**
- * Keys keep their order: the appends of one process with one key are in the log in the order of their calls, and no handler gets an event
- * before its group is done with the one before it of the same key.
+ * Checks "keys keep their order": one process's stream appends with the same key are in the log in the order of the
+ * calls, and no handler receives an event before its consumer group has finished the previous event of that key.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
@@ -15,7 +15,7 @@ export class KeysKeepOrder implements Checker, StreamListener {
   private readonly sources = new Map<number, string>()
   /** The last event of each source, stream and key. */
   private readonly last = new Map<string, LoggedEvent>()
-  /** Judged after the next entry: a node may answer out of an entry that it never finishes. */
+  /** Checked after the next entry, because a node may respond from an entry that it never finishes applying. */
   private begun: { readonly event: Handling; readonly reports: number }[] = []
   private readonly log: StreamLog
   private readonly handled: Handled

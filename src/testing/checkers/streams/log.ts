@@ -1,8 +1,9 @@
 /**
- * The streams of apps as the first node applies them, with all events that they ever had. Checkers compare what apps report with it. It
- * reports no violations itself.
+ * The reference model for the stream checkers: the apps' streams as the first node applies them, with all events that
+ * they ever had. Checkers compare the reports of apps with it. It reports no violations itself.
  *
- * Events are read right after their entry. They are in memory then, so looking at them takes no fault of a disk away from the node.
+ * Events are read right after their entry, while they are in memory. So the read does not consume a disk fault that was
+ * meant for the node.
  */
 import { emptyBytes, latin1, utf8 } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
@@ -40,13 +41,13 @@ export interface LoggedStream {
   readonly name: string
   first: number
   next: number
-  /** By sequence. Those are missing that retention has dropped in their own entry. */
+  /** By sequence. Events that retention dropped in the entry that appended them are missing. */
   readonly events: Map<number, LoggedEvent>
   readonly groups: Map<string, LoggedGroup>
   readonly lastOfKey: Map<string, number>
 }
 
-/** What decides how long events stay, after an entry. */
+/** The inputs of the retention decision after an entry. */
 export interface Retention {
   readonly bytes: number
   readonly retainBytes: number
@@ -54,14 +55,14 @@ export interface Retention {
   readonly logTime: number
 }
 
-/** Gets the changes of an entry when the picture has all of them. */
+/** Receives the changes of an entry once the model has recorded all of them. */
 export interface StreamListener {
   /** `idsKnown` is the number of ids that a stream remembers. */
   appended?(stream: LoggedStream, event: LoggedEvent, idsKnown: number): void
-  /** The stream began with `before` until this entry. */
+  /** Retention has dropped events. `before` was the stream's first sequence until this entry. */
   dropped?(stream: LoggedStream, before: number, retention: Retention): void
   moved?(stream: LoggedStream, group: string, partition: number, before: StreamPlace, after: StreamPlace): void
-  /** The stream had `before` as its next sequence until this entry, and has a lower one. */
+  /** The stream's next sequence has decreased from `before`. */
   shrunk?(stream: LoggedStream, before: number): void
   /** An entry is applied. */
   settled?(): void
@@ -70,7 +71,7 @@ export interface StreamListener {
 type Change = (listener: StreamListener) => void
 
 export class StreamLog implements Picture {
-  /** Whether the picture is complete. It becomes false for good when a part of the log is missed. */
+  /** Whether the model is complete. It becomes false permanently when a part of the log is missed. */
   whole = true
   readonly streams: Map<string, LoggedStream> = new Map()
   private readonly listeners: StreamListener[] = []
@@ -170,7 +171,7 @@ function eventOf(record: PlacedRecord, stream: LoggedStream, partitions: number,
   }
 }
 
-/** Members of older releases have none. */
+/** The state machines of older releases have no streams. */
 function streamsOf(machine: Machine): readonly MachineStream[] {
   return (machine as Partial<Machine>).streams?.all().filter(({ name }) => name.startsWith(namespace)) ?? []
 }

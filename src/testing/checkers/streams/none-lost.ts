@@ -1,6 +1,7 @@
 /**
- * No event is lost: what was acknowledged is in the log under its sequence, and stays as long as retention says. Readers get all that is
- * there, and no group moves past an event that it is not done with.
+ * Checks "no event is lost": an acknowledged stream event is in the log under its sequence, and stays for as long as
+ * retention requires. Readers receive every retained event, and no consumer group moves past an event that it has not
+ * finished.
  */
 import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, FinishedRun, Report } from '../checker.ts'
@@ -9,7 +10,7 @@ import type { AppendBegan, EventRead } from './facts.ts'
 import type { Handled } from './handled.ts'
 import type { LoggedStream, Retention, StreamListener, StreamLog } from './log.ts'
 
-/** Somebody was told that a stream has an event under a sequence. */
+/** A producer, reader or group has seen an event under this sequence. */
 interface Claim {
   readonly who: string
   readonly stream: string
@@ -33,7 +34,7 @@ export class NoneLost implements Checker, StreamListener {
   private readonly appends = new Map<number, AppendBegan>()
   private readonly acknowledged = new Map<string, number>()
   private readonly readers = new Map<number, Reader>()
-  /** These are judged in the end: a node may answer out of an entry that it never finishes. */
+  /** Checked at the end, because a node may respond from an entry that it never finishes applying. */
   private readonly claims: Claim[] = []
   private readonly skipped: { readonly stream: string; readonly last: number; readonly what: string }[] = []
   private readonly log: StreamLog
@@ -88,7 +89,7 @@ export class NoneLost implements Checker, StreamListener {
     reader.next = sequence + 1
   }
 
-  /** A reader gets nothing more below `end`. That is right for what retention has dropped. */
+  /** Records that a reader has skipped to `end`. That is correct only for events that retention has dropped. */
   private passes(number: number, end: number): void {
     const reader = this.readers.get(number)
     if (reader === undefined || end <= reader.next) return
@@ -128,7 +129,7 @@ export class NoneLost implements Checker, StreamListener {
     for (const { who, stream, sequence, label, id } of this.claims) {
       const { first = 1, next = 1, events } = this.log.streams.get(stream) ?? {}
       const event = events?.get(sequence)
-      // Without a cluster that has healed, the last entry may be one that no node has finished.
+      // If the cluster has not healed, it may be that no node has finished applying the last entry.
       if (event === undefined && (sequence < first || (sequence >= next && finals === undefined))) continue
       if (event?.label === label || (id !== undefined && event?.id?.split('\0')[0] === id)) continue
       const there = event === undefined ? 'nothing' : `#${event.label}`

@@ -1,8 +1,11 @@
-/** Notices come at most once: a broadcast reaches no more than one member of each queue, and no subscription twice. */
+/**
+ * Checks "notices come at most once": a broadcast reaches no more than one member of each queue, and no subscription
+ * twice.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 
-/** Remembers who has got each notice. */
+/** Remembers the recipient of each broadcast. */
 export class NoticesOnce implements Checker {
   readonly property = 'notices come at most once'
   private readonly takers = new Map<string, string>()

@@ -1,4 +1,7 @@
-/** Places never go back: in each partition a group only moves ahead, and while it stays at an event, the count of attempts only rises. */
+/**
+ * Checks "places never go back": a consumer group's place (consumer offset) in a stream partition only advances, and
+ * while it stays at one event, the count of attempts never decreases.
+ */
 import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { LoggedStream, StreamListener } from './log.ts'

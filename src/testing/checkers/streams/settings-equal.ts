@@ -1,4 +1,7 @@
-/** Settings end equal: when nobody changes them any more, the configuration of every app comes to what the cluster has. */
+/**
+ * Checks "settings end equal": once the settings stop changing, every app's configuration converges to the value in the
+ * cluster.
+ */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 

@@ -1,4 +1,4 @@
-/** The checkers of streams, broadcasts and settings. */
+/** Registers the checkers of streams, broadcasts and settings. */
 import type { Checker, Checkers } from '../checker.ts'
 import type { OneHistory } from '../one-history.ts'
 import { AppendedOnce } from './appended-once.ts'
@@ -12,7 +12,7 @@ import { NoticesOnce } from './notices-once.ts'
 import { PlacesRise } from './places-rise.ts'
 import { SettingsEndEqual } from './settings-equal.ts'
 
-/** The checkers and pictures of streams that a run itself uses. */
+/** The stream checkers and models that the workload reads directly. */
 export interface StreamCheckers {
   readonly log: StreamLog
   readonly settings: SettingsEndEqual

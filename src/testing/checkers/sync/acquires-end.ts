@@ -1,6 +1,7 @@
 /**
- * Every acquire ends once faults are over: it is granted, refused, timed out, cancelled, or ends with its session. Nothing of it is left in
- * the cluster when its client does not want it any more. The run asks for both when they should hold.
+ * Checks "every acquire ends": once the faults have stopped, each request for a lock is granted, refused, timed out,
+ * cancelled, or ends with its session. An acquisition that its client no longer wants must also leave the cluster. The
+ * workload calls `pending` and `leftBehind` to verify both.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

@@ -1,6 +1,7 @@
 /**
- * Observers see elections in order. They never see a leader after a later leader, nor a value after a newer value of the same leader, nor
- * a leader or value that never existed. Observers may miss some leaders and values, but in the end they see the current leader.
+ * Checks "elections in order": an observer of a leader election never sees a leader after a later leader, a value after
+ * a newer value of the same leader, or a leader or value that never existed. Observers may miss some leaders and
+ * values, but in the end they see the current leader.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

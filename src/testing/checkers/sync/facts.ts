@@ -1,6 +1,6 @@
 /**
- * Facts about clients that use locks and elections, for the checkers of sync. Each acquisition has a label of its own. The cluster stores
- * the label with the acquisition, so the acquisition in a client's fact can be found in the log.
+ * The events that simulated clients report to the checkers of locks and elections. Each acquisition has a unique label,
+ * which the cluster stores with it, so a client's report can be matched with the log.
  */
 import type { HoldState } from '../../../api/index.ts'
 
@@ -48,7 +48,7 @@ export interface GuardAnswered {
   readonly state: HoldState
 }
 
-/** The holder gives its grant back, or its client counts the grant as lost. From then on the cluster must end it. */
+/** The holder releases its grant, or its client considers the grant lost. From then on the cluster must end it. */
 export interface GivenBack {
   readonly kind: 'given back'
   readonly client: string

@@ -1,4 +1,7 @@
-/** First come, first served: no acquisition is granted before one that has waited longer, not even an acquisition that does not wait. */
+/**
+ * Checks "first come, first served": a lock is never granted ahead of an earlier waiter, not even to a request that
+ * does not wait.
+ */
 import type { Report } from '../checker.ts'
 import { describeAcquisition } from './log.ts'
 import type { Acquisition, Held, SyncListener } from './log.ts'

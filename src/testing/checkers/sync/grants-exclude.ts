@@ -1,6 +1,6 @@
 /**
- * Grants exclude each other: at each point of the log, an exclusive grant is the only grant of its resource, and a shared resource has no
- * more holders than may share it.
+ * Checks "grants exclude each other" (mutual exclusion of locks): at each point of the log, an exclusive grant is the
+ * only grant of its resource, and a shared resource has no more holders than its capacity.
  */
 import type { Report } from '../checker.ts'
 import { describeAcquisition } from './log.ts'

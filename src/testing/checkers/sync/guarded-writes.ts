@@ -1,6 +1,7 @@
 /**
- * Guarded writes are safe: a guarded write is accepted only while its own grant is held according to the log. So no write of an earlier
- * holder follows a handover. A counter that is read and written under a lock counts each write. And no guard refuses a current holder.
+ * Checks "guarded writes" (fencing): a write under a lock's guard is accepted only while that grant is held according
+ * to the log. So no write of an earlier holder follows a handover, and a counter that is read and written under a lock
+ * loses no update. A guard must never refuse the current holder.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

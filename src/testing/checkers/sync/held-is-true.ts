@@ -1,6 +1,7 @@
 /**
- * Held is true: once the cluster has applied the end of a grant, its holder never reads the state `held` or `uncertain` for it, whatever
- * clocks, pauses and lost answers there are. The holder must know before that the grant was given back or lost.
+ * Checks "held is true": once the cluster has ended the grant of a lock, its holder never reads the state `held` or
+ * `uncertain`, despite clock drift, pauses and lost responses. The holder must already consider the grant released or
+ * lost.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

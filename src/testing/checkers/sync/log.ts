@@ -1,6 +1,7 @@
 /**
- * The holders and waiters of all resources according to the log, as the first node that applies each revision shows them. Checkers compare
- * the beliefs of holders with this picture. It reports no violations itself; checkers listen to each of its changes.
+ * The reference model for the checkers of locks and elections: the holders and waiters of all resources, taken from the
+ * first node that applies each revision. Checkers listen to its changes and compare the beliefs of holders with it. It
+ * reports no violations itself.
  */
 import { text } from '../../../../base/index.ts'
 import type { Entry } from '../../../../consensus/index.ts'
@@ -47,7 +48,7 @@ export interface GuardedWrite {
   readonly value: string
 }
 
-/** Gets changes in the order of the log. During a call, the picture shows the state right after the change. */
+/** Receives changes in the order of the log. During a call, the model shows the state right after the change. */
 export interface SyncListener {
   queued?(one: Acquisition): void
   /** An acquisition was granted. `revision` is the revision of the grant, which should be its token. */
@@ -65,7 +66,7 @@ export interface SyncListener {
 const kindNames: ReadonlyMap<number, string> = new Map(Object.entries(syncKinds).map(([name, code]) => [code, name]))
 
 export class SyncLog implements Picture {
-  /** Whether the picture is complete. It becomes false for good when a part of the log is missed. */
+  /** Whether the model is complete. It becomes false permanently when a part of the log is missed. */
   whole = true
   /** Acquisitions by label, in the order of the log. An acquisition that was repeated with another session is there twice. */
   readonly byLabel: Map<string, Acquisition[]> = new Map()
@@ -198,7 +199,10 @@ export function resourceText(kind: number, name: Uint8Array): string {
   return `${kindNames.get(kind) ?? kind} ${text(name)}`
 }
 
-/** Whether an acquisition is that of a consumer of a stream, a planner or a single service, which tell nobody what they want. */
+/**
+ * Whether an acquisition belongs to a stream consumer, a planner or a single service. These do not report their
+ * requests to the checkers.
+ */
 export function isUntold({ resource }: Acquisition): boolean {
   return resource.startsWith('assign streams/') || resource.includes('\0n') || resource.includes('/single/')
 }

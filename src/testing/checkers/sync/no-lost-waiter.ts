@@ -1,4 +1,7 @@
-/** No waiter is lost: a resource that becomes free is granted within the same entry. So it is never free while a waiter could have it. */
+/**
+ * Checks "no lost waiter": a lock that becomes free is granted to the next waiter within the same entry. So it is never
+ * free while a waiter could have it.
+ */
 import type { Report } from '../checker.ts'
 import { describeAcquisition } from './log.ts'
 import type { Held, SyncListener } from './log.ts'

@@ -1,6 +1,7 @@
 /**
- * One leader: two candidates never believe at the same time that they lead, and no candidate believes it unless it leads by the log. A
- * leader that reads at two moments that it leads has led all the time between. So beliefs are spans of time, which must not overlap.
+ * Checks "one leader" for the elections that clients hold: two candidates never believe at the same time that they
+ * lead, and no candidate believes it unless the log agrees. A leader that reads at two moments that it leads has led
+ * all the time between. So beliefs are spans of time, which must not overlap.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

@@ -1,6 +1,6 @@
 /**
- * The signal comes in time: after a holder has read that its grant is lost or released, the signal is aborted in the next
- * turn of its timers, even if the process was paused in between.
+ * Checks "signal in time": after the holder of a lock has read that its grant is lost or released, the grant's
+ * `AbortSignal` is aborted by the next turn in which its timers run, even if the process was paused in between.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

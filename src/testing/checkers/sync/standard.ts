@@ -1,4 +1,4 @@
-/** The checkers of locks and elections, over one picture of the log. */
+/** Registers the checkers of locks and elections, which share one model of the log. */
 import type { Checkers } from '../checker.ts'
 import { EveryAcquireEnds } from './acquires-end.ts'
 import { ElectionsInOrder } from './elections-in-order.ts'
@@ -12,7 +12,7 @@ import { OneLeader } from './one-leader.ts'
 import { SignalInTime } from './signal-in-time.ts'
 import { TokensRise } from './tokens-rise.ts'
 
-/** The checkers of sync that a run itself uses. */
+/** The checkers of locks and elections that the workload calls directly. */
 export interface SyncCheckers {
   readonly log: SyncLog
   readonly acquires: EveryAcquireEnds

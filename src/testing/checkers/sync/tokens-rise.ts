@@ -1,6 +1,6 @@
 /**
- * Tokens rise: the token of a grant is the revision at which the grant was made. No other grant of the store has the same token, later
- * grants have higher tokens, and the holder gets exactly this token.
+ * Checks "tokens rise": the fencing token of a lock's grant is the revision at which the grant was made. No other grant
+ * of the store has the same token, later grants have higher tokens, and the holder gets exactly this token.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

@@ -1,4 +1,7 @@
-/** What writers do with documents. A new kind needs a {@link DocumentOperation} here, and its name in the list at the end. */
+/**
+ * The operations of the simulator's document workload: edit, read, reopen, delete and so on. A new kind needs a {@link
+ * DocumentOperation} here, and its name in the list at the end.
+ */
 import { fromLatin1, isNitroError, utf8 } from '../../../../base/index.ts'
 import { Doc } from '../../../../crdt/index.ts'
 import { encodeMergeArgs } from '../../../../execution/index.ts'
@@ -11,7 +14,10 @@ import type { Pen } from './pen.ts'
 export interface DocumentOperation {
   /** How often the operation is chosen, relative to the others. */
   readonly weight: number
-  /** Does it once. Resolves when it has ended, with or without success. Throws only for bugs in the simulator. */
+  /**
+   * Runs the operation once. Resolves when it has ended, with or without success. Throws only for bugs in the
+   * simulator.
+   */
   run(pen: Pen): Promise<void>
 }
 
@@ -73,7 +79,7 @@ const set: Edit = (doc, change, random) => {
 
 const edits: readonly Edit[] = [write, write, write, strike, mark, list, order, order, set]
 
-/** Opens one of the documents, mostly to do something with it. */
+/** Opens a random document and, if that succeeds, calls `run` with it. */
 async function withNote(pen: Pen, run: (note: LiveDocument) => Promise<void> | void): Promise<void> {
   const note = await pen.open(pen.world.random.pick(documentNames))
   if (note !== undefined) await run(note)
@@ -145,7 +151,10 @@ const remove: DocumentOperation = {
   },
 }
 
-/** Somebody without the library's care sends a change before the one that it builds on. The log must wait for the first. */
+/**
+ * Bypasses the client library and sends a change before the one that it depends on. The log must refuse it until it has
+ * the first.
+ */
 const hasty: DocumentOperation = {
   weight: 1,
   async run(pen) {

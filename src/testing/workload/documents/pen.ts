@@ -1,4 +1,7 @@
-/** What a process does with documents in one of its lives: it opens them, changes them under numbers, and reports what comes of that. */
+/**
+ * One writer of the simulator's document workload, for one life of its process. It opens documents, makes changes with
+ * unique ids, and reports the outcome of each change to the checkers.
+ */
 import { isNitroError } from '../../../../base/index.ts'
 import type { DocumentChanges, LiveDocument, Receipt, RefusedChange } from '../../../api/index.ts'
 import type { Client } from '../../../client/index.ts'
@@ -34,7 +37,7 @@ const passing: ReadonlySet<string> = new Set([
   'Overloaded',
   'Timeout',
   'Unavailable',
-  // As long as not all members know documents.
+  // Until all members support documents.
   'UnknownProgram',
 ])
 
@@ -81,7 +84,7 @@ export class Pen {
   private async begin(document: string): Promise<LiveDocument | undefined> {
     const { random } = this.world
     const initial = random.chance(0.5) ? fillDocument : undefined
-    // Where there is no document yet, the log refuses to begin one on a lease that it doesn't know.
+    // If the document does not exist yet, the log refuses to create it on an unknown lease.
     const lease = random.chance(0.03) ? unknownLease : undefined
     const note = await this.attempt(() => this.connection.store.doc(document, { initial, lease }))
     if (note === undefined) return undefined
@@ -112,7 +115,7 @@ export class Pen {
     await Promise.all(this.closings)
   }
 
-  /** A fresh number for a change. */
+  /** A unique id for a change. */
   number(): string {
     return `${this.name}/${this.world.fresh()}`
   }
@@ -127,7 +130,7 @@ export class Pen {
     this.make(note, change, () => note.change(made))
   }
 
-  /** Makes a change, unless the document takes none any more. */
+  /** Makes a change, unless the document no longer accepts any. */
   private make(note: LiveDocument, change: string, make: () => Receipt): void {
     try {
       this.follow(note, change, make())
@@ -136,7 +139,7 @@ export class Pen {
     }
   }
 
-  /** Reports that a change was made, and later that the log has it. */
+  /** Reports that a change was made, and later that it is committed. */
   private follow(note: LiveDocument, change: string, receipt: Receipt): void {
     const { name: by, world } = this
     const { key: document, createRevision: created } = note
@@ -145,7 +148,8 @@ export class Pen {
       world.coverage.hit('document: change anchored')
       world.tell({ kind: 'change anchored', by, document, created: note.createRevision, change })
     }
-    // Those that are refused come with the event, and a device keeps what is open when the document is closed.
+    // Only a close without a disk is reported here. Refusals arrive with the `refused` event, and a device keeps its
+    // pending changes when the document is closed.
     const given = (error: unknown): void => {
       if (this.client.disk !== undefined || !isNitroError(error, 'Closed')) return
       world.tell({ kind: 'changes refused', by, document, code: error.code, changes: [change] })

@@ -1,7 +1,7 @@
 /**
- * Documents in a run: some devices and a plain client open the same documents and change them, while nodes fail. Devices sleep without a
- * network, start again from their disks, and lose them. When the faults are over, all of them open all documents, which must have the value
- * of the log.
+ * The simulator's document workload. Some devices and one client without storage edit the same documents while nodes
+ * fail. Devices go offline, restart from their disks, and lose their disks. After the faults all of them open all
+ * documents, which must equal those in the log.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { LiveDocument } from '../../../api/index.ts'
@@ -17,7 +17,7 @@ import { Pen, documentNames } from './pen.ts'
 import type { DocumentWorld } from './pen.ts'
 
 const workers = 2
-/** The longest time that healed devices may take until they and the log have the same. */
+/** The longest time that healed devices may take to converge with the log. */
 const settleMs = 30_000
 const againMs = 100
 const weightSum = documentOperations.reduce((sum, { weight }) => sum + weight, 0)
@@ -25,7 +25,7 @@ const weightSum = documentOperations.reduce((sum, { weight }) => sum + weight, 0
 interface Office {
   readonly client: ClientProcess
   readonly disk: DeviceDisk | undefined
-  /** Which disk of the device it is. */
+  /** The number of the device's disk at its last start. A wipe increments it. */
   diskNumber: number
   pen: Pen | undefined
 }
@@ -54,7 +54,9 @@ export class DocumentWork {
     }
   }
 
-  /** Makes the processes, which work for the last part of the time of faults. They also know nodes that may be added later. */
+  /**
+   * Makes the processes, which work for the last part of the fault phase. They also know nodes that may be added later.
+   */
   start(laterNames: readonly string[]): void {
     const { cluster, knobs } = this
     if (knobs.devices === 0) return
@@ -114,7 +116,10 @@ export class DocumentWork {
     return itemAt(documentOperations, at, ({ weight }) => weight) ?? (documentOperations[0] as DocumentOperation)
   }
 
-  /** After the faults, has everybody open all documents and waits until they are those of the log. Ends the processes. */
+  /**
+   * After the faults, has every writer open all documents and waits until they equal those in the log. Then closes the
+   * clients.
+   */
   async settle(): Promise<void> {
     const { cluster, offices } = this
     if (offices.length === 0) return
@@ -148,7 +153,7 @@ export class DocumentWork {
     for (const { pen } of offices) if (pen !== undefined) await cluster.answer(pen.connection.close())
   }
 
-  /** Compares what the cluster answers with the log. */
+  /** Reads all documents with a new client, and compares them with the log. */
   private async readAll(): Promise<void> {
     const { cluster } = this
     const { log, anchored, once } = cluster.watched.documents

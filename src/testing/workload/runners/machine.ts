@@ -1,4 +1,7 @@
-/** A machine with a runner. Host and planner are those of the product; processes, records and installing are simulated. */
+/**
+ * A simulated machine with a runner (the supervisor of deployed services). The host and the planner are the product's
+ * code; OS processes, their records and the installation of releases are simulated.
+ */
 import { NitroError, isNitroError, silentMetrics } from '../../../../base/index.ts'
 import type { Logger, Metrics } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
@@ -11,7 +14,7 @@ import type { Cluster } from '../../cluster.ts'
 import type { GuestTraits } from '../../guests.ts'
 import { System } from './system.ts'
 
-/** For a single service that ends, the next one, and a stray. */
+/** Lock processes for a single service: one for the instance that is ending, one for the next, and one for a stray. */
 const lockProcesses = 3
 const againMs = 500
 const firstPort = 20_000
@@ -24,7 +27,7 @@ export class RunnerMachine {
   /** The names of all its processes that use the network. */
   readonly names: readonly string[]
   isPlanner = false
-  /** Faults that wait for a moment: the next start of a process, and the next write of the planner. */
+  /** Pending faults, triggered by the next start of a process and by the next write of the planner. */
   readonly atNext: { start?: (() => void) | undefined; write?: (() => void) | undefined } = {}
   private readonly number: number
   private readonly cluster: Cluster
@@ -51,7 +54,7 @@ export class RunnerMachine {
     guests.machines.push(this)
   }
 
-  /** Resumes or starts the runner, and calls off the faults that wait. */
+  /** Resumes or starts the runner, and cancels the pending faults. */
   wake(): void {
     this.atNext.start = undefined
     this.atNext.write = undefined

@@ -1,4 +1,7 @@
-/** Somebody who deploys: brings out releases, good and bad, changes how many run and where, stops, removes, and drains a host. */
+/**
+ * The simulated user of the runner workload. It deploys good and bad releases, changes instance counts and placement,
+ * stops and removes services, and drains a host.
+ */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Store } from '../../../api/index.ts'
 import {
@@ -59,7 +62,7 @@ export class Person {
     }
   }
 
-  /** Asks once more for what is wanted. */
+  /** Writes a service's desired state again, unchanged. */
   again(service: Deployed): Promise<void> {
     return this.surely((store) => this.change(store, service, {}))
   }
@@ -85,7 +88,7 @@ export class Person {
     return random.chance(0.6) && this.change(store, service, {}, 'sound')
   }
 
-  /** With `sort` of code it makes a release. */
+  /** Changes a service's desired state. With `sort`, which is one of `codes`, it also creates a release. */
   private async change(store: Store, service: Deployed, changes: Partial<Wanted>, sort?: string): Promise<void> {
     const found = await store.get(wantedKey(service))
     if (found === undefined && sort === undefined) return

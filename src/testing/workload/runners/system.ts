@@ -1,7 +1,9 @@
 /**
- * The processes of a simulated machine: programs of services, their helpers, the processes that hold locks, and strangers.
+ * The simulated operating system under a runner. Its process table has the programs of services, their child processes,
+ * the processes that hold locks, and unrelated processes ("strangers").
  *
- * Pids come back quickly. A stranger often gets that of a service that has just died, and after a reboot also its start time.
+ * Pids are reused quickly. A stranger often gets the pid of a service that has just died, and after a reboot also its
+ * start time.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { End, Mark, Processes, Start } from '../../../platform/runner/index.ts'
@@ -14,7 +16,7 @@ import { VirtualProcess } from '../../process.ts'
 import type { Life } from '../../process.ts'
 import type { SeededRandom } from '../../random.ts'
 
-/** The service of the simulation that is single. */
+/** The name of the simulation's single (singleton) service. */
 export const singleName = 'ledger'
 
 const tagVariable = 'NITROSTATE_APP_INSTANCE'
@@ -39,7 +41,7 @@ export class System {
   private readonly name: string
   private readonly cluster: Cluster
   private readonly random: SeededRandom
-  /** For processes that hold locks; those that don't run are free. */
+  /** The pool of clients for processes that hold locks. A client that is not running is free. */
   private readonly clients: readonly ClientProcess[]
   private readonly kernel: VirtualProcess
   private readonly table = new Map<number, Process>()
@@ -54,7 +56,10 @@ export class System {
     for (const client of clients) client.kill()
   }
 
-  /** The port for one life of the runner. `onStart` is called when a process runs of which the runner knows nothing yet. */
+  /**
+   * The port for one life of the runner. `onStart` is called when a process has started and the runner does not know of
+   * it yet.
+   */
   port(life: Life, onStart: () => void): Processes {
     const { table } = this
     const signal = (isHit: (one: Process) => boolean, send: (one: Process) => void): void => {
@@ -106,7 +111,7 @@ export class System {
     return [...this.table.values()].some(({ isReady, start }) => isReady && start?.environment['PORT'] === String(port))
   }
 
-  /** What runs, apart from strangers. */
+  /** The running service instances, without unrelated processes. */
   starts(): SeenMachine['starts'] {
     const byTag = new Map<string, SeenMachine['starts'][number]>()
     for (const one of this.table.values()) {
@@ -147,7 +152,7 @@ export class System {
     return one
   }
 
-  /** As `nitrostate lock` with a command that dies with it. */
+  /** Simulates `nitrostate lock` with a command that dies with it. */
   private underLock(start: Start, name: string): Process {
     const client = this.clients.find(({ running }) => !running)
     if (client === undefined) throw new Error('no more processes can be started')
@@ -229,7 +234,7 @@ export class System {
   }
 }
 
-/** Strangers are services of another runner's directory. */
+/** Unrelated processes carry the tag of a service from another runner's directory. */
 const tagOf = ({ start }: Process): string => start?.environment[tagVariable] ?? 'other/default/shop/1/0'
 const codeOf = ({ environment }: Start): string => environment[codeVariable] ?? ''
 const serviceOf = ({ place }: Start): string => `${place.namespace}/${place.name}`

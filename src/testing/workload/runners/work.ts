@@ -1,4 +1,7 @@
-/** Runners in a run: a few machines, and a person who deploys three services. After the faults exactly what is wanted must run. */
+/**
+ * The simulator's runner workload: a few machines, and a user who deploys three services. After the faults the running
+ * processes must match the desired state.
+ */
 import { hostsPrefix, placedAt, progressKey } from '../../../platform/runner/codec.ts'
 import type { Progress } from '../../../platform/runner/codec.ts'
 import { isGivenUp, unwanted } from '../../checkers/runners/wanted-runs.ts'
@@ -12,7 +15,7 @@ const personMs = 30_000
 /** Enough for the longest pause between two starts, the lease of a host, and an update of every instance. */
 const settleMs = 150_000
 const lookEveryMs = 500
-/** For how many looks in a row all must be right. */
+/** How many consecutive checks must pass. */
 const steadyLooks = 4
 
 export class RunnerWork {
@@ -25,7 +28,7 @@ export class RunnerWork {
     this.knobs = knobs
   }
 
-  /** Starts the machines and the person. They also know nodes that may be added later. */
+  /** Starts the machines and the deployer. They also know nodes that may be added later. */
   begin(laterNames: readonly string[], isOver: () => boolean): void {
     const { cluster, knobs } = this
     if (knobs.runners === 0) return
@@ -37,7 +40,7 @@ export class RunnerWork {
     this.deploying = { person, done: person.work(knobs.deployEveryMs, isOver) }
   }
 
-  /** After the faults, waits until what is wanted runs, and turns the machines off. */
+  /** After the faults, waits until the processes match the desired state, and turns the machines off. */
   async settle(): Promise<void> {
     const { cluster, deploying } = this
     if (deploying === undefined) return
@@ -66,7 +69,7 @@ export class RunnerWork {
     for (const machine of cluster.guests.machines) machine.powerOff()
   }
 
-  /** Counts what the planners have decided. */
+  /** Counts the planners' decisions in the coverage table. */
   private count(): void {
     const { coverage, watched } = this.cluster
     const progressKeys = new Set(deployed.map(progressKey))

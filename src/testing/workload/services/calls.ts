@@ -1,4 +1,7 @@
-/** What callers of services do. A new kind of call needs a {@link ServiceOperation} here, and its name in the list at the end. */
+/**
+ * The kinds of calls in the simulator's service workload. A new kind needs a {@link ServiceOperation} here, and its
+ * name in the list at the end.
+ */
 import { isNitroError } from '../../../../base/index.ts'
 import type { App, CallOptions } from '../../../platform/service/index.ts'
 import type { CallBegan } from '../../checkers/services/facts.ts'
@@ -11,8 +14,8 @@ export interface Caller {
   readonly app: App
   readonly world: ServiceWorld
   /**
-   * Idempotency keys that were used last, each for one service, so that several calls have the same. Callers of one user share them:
-   * keys of different users never meet.
+   * Recently used idempotency keys, each for one service, so that several calls use the same key. Only callers of the
+   * same user share the list, because keys are scoped by user.
    */
   readonly keys: { readonly of: Shop; readonly key: string }[]
 }
@@ -24,7 +27,7 @@ export interface ServiceOperation {
   run(caller: Caller): Promise<void>
 }
 
-/** Some calls have so little time that it may be over at any moment of theirs. */
+/** Some calls get a timeout so short that it can expire at any stage of the call. */
 const shortMs = 400
 const patientMs = 4_000
 /** The key of a call whose instance died is free when the session of that instance has ended. */
@@ -75,7 +78,7 @@ const look = plain(3, 'look', (client, item, options) => client.look({ hops: Num
 const buy = plain(4, 'buy', (client, item, options) => client.buy({ item }, options))
 const set = plain(2, 'set', (client, item, options) => client.set({ item }, options))
 
-/** Some of these calls have a key that another call has, which may be under way elsewhere. */
+/** Some of these calls reuse the key of another call, which may be in flight elsewhere. */
 const pay: ServiceOperation = {
   weight: 2,
   run(caller) {

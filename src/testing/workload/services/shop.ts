@@ -1,4 +1,7 @@
-/** The services of a run: their contract, and handlers that tell which calls they get. */
+/**
+ * The two services of the simulator's service workload: their contract, and handlers that report every call to the
+ * checkers.
+ */
 import { many, service, type } from '../../../platform/service/index.ts'
 import type { App, Context, Definition, HandlersOf } from '../../../platform/service/index.ts'
 import { put } from '../../../store/index.ts'
@@ -15,7 +18,10 @@ const endpoints = {
   look: { input: type<{ readonly hops: number }>(), output: type<string>(), reads: true },
   buy: { input: type<{ readonly item: string }>(), output: type<string>() },
   set: { input: type<{ readonly item: string }>(), output: type<string>(), idempotent: true },
-  /** Writes the number of its run under the key, in the transaction that notes its answer, which is the same number. */
+  /**
+   * Writes the id of this handler run under the key, in the transaction that also stores its response, which is the
+   * same id.
+   */
   pay: { input: type<{ readonly key: string }>(), output: type<string>() },
   count: { input: type<{ readonly to: number }>(), output: many(type<number>()) },
 } as const
@@ -29,7 +35,7 @@ export const services: readonly Shop[] = [shop, stock]
 /** The parts that apps of a run share. */
 export interface ServiceWorld {
   readonly random: SeededRandom
-  /** The faults are over, and calls have time. */
+  /** Whether the faults have ended. Calls then get no short timeouts. */
   readonly isCalm: boolean
   tell(fact: ServiceFact): void
   /** A number that is given out only once. */
@@ -51,7 +57,7 @@ export function handlersOf(
     world.tell({ kind: 'call seen', call: headers.get(callHeader) ?? '', instance })
     return random.chance(0.5) ? text : takeTime().then(() => text)
   }
-  /** Some calls are long under way, so that instances die with them, and with claimed keys. */
+  /** Some calls take long, so that instances die with calls in flight and with claimed idempotency keys. */
   const linger = (): Promise<void> => takeTime(!world.isCalm && random.chance(0.5) ? 1_500 : undefined)
   const other = app.client(stock)
   return {

@@ -1,6 +1,7 @@
 /**
- * Services in a run: two of them with some instances each, and two apps that call them. Each is a process of its own, which faults hit.
- * When the faults are over, all instances are restarted in turn while the calls go on, and none may fail.
+ * The simulator's service workload: two services with a few instances each, and two apps that call them. Each is a
+ * process of its own, which faults hit. After the faults all instances get a rolling restart while the calls continue,
+ * and no call may fail.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { App } from '../../../platform/service/index.ts'
@@ -19,10 +20,12 @@ import type { ServiceWorld, Shop } from './shop.ts'
 const callers = 2
 const workers = 3
 const listEveryMs = 500
-/** How long after the faults lists of instances may be wrong, by right clocks. */
+/** How long after the faults lists of instances may be stale, without clock skew. */
 const truthMs = 12_000
 const restartMs = 20_000
-/** How long apps may take to reach a member that they would not take before, and to ask it about their callers. */
+/**
+ * How long apps may take to reach a member whose certificate they rejected before, and to ask it about their callers.
+ */
 const reconnectMs = 3_000
 const weightSum = serviceOperations.reduce((sum, { weight }) => sum + weight, 0)
 
@@ -137,7 +140,8 @@ export class ServiceWork {
       restartMs,
       'apps do not start',
     )
-    // Apps take no word from members with void certificates. Until they do, what they have heard from wrong clocks counts.
+    // Apps reject members with invalid certificates. Until they reconnect, they still use information that came from
+    // wrong clocks.
     const uncertifiedMs = cluster.certifiedMs + reconnectMs - cluster.time.nowMs
     if (uncertifiedMs > 0) await cluster.run(uncertifiedMs)
     const fromMs = Math.max(healedMs, cluster.certifiedMs)
@@ -155,7 +159,7 @@ export class ServiceWork {
     cluster.note('services', 'restarts in turn')
     this.world.tell({ kind: 'only restarts', begins: true })
     this.isCalm = true
-    // Those of dead instances may be claimed for a while.
+    // Keys that dead instances have claimed may stay blocked for a while.
     for (const keys of this.keys) keys.length = 0
     const turn = (): Promise<void> => new Promise((resolve) => this.supervisor.outside(0, resolve))
     const restarts = [...this.instances.values()].map((instances) => restartInTurn(instances, turn))
@@ -170,7 +174,7 @@ export class ServiceWork {
     await this.supervisor.within(Promise.all(this.apps.map((app) => app.stop())), restartMs, 'apps do not end')
   }
 
-  /** How lists of callers differ from the truth. */
+  /** Describes how the callers' lists differ from the running instances. */
   private wrong(): string[] {
     const { instances } = this.cluster.watched.services
     const names = this.callers.map(({ name }) => name)

@@ -1,4 +1,7 @@
-/** The groups of a run. Every app is a member of each. Their handlers take time, throw, and kill their processes. */
+/**
+ * The consumer groups of the simulator's stream workload. Every app is a member of each. Their handlers take time,
+ * throw, and kill their processes.
+ */
 import type { Consumer, Context, Event, From } from '../../../platform/service/index.ts'
 import { put } from '../../../store/index.ts'
 import { effectKey, labelOf } from '../../checkers/streams/facts.ts'
@@ -21,7 +24,10 @@ export const groups: readonly Group[] = [
   { stream: 'ticks', group: 'counting', from: 'latest', hasEffect: false },
 ]
 
-/** One label in so many is that of an event whose handlers always throw, and one in so many kills whoever mails it. */
+/**
+ * Handlers always throw for labels divisible by `poisonEvery`. Labels divisible by `deadlyEvery` kill the process that
+ * handles them in the group `mailing`.
+ */
 const poisonEvery = 23
 const deadlyEvery = 211
 const attempts = 3
@@ -49,12 +55,12 @@ async function handle(worker: Worker, of: Group, { sequence, value }: Event<stri
     worker.die()
     await new Promise(() => undefined)
   }
-  // Some are long under way, so that their grants end before they do.
+  // Some handlers take so long that the grant of their partition ends first.
   if (random.chance(0.3)) await takeTime(worker, !isCalm && random.chance(0.05) ? 2_000 : 30)
   if (event.label % poisonEvery === 0 || (!isCalm && random.chance(0.04))) throw new Error('this is not to be handled')
   if (hasEffect) await writeEffect(worker, event, context)
   world.tell({ kind: 'event handled', ...event })
-  // Once the transaction is through, an error changes nothing.
+  // Once the transaction has committed, an error must change nothing.
   if (hasEffect && random.chance(0.04)) throw new Error('this comes too late')
 }
 

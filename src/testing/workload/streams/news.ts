@@ -1,4 +1,4 @@
-/** What apps tell each other beside streams: broadcasts, and settings that all of them follow. */
+/** The simulator's workload for broadcasts between apps, and for the settings that all apps follow. */
 import { patience, takeTime } from './worker.ts'
 import type { StreamOperation, Worker } from './worker.ts'
 

@@ -1,4 +1,6 @@
-/** Appending to streams, and reading them without a group. */
+/**
+ * The operations of the simulator's stream workload: appending in various ways, and reading without a consumer group.
+ */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { put } from '../../../store/index.ts'
 import { labelOf, labelled } from '../../checkers/streams/facts.ts'
@@ -45,7 +47,7 @@ function drawWish({ random }: StreamWorld): Wish {
 
 const awaited: StreamOperation = { weight: 2, run: (worker) => append(worker, drawWish(worker.world)) }
 
-/** Appends with one key, a moment apart, so that each is sent while the one before may be under way. */
+/** Appends with one key, a moment apart, so that each is sent while the previous one may be in flight. */
 const unawaited: StreamOperation = {
   weight: 1.5,
   async run(worker) {
@@ -60,7 +62,7 @@ const unawaited: StreamOperation = {
   },
 }
 
-/** Half of these have an id that another append had, which may be under way in another app. */
+/** Half of these reuse the id of another append, which may be in flight in another app. */
 const withId: StreamOperation = {
   weight: 3,
   run(worker) {

@@ -1,6 +1,7 @@
 /**
- * Streams, broadcasts and settings in a run. Some apps, each a process that faults hit, append and read events, are members of all groups,
- * broadcast, and change the settings that all of them follow. When the faults are over, the groups must come to the ends of their streams.
+ * The simulator's workload for streams, broadcasts and settings. A few apps, each a process that faults hit, append and
+ * read events, join all consumer groups, broadcast, and change the settings that all of them follow. After the faults
+ * the groups must reach the ends of their streams.
  */
 import type { App } from '../../../platform/service/index.ts'
 import type { AppProcess } from '../../app-process.ts'
@@ -18,7 +19,7 @@ import type { StreamOperation, StreamWorld, Worker } from './worker.ts'
 
 const loops = 2
 const startAgainMs = 200
-/** How long each step after the faults may take. Grants of the dead end before, also by slow clocks. */
+/** How long each step after the faults may take. The grants of dead consumers expire sooner, even by slow clocks. */
 const stepMs = 30_000
 const settingsMs = 10_000
 const lookEveryMs = 100
@@ -31,7 +32,7 @@ export class StreamWork {
   private readonly world: StreamWorld
   private readonly supervisor: Supervisor
   private readonly apps: AppProcess[] = []
-  /** Of each app, its present life, and when that has ended its operations. */
+  /** For each app, its current worker, and a promise that resolves when the worker has finished its operations. */
   private readonly lives = new Map<string, { readonly worker: Worker; readonly done: Promise<unknown> }>()
   private isCalm = false
   private freshNumber = 0
@@ -127,7 +128,7 @@ export class StreamWork {
       lives.map(({ done }) => done),
       'appends, broadcasts or changes of settings do not end',
     )
-    // Looking costs too much to do it after every event.
+    // Polls, because the check is too expensive to run after every event.
     for (let left = stepMs; left > 0 && this.unhandled().length > 0; left -= lookEveryMs) await cluster.run(lookEveryMs)
     for (const what of this.unhandled()) cluster.violations.add('progress', what)
     await within(

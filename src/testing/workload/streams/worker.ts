@@ -1,4 +1,4 @@
-/** The streams of a run, and an app that works with them. */
+/** The streams of the simulator's stream workload, and the context that its operations share. */
 import type { App, Stream } from '../../../platform/service/index.ts'
 import type { StreamFact } from '../../checkers/streams/facts.ts'
 import type { Knobs } from '../../knobs.ts'
@@ -15,7 +15,7 @@ export type StreamName = (typeof streamNames)[number]
 export interface StreamWorld {
   readonly random: SeededRandom
   readonly knobs: Knobs
-  /** The faults are over, and requests have time. */
+  /** Whether the faults have ended. Requests then get no short timeouts. */
   readonly isCalm: boolean
   /** The last appends with ids, which any app may make again. */
   readonly wishes: Wish[]
@@ -25,7 +25,7 @@ export interface StreamWorld {
   fresh(): number
 }
 
-/** What an append is asked for. */
+/** The parameters of an append. */
 export interface Wish {
   readonly stream: StreamName
   readonly count: number
@@ -48,7 +48,7 @@ export interface Worker {
 export interface StreamOperation {
   /** How often the operation is chosen, relative to the others. */
   readonly weight: number
-  /** Resolves when it has ended. Throws what the product throws. */
+  /** Runs the operation once. Rejects with the product's errors. */
   run(worker: Worker): Promise<unknown>
 }
 
@@ -59,12 +59,12 @@ export function streamsOf(app: App, { partitions, retention }: Knobs): Worker['s
   }
 }
 
-/** Some requests have so little time that it may be over at any moment of theirs. */
+/** Picks a timeout. Some are so short that they can expire at any stage of the request. */
 export function patience({ isCalm, random }: StreamWorld): { readonly timeoutMs: number } {
   return { timeoutMs: !isCalm && random.chance(0.15) ? random.between(1, 100) : 4_000 }
 }
 
-/** Waits up to so long. */
+/** Waits for a random time of up to `maxMs`. */
 export function takeTime({ world, life }: Worker, maxMs: number): Promise<void> {
   return new Promise((resolve) => void life.scheduler.after(world.random.between(0, maxMs), resolve))
 }

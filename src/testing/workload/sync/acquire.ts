@@ -1,4 +1,7 @@
-/** All kinds of acquisitions: with long and short waits, with short deadlines, with the client's own session, and given up early. */
+/**
+ * Requests a lock or a leadership for the simulator's lock workload, with random options: long and short waits, short
+ * deadlines, the client's own session, and early cancellation.
+ */
 import { isNitroError } from '../../../../base/index.ts'
 import type { AcquireOptions, Hold } from '../../../api/index.ts'
 import type { AcquireOutcome } from '../../checkers/sync/facts.ts'
@@ -12,7 +15,10 @@ export interface Owned<H extends Hold = Hold> {
   readonly resource: string
   readonly ttlMs: number
   readonly hold: H
-  /** Whether a write of this holder may still be under way. Then the holder must not read and write the counter any more. */
+  /**
+   * Whether a write of this holder may still be in flight. Then the holder must not read and write the counter any
+   * more.
+   */
   blind: boolean
 }
 

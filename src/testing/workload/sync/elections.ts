@@ -1,4 +1,4 @@
-/** Elections: candidates that lead for a while and proclaim values, and observers. */
+/** The simulator's election workload: candidates that lead for a while and proclaim values, and observers. */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Leader } from '../../../api/index.ts'
 import { acquire } from './acquire.ts'

@@ -1,4 +1,4 @@
-/** The workers of clients that use locks and elections, and the type of their operations. */
+/** One worker of the simulator's workload for locks and elections, and the interface of its operations. */
 import { isNitroError } from '../../../../base/index.ts'
 import type { ErrorCode, NitroError } from '../../../../base/index.ts'
 import type { Session } from '../../../api/index.ts'

@@ -1,4 +1,7 @@
-/** The behaviour of holders. They read the state of their grant, make guarded writes, pause at the worst moment, and release it or not. */
+/**
+ * How simulated clients behave while they hold a lock or lead an election. They poll the state of their grant, make
+ * guarded writes, pause at the worst moment, and release it, sometimes too late or twice.
+ */
 import { utf8 } from '../../../../base/index.ts'
 import { encodeReleaseArgs, syncKinds } from '../../../../execution/index.ts'
 import type { Hold, HoldState, RequestOptions } from '../../../api/index.ts'
@@ -17,7 +20,7 @@ export interface Manner<H extends Hold> {
   readonly giveBack: (hold: H, options: RequestOptions) => Promise<void>
 }
 
-/** Holds a grant for a while, and gives it back. */
+/** Holds a grant for a while, and releases it. */
 export async function keep<H extends Hold>(hand: Hand, owned: Owned<H>, manner: Manner<H>): Promise<void> {
   const { world, life, client } = hand
   const { random } = world

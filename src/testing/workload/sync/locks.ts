@@ -1,4 +1,7 @@
-/** Locks, read-write locks and semaphores. There are only a few, so that clients compete for them. */
+/**
+ * The simulator's operations on locks, read-write locks and semaphores. There are only a few resources, so that clients
+ * compete for them.
+ */
 import type { Lock } from '../../../api/index.ts'
 import { acquire } from './acquire.ts'
 import type { SyncOperation } from './hand.ts'

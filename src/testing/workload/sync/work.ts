@@ -1,6 +1,7 @@
 /**
- * Clients that use locks and elections. Each client is a process of its own. Its clock runs fast or slow, within a bound that the client
- * knows. A client may be paused, cut off, or killed and started anew. Its operations are drawn from `operations`.
+ * The simulator's workload for locks and elections. Each client is a process of its own. Its clock runs fast or slow,
+ * within a bound that the client knows. A client may be paused, cut off, or killed and restarted. It picks its
+ * operations at random from `operations`.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Session } from '../../../api/index.ts'
