@@ -24,7 +24,7 @@ import { operatorKey, simulatedKeys } from './liars/keys.ts'
 import type { Liar } from './liars/liar.ts'
 import { loadedCode } from './loaded-code.ts'
 import { engineError, simulatedWasm } from './modules/engine.ts'
-import type { ModuleKnobs } from './modules/knobs.ts'
+import type { EngineFaults } from './modules/engine.ts'
 import type { SeededRandom } from './random.ts'
 import type { Habit } from './reached/draw-rows.ts'
 import { socketTransport } from './socket.ts'
@@ -110,7 +110,7 @@ export class Member {
   mischief: Mischief | undefined
   /** How the node cheats in draws; empty for an honest node. */
   habits: readonly Habit[] = []
-  engineFaults: ModuleKnobs['engineFaults'] | undefined
+  engineFaults: EngineFaults | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
   /** The highest flag that the node offers when it is started next; undefined for all. */

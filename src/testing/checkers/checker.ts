@@ -14,8 +14,7 @@ import type { LogBatch } from '../../storage/index.ts'
 import type { BftAction } from './bft/action.ts'
 import type { Fact } from './facts.ts'
 import type { History, Operation } from './history.ts'
-import type { Passed } from '../trust/middle.ts'
-import type { Said } from './said.ts'
+import type { Passed, Said } from './said.ts'
 import type { Violations } from './violations.ts'
 
 /** The names of the checked properties. Violations and the table of mutants use them. */

@@ -4,8 +4,8 @@
  */
 import { clientFrames } from '../../../base/index.ts'
 import { firstFreeKind, frameKinds, handshakeFormat } from '../../../net/index.ts'
-import type { Passed } from '../trust/middle.ts'
 import type { Checker, Report } from './checker.ts'
+import type { Passed } from './said.ts'
 
 /** Inspects the frames that reach the simulated intruder. */
 export class MembersProve implements Checker {

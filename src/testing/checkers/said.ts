@@ -19,6 +19,15 @@ export interface Said {
   readonly awakeMs: number
 }
 
+/** A frame that the intruder has relayed or received. */
+export interface Passed {
+  readonly from: string
+  readonly to: string
+  readonly frame: Uint8Array
+  /** Whether the frame went to an impostor that claimed to be `to`. */
+  readonly isPretended?: boolean
+}
+
 /** How long a node may keep using a link that it has to close. */
 export const endingMs = 1_000
 

@@ -8,6 +8,14 @@ import type { Member } from '../member.ts'
 import type { Life } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
 
+/** The fault rates of a simulated engine. */
+export interface EngineFaults {
+  /** The fraction of compilations that outlast the delay before a new version becomes active. */
+  readonly late: number
+  /** The fraction of compilations that fail. Calls fail a thirtieth as often. */
+  readonly failing: number
+}
+
 /** Only a simulated engine fails with this text. */
 export const engineError = 'the simulated engine has no memory left'
 

@@ -3,6 +3,7 @@
  * own.
  */
 import type { SeededRandom } from '../random.ts'
+import type { EngineFaults } from './engine.ts'
 
 export interface ModuleKnobs {
   /** How many clients deploy and call modules; 0 for runs without them. They work throughout the fault phase. */
@@ -12,7 +13,8 @@ export interface ModuleKnobs {
   readonly moduleChangeRate: number
   /** Whether some loops have no end. */
   readonly endlessLoops: boolean
-  readonly engineFaults: { readonly late: number; readonly failing: number }
+  /** How often the members' WebAssembly engines are slow or fail. */
+  readonly engineFaults: EngineFaults
 }
 
 /** One seed in eight has modules. These must not include a regression seed that found its bug without modules. */

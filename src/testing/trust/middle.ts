@@ -3,15 +3,7 @@
  * all frames over links of its own.
  */
 import type { Encryption, Link, MemoryNetwork } from '../../../net/index.ts'
-
-/** A frame that the intruder has relayed or received. */
-export interface Passed {
-  readonly from: string
-  readonly to: string
-  readonly frame: Uint8Array
-  /** Whether the frame went to an impostor that claimed to be `to`. */
-  readonly isPretended?: boolean
-}
+import type { Passed } from '../checkers/said.ts'
 
 export interface MiddleOptions {
   readonly network: MemoryNetwork

@@ -16,7 +16,7 @@ import { socketTransport } from '../socket.ts'
 import { withDates } from './certificates.ts'
 import { identityOf, newIdentity } from './identities.ts'
 import { standBetween } from './middle.ts'
-import type { Passed } from './middle.ts'
+import type { Passed } from '../checkers/said.ts'
 
 const name = 'thief'
 const port = 7400
