@@ -24,6 +24,7 @@ import type { Atlas } from './atlas.ts'
 import { clientFaults } from './clients.ts'
 import { deviceFaults } from './devices.ts'
 import { drawFaults } from './draws.ts'
+import type { Strike } from './fault.ts'
 import { runnerFaults } from './runners.ts'
 import { standardFaults } from './standard.ts'
 import { trustFaults } from './trust.ts'
@@ -101,7 +102,7 @@ export class Faults {
       return this.strikeGuest(number, kind, lot, random, after)
     const leader = atLeader ? cluster.leader() : undefined
     const name = leader ?? present(cluster.names[Math.floor(lot * cluster.names.length)], 'a node')
-    const strike = { cluster, atlas, random, name, after }
+    const strike: Strike = { cluster, atlas, random, name, after }
     const struck =
       kind in trustFaults
         ? trustFaults[kind as TrustFaultKind]({ ...strike, thief: (this.thief ??= new Thief(cluster)) })
