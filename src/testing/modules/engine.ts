@@ -1,9 +1,20 @@
-/** A member's port for WebAssembly: the real engine, but it compiles in virtual time, and may be late or fail. */
+/**
+ * The WebAssembly port of a simulated member. It uses the real engine, but compiling takes virtual time and may be
+ * slow, and compiling and calls may fail.
+ */
 import { latin1, present, systemWasm } from '../../../base/index.ts'
 import type { Wasm, WasmInstance } from '../../../base/index.ts'
 import type { Member } from '../member.ts'
 import type { Life } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
+
+/** The fault rates of a simulated engine. */
+export interface EngineFaults {
+  /** The fraction of compilations that outlast the delay before a new version becomes active. */
+  readonly late: number
+  /** The fraction of compilations that fail. Calls fail a thirtieth as often. */
+  readonly failing: number
+}
 
 /** Only a simulated engine fails with this text. */
 export const engineError = 'the simulated engine has no memory left'
@@ -20,12 +31,12 @@ function compiledOf(bytes: Uint8Array<ArrayBuffer>): object {
   return module
 }
 
-/** For one life of a member. */
+/** Creates the port for one life of a member. */
 export function simulatedWasm(member: Pick<Member, 'engineFaults'>, { scheduler }: Life, random: SeededRandom): Wasm {
   const mayFail = (share: number): void => {
     if (random.chance(share * (member.engineFaults?.failing ?? 0))) throw new RangeError(engineError)
   }
-  // A method fails at its end, when it has done all that must not count.
+  // Fail after the method has run, so that there are effects that must be discarded.
   const failing = (method: () => void) => (): void => {
     method()
     mayFail(1 / 30)
@@ -41,7 +52,7 @@ export function simulatedWasm(member: Pick<Member, 'engineFaults'>, { scheduler 
   }
   return {
     Instance,
-    // A node makes one only to see that it can, and a real one reserves gigabytes of addresses.
+    // A node creates a `Memory` only as a feature test, and a real one reserves gigabytes of address space.
     Memory: Object,
     get Module() {
       return realWasm().Module
