@@ -199,8 +199,8 @@ export class Session {
   }
 
   private farewell(frame: Uint8Array): void {
-    this.parted = true
     if (frame.length > 2) this.goodbye = readError(new ByteReader(frame, 2))
+    this.parted = true
     this.link.close()
   }
 }

@@ -186,6 +186,7 @@ describe.each([
     ['no kind', [2]],
     ['a kind reserved for net', [2, 9]],
     ['a second hello', [2, 1]],
+    ['a goodbye that is cut off', [2, 3, 200]],
   ])('a frame with %s ends the session', async (_what, bytes) => {
     const mine = peer('n1')
     const accepted = accept(() => peer('n22'))
