@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { ByteWriter, NitroError, concatBytes, silentMetrics } from '../../base/index.ts'
 import type { RawNode } from '../../consensus/index.ts'
 import { encodeCommand, errorResult, explainedResult } from '../../execution/index.ts'
+import type { Machine } from '../../execution/index.ts'
 import { ForwardedOwner, Forwarder } from '../../src/replica/raft/forwarder.ts'
 import { Intake } from '../../src/replica/commands/intake.ts'
 import type { DeployedHooks } from '../../src/replica/commands/hooks.ts'
@@ -370,4 +371,17 @@ test('a program that is not in force yet is refused to clients, but not to membe
   expect(owner.heard).toEqual(['1 Unavailable no'])
   expect(() => intake.check(commandOf('counter', 'add'))).not.toThrow()
   expect(() => intake.check(commandOf('nitro documents', 'delete'))).toThrow('not in force yet')
+})
+
+test('a leader that is elected again lets leases expire, although its last time entry was truncated', () => {
+  const { intake, log } = setUp(1)
+  const machine = { nextDeadline: 0, appliedIndex: 0 } as Machine
+  intake.proposeTime(machine)
+  intake.proposeTime(machine)
+  expect(log).toHaveLength(1)
+  intake.leaderChanged(2)
+  log.length = 0
+  intake.leaderChanged(1)
+  intake.proposeTime(machine)
+  expect(log).toHaveLength(1)
 })

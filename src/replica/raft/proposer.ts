@@ -193,8 +193,9 @@ export class Proposer {
 
   leaderChanged(leader: number): void {
     this.forwarder.leads(leader)
-    // The entry that this node proposed in an earlier term may be gone, and another entry may have its index.
+    // The entries that this node proposed in an earlier term may have been truncated.
     this.activationEntry = 0
+    this.timeEntry = 0
   }
 
   linkLost(id: number): void {
