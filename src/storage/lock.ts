@@ -13,13 +13,19 @@ const lockName = 'lock'
  */
 export async function lockDirectory(files: Files, kv: KvFactory, directory: string): Promise<Kv> {
   const path = `${directory}/${lockName}`
-  try {
-    return await kv.open(path, { create: false })
-  } catch (error) {
-    if (isNitroError(error, 'DirectoryLocked')) {
-      throw new NitroError('DirectoryLocked', `another process uses ${directory}`, { details: { path }, cause: error })
+  // A missing database is created without removing anything, since another process may just have created and locked it.
+  for (const create of [false, true]) {
+    try {
+      return await kv.open(path, { create })
+    } catch (error) {
+      if (isNitroError(error, 'DirectoryLocked')) {
+        throw new NitroError('DirectoryLocked', `another process uses ${directory}`, {
+          details: { path },
+          cause: error,
+        })
+      }
+      if (!isNitroError(error, 'StateDamaged')) throw error
     }
-    if (!isNitroError(error, 'StateDamaged')) throw error
   }
   await files.remove(path)
   return kv.open(path, { create: true })
