@@ -1,5 +1,5 @@
 /**
- * Who may import whom. The compiler sees the package as one project, so this list of direct imports keeps the layers apart.
+ * Checks which folders may import which. The compiler sees the package as one project, so this list of direct imports keeps the layers apart.
  */
 import { dirname, join, normalize, relative } from 'node:path'
 import { build } from 'esbuild'
@@ -72,7 +72,7 @@ const seesAll = new Set(['test', 'bench', 'vitest.config.ts'])
 const publicFiles = new Set(['index.ts', 'codec.ts'])
 
 /** Further files that other folders may import: entries for one platform, code that is loaded on demand, and lists that users do not get. */
-const besides = new Set([
+const furtherEntries = new Set([
   'consensus/simplex/index.ts',
   'crdt/internal.ts',
   'execution/format/document-codec.ts',
@@ -114,7 +114,7 @@ const besides = new Set([
 ])
 
 /** Folders within a folder, lowest first: a file imports from its own folder or a lower one. Files beside these folders see all of them. */
-const wings: Readonly<Record<string, string>> = {
+const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
     'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs tables machine',
@@ -176,7 +176,7 @@ function objection({ from, target, typesOnly }: Import): string | undefined {
   if (other === folder) return upward(folder, from, path)
   // Tests and benchmarks look inside; examples see what users see.
   const inside = folder === 'test' || folder === 'bench'
-  if (!inside && !publicFiles.has(path.slice(other.length + 1)) && !besides.has(path))
+  if (!inside && !publicFiles.has(path.slice(other.length + 1)) && !furtherEntries.has(path))
     return `import from ${other}/index.ts: only what it lists is for other folders`
   if (seesAll.has(folder) || grants.includes(other)) return undefined
   if (!grants.includes(`types:${other}`))
@@ -185,18 +185,18 @@ function objection({ from, target, typesOnly }: Import): string | undefined {
   return `${folder} may take types of ${other} only: write "import type", or import its codec.ts`
 }
 
-/** What is wrong with an import within a folder that has wings. */
+/** What is wrong with an import within a folder whose subfolders have an order. */
 function upward(folder: string, from: string, path: string): string | undefined {
-  const order = wings[folder]?.split(' ') ?? []
-  const wingOf = (file: string): string =>
+  const order = subfolderOrder[folder]?.split(' ') ?? []
+  const subfolderOf = (file: string): string =>
     file
       .slice(folder.length + 1)
       .split('/')
       .slice(0, -1)
       .join('/')
-  const [own, other] = [wingOf(from), wingOf(path)]
+  const [own, other] = [subfolderOf(from), subfolderOf(path)]
   if (order.length === 0 || own === '') return undefined
-  if (!order.includes(own)) return `add ${folder}/${own} to the wings in test/imports.test.ts`
+  if (!order.includes(own)) return `add ${folder}/${own} to subfolderOrder in test/imports.test.ts`
   if (order.includes(other) && order.indexOf(other) <= order.indexOf(own)) return undefined
   return `${folder}/${own} may not import from ${folder}/${other}: a file imports from its own folder or a lower one`
 }
@@ -243,10 +243,10 @@ describe('imports', () => {
   })
 })
 
-describe('the engine and its guests', () => {
-  const guests = /^src\/platform\//
-  /** What puts both together. */
-  const hosts = /^src\/(?:server|cli|testing)\//
+describe('the engine and the platform', () => {
+  const platform = /^src\/platform\//
+  /** The programs that use both. */
+  const programs = /^src\/(?:server|cli|testing)\//
   const insides = /^(?:consensus|execution|src\/(?:wire|storage|replica|node))\//
 
   const links = (): (Import & { readonly to: string })[] =>
@@ -256,16 +256,16 @@ describe('the engine and its guests', () => {
       .filter(({ target }) => target.startsWith('.'))
       .map((one) => ({ ...one, to: join(dirname(one.from), one.target) }))
 
-  test('the engine imports nothing of a guest, not even a type, and neither imports a host', () => {
-    const below = links().filter(({ from }) => !hosts.test(from))
-    const wrong = below.filter(({ from, to }) => hosts.test(to) || (guests.test(to) && !guests.test(from)))
+  test('the engine imports nothing of the platform, not even a type, and neither imports a program that uses both', () => {
+    const below = links().filter(({ from }) => !programs.test(from))
+    const wrong = below.filter(({ from, to }) => programs.test(to) || (platform.test(to) && !platform.test(from)))
     expect(wrong.map(({ place, to }) => `${place} imports ${to}`)).toEqual([])
-    expect(below.some(({ to }) => guests.test(to))).toBe(true)
+    expect(below.some(({ to }) => platform.test(to))).toBe(true)
   })
 
-  test('of the inside of a node, guests take only types, codecs and `openNode`', () => {
+  test('of the inside of a node, the platform takes only types, codecs and `openNode`', () => {
     const taken = links().filter(
-      ({ from, to, typesOnly }) => guests.test(from) && insides.test(to) && !typesOnly && !to.endsWith('codec.ts'),
+      ({ from, to, typesOnly }) => platform.test(from) && insides.test(to) && !typesOnly && !to.endsWith('codec.ts'),
     )
     expect(taken.map(({ from, to }) => [from, to])).toEqual([['src/platform/service/state.ts', 'src/node/index.ts']])
   })
