@@ -1,4 +1,4 @@
-/** What programs import alike in Node and in web pages. */
+/** The exports of the package that are the same in Node and in browsers. */
 export { NitroError, errorCodes, isNitroError } from '../base/index.ts'
 export type { ErrorCode, ErrorDetails, Executed, Logger, Metrics, Value } from '../base/index.ts'
 export { ProgramError, defineProgram, deployed, recordsOf } from '../execution/index.ts'

@@ -1,9 +1,9 @@
 /// <reference types="node" preserve="true" />
 /**
- * NitroState: a consensus-backed distributed state engine.
+ * NitroState: a consensus-backed distributed state engine. This is the package's entry point for Node.
  *
- * `openNode` embeds a node, `connect` reaches a cluster from outside; both give the same `store`, `leases`, `session`
- * and `programs`. The functions make conditions and operations for transactions.
+ * `openNode` embeds a node, and `connect` connects to a cluster as a client. Both provide the same `store`, `leases`,
+ * `session` and `programs`. Functions such as `key` and `put` build the conditions and operations of transactions.
  */
 export * from './everywhere.ts'
 export { connect } from './client/environment/index.ts'

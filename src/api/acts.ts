@@ -1,30 +1,33 @@
-/** Administrative acts: changes of users, permissions, invites, members and encryption. */
+/** Types for acts (audit events), which record changes to users, permissions, invites, members and encryption. */
 
-/** How somebody was known: by a certificate, a token, the owner's proof or the gateway's word; or it was the node's own process. */
+/**
+ * How a caller was authenticated: by a certificate, a token or the owner's proof, or because the gateway vouched for
+ * it. `process` is the node's own process, and `nothing` an anonymous caller.
+ */
 export type KnownBy = 'certificate' | 'token' | 'owner' | 'gateway' | 'process' | 'nothing'
 
-/** Whoever asks for something. */
+/** The caller that requested an administrative operation. */
 export interface Actor {
-  /** Empty for the owner, the node's own process, and whoever is not known. */
+  /** The user name. Empty for the owner, the node's own process and anonymous callers. */
   readonly user: string
   readonly by: KnownBy
-  /** The IP address; empty within the process. */
+  /** The caller's IP address. Empty for calls from the node's own process. */
   readonly address: string
 }
 
-/** What somebody wants to do. */
+/** The administrative operation that a caller requested. */
 export interface Deed {
   /** The name of the call, such as `auth.userAdd`. */
   readonly act: string
-  /** What it is about: the user, the role and so on. It never holds a secret. */
+  /** The target of the operation, such as a user or role. Never contains a secret. */
   readonly object: string
 }
 
-/** An administrative act that was done or refused. */
+/** An audit event: an administrative operation that was executed or rejected. */
 export interface Act extends Actor, Deed {
   /** Wall time in ms since 1970. */
   readonly timeMs: number
-  /** The act is in the log at this index or before it; undefined if nothing was done. */
+  /** The operation is in the log at or before this index. Undefined if it was not executed. */
   readonly index: number | undefined
   /** `done`, or the code of the error. */
   readonly outcome: string

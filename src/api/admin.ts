@@ -1,4 +1,4 @@
-/** The cluster as operators see it: status, members, leadership, snapshots. */
+/** The public API for administering a cluster: status, membership, leadership and snapshots. */
 import type { Deployments } from './deployments.ts'
 import type { RequestOptions } from './engine.ts'
 
@@ -12,17 +12,19 @@ export interface MemberInfo {
   readonly id: number
   /** The `host:port` at which other members and clients reach this member. */
   readonly address: string
-  /** 32 hexadecimal digits; empty while no process has claimed this member's place. */
+  /**
+   * Identifies the member's data directory, as 32 hexadecimal digits. Empty until a process has joined as this member.
+   */
   readonly incarnation: string
   readonly role: 'voter' | 'learner' | 'leaving'
-  /** Whether the member is connected, as the answering node sees it. */
+  /** Whether the answering node is connected to the member. */
   readonly connected: boolean
   readonly leader: boolean
-  /** The log index up to which the leader knows this member to match; undefined when the answering node does not lead. */
+  /** The highest log index known to be replicated on this member. Undefined unless the answering node is the leader. */
   readonly match: number | undefined
 }
 
-/** A member that lies: it has signed two votes in one view of which an honest member signs one at most. */
+/** Evidence of equivocation: a Byzantine member has signed two conflicting votes in the same view. */
 export type ProvenLie = {
   readonly member: string
   readonly view: number
@@ -30,17 +32,20 @@ export type ProvenLie = {
   readonly votes: readonly [string, string]
 }
 
-/** The key of draws, as one node knows it. */
+/** One node's view of the threshold key for draws (the random beacon). */
 export type DrawsStatus = {
   readonly hasShare: boolean
-  /** The names of the members that hold a share, and how many of them a draw needs; none and 0 while there is no key. */
+  /**
+   * The names of the members that hold a key share. A draw needs `threshold` of them. Empty, with a threshold of 0,
+   * until a key exists.
+   */
   readonly holders: readonly string[]
   readonly threshold: number
   /** Why this node can't hold a share, such as a missing package; empty if it can, or has not tried yet. */
   readonly unable: string
 }
 
-/** Facts of one node, all cheap to get. */
+/** The status of one node. All fields are cheap to compute. */
 export interface NodeStatus {
   readonly name: string
   readonly id: number
@@ -61,28 +66,36 @@ export interface NodeStatus {
   readonly revision: number
   readonly keys: number
   readonly sessions: number
-  /** Programs and flags that are in force, as `bank 2` and `flag 1`. */
+  /** The programs and flags (feature gates) that are active in the cluster, such as `bank 2` and `flag 1`. */
   readonly active: readonly string[]
-  /** Programs and flags that this node can run. Other members must have them, too, before they come into force. */
+  /**
+   * The programs and flags that this node supports. They become active only when the other members support them too.
+   */
   readonly offered: readonly string[]
-  /** Flags that this node's release knows, but that the node was told not to offer. Undefined from version 0.1.0. */
+  /**
+   * Flags that this node's release supports, but that the node is configured not to offer. Undefined if the node runs
+   * version 0.1.0.
+   */
   readonly heldBack?: readonly string[]
   /** Hash of the whole state at `appliedIndex`, 32 hexadecimal digits; empty while an entry is only partly applied. */
   readonly stateHash: string
   /** Bytes of log kept in memory and on disk. */
   readonly logBytes: number
-  /** How late the last tick ran, in milliseconds. `worstLateMs` is the worst delay of the last minute. */
+  /** Event loop lag: how late the last tick ran, in milliseconds. `worstLateMs` is the maximum over the last minute. */
   readonly lateMs: number
   readonly worstLateMs: number
   readonly uptimeMs: number
   readonly ready: boolean
   /** What the node waits for while it is not ready; empty when it is ready. */
   readonly waiting: string
-  /** When the first of the certificates ends that the node shows, in milliseconds since 1970. Undefined if it shows none. */
+  /**
+   * The earliest expiry among the certificates that the node presents, in milliseconds since 1970. Undefined if it
+   * presents none.
+   */
   readonly certificateEndMs?: number
-  /** On BFT clusters: which members are proven to have lied. Undefined on Raft. */
+  /** On BFT clusters, the evidence against Byzantine members. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
-  /** Undefined until somebody has asked the cluster for a draw, or for its key. */
+  /** Undefined until the first request for a draw or for the draw key. */
   readonly draws?: DrawsStatus
 }
 
@@ -113,76 +126,93 @@ export interface HashInfo {
 
 /** One open watch. */
 export interface WatchInfo {
-  /** The client's `name`; empty for watches of the node's own process, which those of etcd's API are, too. */
+  /** The client's `name`. Empty for watches opened in the node's own process, including those of the etcd API. */
   readonly client: string
   /** The client's IP address; empty if `client` is. */
   readonly address: string
-  /** Empty for the owner, and for whoever has not logged in. */
+  /** The user name. Empty for the owner and for anonymous clients. */
   readonly user: string
   /** Whether `start` and `end` are keys, or names of documents. */
   readonly of: 'keys' | 'documents'
-  /** The first key, and the first one past the range, which is empty if the range has no end. Both are cut after 512 bytes. */
+  /**
+   * The first key of the range. `end` is exclusive, and empty if the range is unbounded. Both are truncated to 512
+   * bytes.
+   */
   readonly start: Uint8Array
   readonly end: Uint8Array
-  /** Revisions that the node has and the watch has not come to, whether they touch its range or not. What was sent counts as read. */
+  /**
+   * How many revisions the watch lags behind the node, whether or not they affect its range. Events count as read once
+   * they are sent.
+   */
   readonly behind: number
-  /** Whether the node waits for the reader to take what it was sent. */
+  /** Whether the node is waiting for the reader to consume the events already sent. */
   readonly slow: boolean
 }
 
 /** The watches of one node. */
 export interface WatchList {
-  /** How many are open, and how many of those are slow. */
+  /** The number of open watches. `slow` is the number of slow ones among them. */
   readonly count: number
   readonly slow: number
-  /** At most 200, those first that are furthest behind. */
+  /** At most 200 watches, sorted by lag, largest first. */
   readonly watches: readonly WatchInfo[]
 }
 
-/** What an operator signs of a node that is to be a member of a BFT cluster, and of the cluster. */
+/** Identifies a node and its BFT cluster. The operator signs these fields to authorize a membership change. */
 export interface NodeCard {
   readonly name: string
-  /** 16 bytes, made with the node's data directory. */
+  /** 16 bytes, generated when the node's data directory is created. */
   readonly incarnation: Uint8Array
   /** 64 bytes: the node's public keys. */
   readonly keys: Uint8Array
-  /** 32 bytes; none for a node that is in no cluster yet. */
+  /** 32 bytes. Empty if the node has not joined a cluster yet. */
   readonly clusterId: Uint8Array
-  /** How often the members have changed by signature. */
+  /** The number of signed membership changes so far. */
   readonly epoch: number
 }
 
-/** Operations on the cluster. Every node accepts a change and passes it on to the leader. */
+/** Cluster administration. Any node accepts a change and forwards it to the leader. */
 export interface Admin extends Deployments {
-  /** Facts of the node that answers. */
+  /** Returns the status of the answering node. */
   status(options?: RequestOptions): Promise<NodeStatus>
   members(options?: RequestOptions): Promise<readonly MemberInfo[]>
-  /** What a change of members has to name of the node that answers. */
+  /** Returns the details of the answering node that a signed membership change must contain. */
   card(options?: RequestOptions): Promise<NodeCard>
   /**
-   * Makes a change of members that the operator of a BFT cluster has signed. Throws `PermissionDenied`, `ProtocolMismatch` without an
-   * operator, `UnsafeMembershipChange`, `MembershipChangePending`.
+   * Applies a membership change signed by the operator of a BFT cluster. Throws `PermissionDenied`,
+   * `UnsafeMembershipChange`, `MembershipChangePending`, and `ProtocolMismatch` if the cluster has no operator.
    */
   changeMembers(signed: Uint8Array, options?: RequestOptions): Promise<void>
-  /** Reserves a learner's place for a process that will `join` under this name. Throws `MemberExists`. */
+  /** Adds a learner, reserved for the process that will `join` under this name. Throws `MemberExists`. */
   addMember(name: string, address: string, options?: AddMemberOptions): Promise<void>
   /** Turns a learner that has caught up into a voter. Throws `MemberUnknown`, `LearnerNotReady`. */
   promoteMember(name: string, options?: RequestOptions): Promise<void>
   /** Sets the address at which other members and clients reach this member. Throws `MemberUnknown`, `InvalidArgument`. */
   updateMember(name: string, address: string, options?: RequestOptions): Promise<void>
-  /** Removes a member. Throws `MemberUnknown`; `UnsafeMembershipChange` if the quorum or the key of draws would be lost. */
+  /**
+   * Removes a member. Throws `MemberUnknown`, and `UnsafeMembershipChange` if the quorum or the draw key would be lost.
+   */
   removeMember(name: string, options?: RequestOptions): Promise<void>
-  /** Removes the old process of this name and reserves its place for a new process, in one change. */
+  /** Removes the member with this name and reserves the name for a new process, in one membership change. */
   replaceMember(name: string, address?: string, options?: RequestOptions): Promise<void>
-  /** Hands leadership to `to`, by default to the connected voter whose log is furthest. Resolves with the new leader's name. */
+  /**
+   * Transfers leadership to `to`, by default to the connected voter with the most up-to-date log. Resolves with the new
+   * leader's name.
+   */
   transferLeadership(to?: string, options?: RequestOptions): Promise<string>
   /**
-   * Makes a new key for draws, for when too few holders of the present one are left, or its shares may be known. What was drawn stays, with
-   * the key that it belongs to. Throws `Unavailable`; if that says `executed: 'maybe'`, `draws.key()` tells whether the key has changed.
+   * Generates a new key for draws. Use it when too few members still hold shares of the current key, or when the shares
+   * may have leaked. Earlier draws are kept, together with the key that signed them.
+   *
+   * Throws `Unavailable`. If the error has `executed: 'maybe'`, call `draws.key()` to find out whether the key has
+   * changed.
    */
   newDrawKey(options?: RequestOptions): Promise<void>
   hash(options?: RequestOptions): Promise<HashInfo>
-  /** The watches that are open at the answering node; it needs no majority. For root only. Older releases throw `UnknownMethod`. */
+  /**
+   * Lists the open watches of the answering node. Requires root, and works without a majority. Older releases throw
+   * `UnknownMethod`.
+   */
   watches(options?: RequestOptions): Promise<WatchList>
   /** The answering node's state as a stream of snapshot chunks. */
   snapshot(options?: RequestOptions): AsyncIterable<Uint8Array>

@@ -1,4 +1,4 @@
-/** Users, roles and permissions, as in etcd. */
+/** The public API for authentication and authorization. Users, roles and permissions follow etcd's model. */
 import type { Access, AuthStatus, Permission, Principal } from '../../execution/index.ts'
 import type { ReadOptions, RequestOptions } from './engine.ts'
 
@@ -16,7 +16,7 @@ export interface AuthUser {
 /** A role, as queries return it. */
 export interface AuthRole {
   readonly name: string
-  /** Sorted by key, then by range end. The role `root` has all keys. */
+  /** Sorted by key, then by range end. The role `root` has access to all keys. */
   readonly permissions: readonly Permission[]
 }
 
@@ -35,40 +35,50 @@ export interface PermissionInput {
 }
 
 /**
- * Manages users, roles and permissions. While permissions are in force, only root may call this; other users may only read their own
- * user and roles. Every call throws what {@link Engine.command} throws, and `UserEmpty`, `PermissionDenied`, `AuthOldRevision`.
+ * Manages users, roles and permissions. While authentication is enabled, these methods require root, except that users
+ * may read their own user and roles. Every method can throw `UserEmpty`, `PermissionDenied`, `AuthOldRevision` and the
+ * errors of {@link Engine.command}.
  */
 export interface UserManagement {
-  /** Puts permissions in force; does nothing if they already are. Throws `RootUserNotFound`, `RootRoleNotGranted`. */
+  /**
+   * Enables authentication and permission checks. Does nothing if they are already enabled. Throws `RootUserNotFound`,
+   * `RootRoleNotGranted`.
+   */
   enable(options?: RequestOptions): Promise<void>
-  /** Takes permissions out of force. Users, roles and permissions are kept; tokens become void. */
+  /** Disables authentication and invalidates all tokens. Users, roles and permissions are kept. */
   disable(options?: RequestOptions): Promise<void>
   status(options?: ReadOptions): Promise<AuthStatus>
-  /** Throws `UserEmpty`, `UserExists`, and `InvalidArgument` if there is neither a password nor `noPassword`. */
+  /**
+   * Creates a user. Throws `UserEmpty`, `UserExists`, and `InvalidArgument` if there is neither a password nor
+   * `noPassword`.
+   */
   userAdd(name: string, options: UserAddOptions): Promise<void>
-  /** Throws `UserNotFound`, `InvalidAuthManagement` for root while permissions are in force. */
+  /** Deletes a user. Throws `UserNotFound`, and `InvalidAuthManagement` for root while authentication is enabled. */
   userDelete(name: string, options?: RequestOptions): Promise<void>
-  /** Every token of the user becomes void. Throws `UserNotFound`. */
+  /** Changes a user's password and invalidates all of the user's tokens. Throws `UserNotFound`. */
   userChangePassword(name: string, password: string, options?: RequestOptions): Promise<void>
-  /** The role `root` need not exist. Throws `UserNotFound`, `RoleNotFound`. */
+  /** Grants a role to a user. The role `root` need not be created first. Throws `UserNotFound`, `RoleNotFound`. */
   userGrantRole(user: string, role: string, options?: RequestOptions): Promise<void>
-  /** Throws `UserNotFound`, `RoleNotGranted`, `InvalidAuthManagement`. */
+  /** Revokes a role from a user. Throws `UserNotFound`, `RoleNotGranted`, `InvalidAuthManagement`. */
   userRevokeRole(user: string, role: string, options?: RequestOptions): Promise<void>
-  /** Throws `UserNotFound`. */
+  /** Returns a user with its roles. Throws `UserNotFound`. */
   userGet(name: string, options?: ReadOptions): Promise<AuthUser>
-  /** All names, in byte order. */
+  /** Returns all user names, in byte order. */
   userList(options?: ReadOptions): Promise<readonly string[]>
-  /** Throws `RoleEmpty`, `RoleExists`. */
+  /** Creates a role. Throws `RoleEmpty`, `RoleExists`. */
   roleAdd(name: string, options?: RequestOptions): Promise<void>
-  /** Deletes a role and takes it from every user that has it. Throws `RoleNotFound`, `InvalidAuthManagement`. */
+  /** Deletes a role and revokes it from all users. Throws `RoleNotFound`, `InvalidAuthManagement`. */
   roleDelete(name: string, options?: RequestOptions): Promise<void>
-  /** Throws `RoleNotFound`. */
+  /** Returns a role with its permissions. Throws `RoleNotFound`. */
   roleGet(name: string, options?: ReadOptions): Promise<AuthRole>
-  /** All names, in byte order. */
+  /** Returns all role names, in byte order. */
   roleList(options?: ReadOptions): Promise<readonly string[]>
-  /** Replaces the role's permission for exactly this range. Throws `RoleNotFound`, `PermissionNotGiven`, `InvalidAuthManagement`. */
+  /**
+   * Grants a permission to a role, replacing any that it has for exactly this range. Throws `RoleNotFound`,
+   * `PermissionNotGiven`, `InvalidAuthManagement`.
+   */
   roleGrantPermission(role: string, permission: PermissionInput, options?: RequestOptions): Promise<void>
-  /** Throws `RoleNotFound`, `PermissionNotGranted`. */
+  /** Revokes the role's permission for this key or range. Throws `RoleNotFound`, `PermissionNotGranted`. */
   roleRevokePermission(
     role: string,
     key: string | Uint8Array,
@@ -77,36 +87,46 @@ export interface UserManagement {
   ): Promise<void>
 }
 
-/** A token, the other end of a TLS connection (of `node:tls`, also that of a request), or a certificate, DER. */
+/**
+ * A credential: a token, a DER-encoded certificate, or a `node:tls` socket (such as that of a request), whose peer
+ * certificate is used.
+ */
 export type Shown = string | Uint8Array | PeerOfTls
 
-/** The part of a TLS connection that shows who is at its other end. */
+/** The part of a TLS socket that provides the peer's certificate. */
 export interface PeerOfTls {
   getPeerX509Certificate(): { readonly raw: Uint8Array } | undefined
 }
 
-/** Whoever has shown a good token or certificate. */
+/** The identity behind a valid token or certificate. */
 export interface Identified {
   readonly user: string
 }
 
-/** Users and permissions, and what programs need that decide about the requests of others. */
+/** User management, plus methods for applications that authenticate and authorize their own callers. */
 export interface Auth extends UserManagement {
   /**
-   * Says who somebody is. About others only root and services may ask. Throws `InvalidAuthToken`, `CertificateInvalid`,
-   * `CertificateRevoked`, `UserEmpty` if nothing was shown, `UserNotFound` if the user was deleted, `PermissionDenied`.
+   * Verifies a credential and returns its user. Only root and services may look up other users. Throws
+   * `InvalidAuthToken`, `CertificateInvalid`, `CertificateRevoked`, `PermissionDenied`, `UserEmpty` if there is no
+   * credential, and `UserNotFound` if the user was deleted.
    */
   who(shown: Shown, options?: RequestOptions): Promise<Identified>
-  /** Whether a user's roles allow this access to a key. True without permissions in force. Throws `PermissionDenied` as {@link who}. */
+  /**
+   * Returns whether a user's roles allow this access to a key. Always true while authentication is disabled. Throws
+   * `PermissionDenied` under the same conditions as {@link who}.
+   */
   allows(user: string, access: Access, key: string | Uint8Array, options?: RequestOptions): Promise<boolean>
   /**
-   * 32 bytes that only those get who may read what the product keeps for a namespace. They stay the same for as long as the authority.
-   * Throws `PermissionDenied`, and `EncryptionRequired` before the cluster has an authority, or if the key would travel in plain text.
+   * Returns the 32-byte secret key of a namespace. Requires read permission on the namespace's reserved keys. The key
+   * changes only when the cluster's certificate authority is replaced.
+   *
+   * Throws `PermissionDenied`, and `EncryptionRequired` if the cluster has no authority yet or the key would be sent
+   * unencrypted.
    */
   namespaceKey(namespace: string, options?: RequestOptions): Promise<Uint8Array>
 }
 
-/** A public key for tokens, as a JSON Web Key (RFC 7517). */
+/** A public key for verifying tokens, as a JSON Web Key (RFC 7517). */
 export interface LoginKey {
   readonly kty: 'EC'
   readonly crv: 'P-256'
@@ -117,59 +137,75 @@ export interface LoginKey {
   readonly alg: 'ES256'
 }
 
-/** A login of a device. */
+/** The result of logging in a device. */
 export interface DeviceLogin {
-  /** The name of the device: 22 characters that follow from its key. */
+  /** The name of the device: 22 characters derived from its key. */
   readonly device: string
   readonly user: string
   readonly token: string
 }
 
-/** Logins of devices, such as browsers, by a P-256 key that never leaves them. A login ends when the device was not used for 30 days. */
+/**
+ * Authenticates devices, such as browsers, by a P-256 private key that never leaves the device. A login expires after
+ * 30 days without use.
+ */
 export interface Devices {
   /**
-   * Lets a device in by an invite for a person, and logs it in. `publicKey` has 64 bytes, x and y. Throws `InvalidArgument`,
+   * Registers a device with a user invite and logs it in. `publicKey` is 64 bytes: x, then y. Throws `InvalidArgument`,
    * `InviteInvalid`, `AuthNotEnabled`.
    */
   add(invite: string, publicKey: Uint8Array, options?: RequestOptions): Promise<DeviceLogin>
-  /** A text that the device has to sign within a minute. Throws `AuthNotEnabled`. */
+  /** Returns a challenge that the device must sign within a minute. Throws `AuthNotEnabled`. */
   challenge(device: string): string
-  /** `signature` is that of the challenge as UTF-8, by ES256: 64 bytes, r and s. Throws `AuthFailed`, `AuthNotEnabled`. */
+  /**
+   * Logs a device in. `signature` is the ES256 signature of the UTF-8 encoded challenge, 64 bytes: r, then s. Throws
+   * `AuthFailed`, `AuthNotEnabled`.
+   */
   login(device: string, challenge: string, signature: Uint8Array, options?: RequestOptions): Promise<DeviceLogin>
 }
 
 /** Options of a login. */
 export interface LoginOptions extends RequestOptions {
-  /** The IP address that the password comes from. Wrong ones delay the next ones from there. Default: one for all that give none. */
+  /**
+   * The IP address that the login comes from. Failed logins delay further attempts from the same address. Logins
+   * without an address are throttled together.
+   */
   readonly address?: string | undefined
 }
 
-/** The auth of a node, which also logs users in and checks their tokens. */
+/** The `auth` API of a node, which can also log users in and verify their tokens. */
 export interface NodeAuth extends Auth {
   /**
-   * Checks a user's password and makes a token. Hashing takes a good tenth of a second, and logins take turns: without `timeoutMs`,
-   * a login waits for its turn without a limit. After five wrong passwords for one user from one address, the next ones wait 1 to 30 s.
+   * Verifies a user's password and issues a token. Hashing takes a little over 100 ms, so logins are queued. Without
+   * `timeoutMs`, a login waits in the queue indefinitely. After five wrong passwords for one user from one address,
+   * further attempts are delayed by 1 to 30 s.
+   *
    * Throws `AuthNotEnabled`, `AuthFailed`, `NoPasswordUser`, `Overloaded`.
    */
   authenticate(user: string, password: string, options?: LoginOptions): Promise<{ readonly token: string }>
   /**
-   * The principal that a token stands for: the same object as long as nothing about the principal changes. It is the anonymous principal
-   * if there is no token or permissions are not in force. Throws `InvalidAuthToken`.
+   * Returns the principal of a token. The same object is returned until the principal changes. Returns the anonymous
+   * principal if there is no token or authentication is disabled. Throws `InvalidAuthToken`.
    */
   principalOf(token: string | undefined): Promise<Principal>
-  /** As `principalOf`, but accepts expired tokens: for callers that only keep what they already have. Throws `InvalidAuthToken`. */
+  /**
+   * Like `principalOf`, but accepts expired tokens. Meant for requests that only keep alive something that the caller
+   * already has. Throws `InvalidAuthToken`.
+   */
   keeperOf(token: string | undefined): Promise<Principal>
   /**
-   * The principal whom the certificate of a connection names; the anonymous principal if it shows none. `connection` is a socket of the
-   * node's own port. Throws `CertificateInvalid`, `CertificateRevoked`.
+   * Returns the principal named by a connection's client certificate, or the anonymous principal if there is no
+   * certificate. `connection` is a socket accepted on the node's own port. Throws `CertificateInvalid`,
+   * `CertificateRevoked`.
    */
   callerOf(connection: object): Principal
   /**
-   * The public keys with which anybody can check tokens, which are JSON Web Tokens then. There are none while permissions are not in force,
-   * and while the cluster has no authority: until then only nodes can check tokens. A server shows them at `/.well-known/jwks.json`.
+   * Returns the public keys for verifying tokens as JSON Web Tokens. A server publishes them at
+   * `/.well-known/jwks.json`. The list is empty while authentication is disabled, and while the cluster has no
+   * certificate authority. Without an authority, only nodes can verify tokens.
    */
   loginKeys(): readonly LoginKey[]
   readonly devices: Devices
-  /** Throws `UserEmpty` or `PermissionDenied` unless the principal is root, or permissions are not in force. */
+  /** Throws `UserEmpty` or `PermissionDenied` if authentication is enabled and the principal is not root. */
   requireRoot(principal: Principal): void
 }

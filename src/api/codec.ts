@@ -1,2 +1,5 @@
-/** What implementations of the interfaces share. It is not in `index.ts`, all of whose names are public. */
+/**
+ * Internal exports for the implementations of the public API. They are separate from `index.ts`, whose exports are all
+ * public.
+ */
 export * from './options.ts'

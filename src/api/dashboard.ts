@@ -1,24 +1,33 @@
-/** What the dashboard's page and its gateway agree on. */
+/** The response types of the HTTP endpoints that the gateway serves to the dashboard. */
 
-/** `GET /settings.json` at the dashboard's port: what the page can't ask a node. Everybody who reaches the port may know it. */
+/**
+ * The response to `GET /settings.json` on the dashboard port: settings that the page can't get from a node. It requires
+ * no login, so it contains nothing confidential.
+ */
 export interface DashboardSettings {
   /** The gateway's release. */
   readonly version: string
-  /** Nodes refuse changes over the page's links, and only endpoints with `reads` can be called. */
+  /**
+   * Whether the dashboard is read-only: nodes reject writes on its connections, and only endpoints marked `reads` can
+   * be called.
+   */
   readonly readOnly: boolean
   /** The namespace of calls without `Nitro-Namespace`. */
   readonly namespace: string
-  /** The port for calls, for `curl` lines: at the host of the page, unless it is on loopback only. Absent until it is open. */
+  /**
+   * The port for service calls, used in `curl` examples. It is on the same host as the page, unless it listens on
+   * loopback only. Absent until the port is open.
+   */
   readonly services?: { readonly port: number; readonly isLoopback: boolean; readonly isEncrypted: boolean }
 }
 
-/** A runner that gave no answer. */
+/** A runner that did not respond. */
 export interface DashboardSilence {
   readonly host: string
   readonly message: string
 }
 
-/** A line that an instance has written, or with `runner` what its runner says of it. */
+/** One line of an instance's output. If `stream` is `runner`, it is the runner's message about the instance. */
 export interface DashboardLogLine {
   readonly at: number
   readonly host: string
@@ -28,15 +37,19 @@ export interface DashboardLogLine {
 }
 
 /**
- * One line of JSON of `GET /v1/logs?namespace=default&name=helloworld`, which also takes `tail`, `since`, `instance` and `follow`. The
- * login is `Authorization: Bearer TOKEN`. Lists of lines may be empty; an error is the last item.
+ * One JSON line of the response to `GET /v1/logs?namespace=default&name=helloworld`. The request also accepts `tail`,
+ * `since`, `instance` and `follow`, and authenticates with `Authorization: Bearer TOKEN`. `lines` may be empty. An
+ * error is always the last item.
  */
 export type DashboardLogs =
   | { readonly lines: readonly DashboardLogLine[] }
   | { readonly silent: DashboardSilence }
   | { readonly error: { readonly code: string; readonly message: string } }
 
-/** `GET /v1/stats?namespace=default&name=helloworld`, for whoever may read its logs. `cpuMs` counts from the start of the process. */
+/**
+ * The response to `GET /v1/stats?namespace=default&name=helloworld`. It requires the same permission as the logs.
+ * `cpuMs` is cumulative since the process started.
+ */
 export interface DashboardStats {
   readonly stats: readonly {
     readonly host: string
@@ -47,9 +60,15 @@ export interface DashboardStats {
   readonly silent: readonly DashboardSilence[]
 }
 
-/** `GET /v1/traffic?namespace=default`: all requests so far at the port for calls, of the services that the login may see. */
+/**
+ * The response to `GET /v1/traffic?namespace=default`: latency histograms of all requests so far on the port for
+ * service calls, for the services that the user may see.
+ */
 export interface DashboardTraffic {
   readonly boundsMs: readonly number[]
-  /** Each count is of requests that took at most the bound at its place, and longer than the one before. The last has no bound. */
+  /**
+   * `counts[i]` is the number of requests that took longer than `boundsMs[i - 1]` and at most `boundsMs[i]`. The last
+   * bucket has no upper bound.
+   */
   readonly services: readonly { readonly name: string; readonly counts: readonly number[] }[]
 }

@@ -1,39 +1,47 @@
-/** Deployed programs: state code as WebAssembly, which comes into a running cluster through the log. */
+/**
+ * The public API for deployed programs: state machine code in WebAssembly, installed in a running cluster through the
+ * log.
+ */
 import type { RequestOptions } from './engine.ts'
 
-/** What a module is found to be. */
+/** The result of validating a WebAssembly module. */
 export interface ModuleFacts {
   /** Its size without custom sections, which are not stored. */
   readonly bytes: number
-  /** In the order of its exports. */
+  /** The names of the module's methods, in export order. */
   readonly methods: readonly string[]
 }
 
-/** The version of a deployed program that is in force. */
+/** The active version of a deployed program. */
 export interface DeployedProgram extends ModuleFacts {
   readonly name: string
-  /** From 1; each deploy and each rollback takes the next. */
+  /** Starts at 1 and increases with each deploy and each rollback. */
   readonly version: number
-  /** The version that has brought the module: another one than `version` after a rollback. */
+  /** The version at which the module was deployed. Differs from `version` after a rollback. */
   readonly origin: number
 }
 
 /**
- * The part of `admin` that is about deployed programs. A change needs write permission on the program, and read and write permission on
- * all keys that begin with `NAME/`. All throw `UnknownProgram` while a member lacks flag 8, and `ProtocolMismatch` on BFT.
+ * The methods of `admin` that manage deployed programs. A change requires write permission on the program, and read and
+ * write permission on the key prefix `NAME/`. All methods throw `UnknownProgram` until every member supports flag 8,
+ * and `ProtocolMismatch` on BFT clusters.
  */
 export interface Deployments {
   /**
-   * Makes the bytes of a `.wasm` file the next version of a program, and resolves once that is in force. The deadline is 60,000 ms unless
-   * another is given. Throws `InvalidModule`; `InvalidArgument` for a bad name or that of a program in code; `LimitExceeded`.
+   * Deploys the contents of a `.wasm` file as the next version of a program, and resolves once that version is active.
+   * The default timeout is 60,000 ms. Throws `InvalidModule`, `LimitExceeded`, and `InvalidArgument` if the name is
+   * invalid or belongs to a program registered in code.
    */
   deployProgram(name: string, module: Uint8Array, options?: RequestOptions): Promise<DeployedProgram>
-  /** As {@link deployProgram}, but ends before the log. */
+  /** A dry run of {@link deployProgram}: validates the module, but writes nothing to the log. */
   checkProgram(name: string, module: Uint8Array, options?: RequestOptions): Promise<ModuleFacts>
-  /** Goes back to the previous module, as a new version. Throws `UnknownProgram`; `NotFound` if there is no earlier one. */
+  /**
+   * Restores the previous module as a new version. Throws `UnknownProgram`, and `NotFound` if there is no previous
+   * module.
+   */
   rollbackProgram(name: string, options?: RequestOptions): Promise<DeployedProgram>
-  /** Removes a program with its modules. Its keys stay. Throws `UnknownProgram`. */
+  /** Removes a program and its modules, but keeps its keys. Throws `UnknownProgram`. */
   removeProgram(name: string, options?: RequestOptions): Promise<void>
-  /** In the order of names. Any user may ask. */
+  /** Lists the deployed programs, sorted by name. Available to every user. */
   listPrograms(options?: RequestOptions): Promise<readonly DeployedProgram[]>
 }

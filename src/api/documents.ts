@@ -1,4 +1,7 @@
-/** Documents: values that many change at once, offline too. The log takes the changes in afterwards. */
+/**
+ * The public API for documents: CRDT values that many clients edit concurrently, even offline. Changes apply locally
+ * first and are anchored (committed to the log) later.
+ */
 import type { Doc, Patch } from '../../crdt/index.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { OpenPresence, Presence } from './presence.ts'
@@ -23,24 +26,33 @@ export type DocumentValues = Pick<
   | 'value'
 >
 
-/** What the function given to {@link LiveDocument.change} gets: the values, and `fence`. */
+/** The argument of the callback of {@link LiveDocument.change}: the document's values, and `fence`. */
 export type DocumentChanges = DocumentValues & Pick<Doc, 'fence'>
 
 /** Options of {@link DocumentStore.doc}. */
 export interface DocumentOptions extends RequestOptions {
-  /** Fills a document that is missing. Devices that do it at the same time, also offline, have done it once. */
+  /**
+   * Initializes the document if it does not exist. Takes effect once, even if several devices run it concurrently or
+   * offline.
+   */
   readonly initial?: ((doc: DocumentChanges) => void) | undefined
-  /** A new document ends with this lease. */
+  /** Attaches a new document to this lease, so that it is deleted when the lease ends. */
   readonly lease?: number | undefined
 }
 
-/** Where a change is: `local` in this process or on this device, `anchored` in the log, or `refused` by the log. */
+/**
+ * The state of a change: `local` (in this process or on this device), `anchored` (committed to the log) or `refused`
+ * (rejected by the cluster).
+ */
 export type ReceiptState = 'local' | 'anchored' | 'refused'
 
-/** What {@link LiveDocument.change} gives for a change. */
+/** Tracks a change made with {@link LiveDocument.change} until it is committed or rejected. */
 export interface Receipt {
   readonly state: ReceiptState
-  /** Resolves when the log has the change, also after days without a network. Throws what the log refused it with, and `signal.reason`. */
+  /**
+   * Resolves when the change is committed to the log, even after days offline. Throws the error that the cluster
+   * rejected the change with, or `signal.reason`.
+   */
   anchored(options?: WaitOptions): Promise<{ readonly revision: number }>
 }
 
@@ -50,72 +62,82 @@ export interface DocumentChange {
   readonly patches: readonly Patch[]
 }
 
-/** The log refused a change. It is out of the document, and later changes were made again without it. */
+/** A change that the cluster rejected. It has been removed from the document, and later changes have been rebased. */
 export interface RefusedChange {
   readonly error: Error
-  /** The document as the user had it. */
+  /** A copy of the document from before the change was removed. */
   readonly copy: DocumentValues
-  /** Makes the change once more, on what the document is by then. */
+  /** Applies the change again, to the current state of the document. */
   readonly retry: () => Receipt
 }
 
-/** Takes back the changes that were made through a document, the last one first, and makes them again. What others did meanwhile stays. */
+/** An undo and redo stack for the changes made through one document handle. Changes by other clients are preserved. */
 export interface DocumentUndo {
   readonly canUndo: boolean
   readonly canRedo: boolean
-  /** Takes the last change back by a new one; false when there is nothing to undo. */
+  /** Reverts the last change by making an inverse change. Returns false if there is nothing to undo. */
   undo(): boolean
-  /** Makes again what was undone last; false when there is nothing. */
+  /** Reapplies the change that was undone last. Returns false if there is nothing to redo. */
   redo(): boolean
   /** Stops recording. */
   close(): void
 }
 
-/** What a live document tells its listeners. */
+/** The events of a live document. */
 export interface DocumentEvents {
   change: (change: DocumentChange) => void
   refused: (refused: RefusedChange) => void
-  /** The document was deleted, also from the device. What others write under its name is another document. */
+  /**
+   * The document was deleted, and has been removed from this device too. Later writes to the same key create a new
+   * document.
+   */
   deleted: () => void
 }
 
-/** A document at a revision of the log, as `unchanged` takes it for a transaction. */
+/** Identifies a document at a revision. Pass it to `unchanged` to make a transaction conditional on it. */
 export interface DocumentMoment {
   readonly key: string
-  /** The revision at which the document began, which no other document has; 0 while the log does not have it. */
+  /** The revision at which the document was created, unique among documents. 0 until the document is in the log. */
   readonly createRevision: number
-  /** The revision of the log up to which all changes of others are here; 0 before the first contact. */
+  /** The revision up to which this copy contains all remote changes. 0 before the first contact with the cluster. */
   readonly revision: number
 }
 
-/** A frozen copy of what the log had at a revision. */
+/** An immutable copy of a document's committed state at one revision. */
 export interface DocumentReading extends DocumentValues, DocumentMoment {}
 
-/** An open document. Reading is local and immediate; it sees everything that is here, own changes included. */
+/** A handle to an open document. Reads are synchronous and use the local copy, which includes uncommitted changes. */
 export interface LiveDocument extends DocumentValues, DocumentMoment {
-  /** How many changes the log does not have yet, with those that others have shared. */
+  /** The number of uncommitted changes, including changes that peers have shared directly. */
   readonly open: number
-  /** Who else has the document open, and where their cursors are. */
+  /** The other clients that have the document open, and their state, such as cursors. */
   readonly presence: Presence
   /**
-   * Changes the document at once, in this process. If `run` throws, nothing has changed. Throws `Overloaded` for too many open changes,
-   * `DocumentGone`, `Closed`.
+   * Changes the local copy immediately. If `run` throws, the document stays unchanged. Throws `DocumentGone`, `Closed`,
+   * and `Overloaded` if there are too many uncommitted changes.
    */
   change(run: (doc: DocumentChanges) => void): Receipt
   /**
-   * Changes the document only if nobody else does in between: runs on the newest state in the log, and again if somebody came first. Throws
-   * `Unavailable` without a majority, `Conflict` after many attempts.
+   * Changes the document with optimistic concurrency control. Calls `run` on the latest committed state, and calls it
+   * again if another change is committed first. Throws `Unavailable` without a majority, and `Conflict` after too many
+   * attempts.
    */
   exclusive(run: (doc: DocumentChanges) => void, options?: RequestOptions): Promise<{ readonly revision: number }>
-  /** Listens to an event. Returns a function that ends it. An error of a listener becomes an unhandled rejection. */
+  /**
+   * Adds an event listener and returns a function that removes it. An error thrown by a listener becomes an unhandled
+   * rejection.
+   */
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void
-  /** Resolves when everything up to this revision is here. */
+  /** Resolves when the local copy contains all changes up to this revision. */
   reach(revision: number, options?: RequestOptions): Promise<void>
-  /** A frozen copy of what the log has. */
+  /** Returns an immutable copy of the committed state. */
   read(options?: ReadOptions): Promise<DocumentReading>
   /** Records the changes made through this object from now on, so that they can be undone. */
   undoStack(stepsMax?: number): DocumentUndo
-  /** Ends the work with it. Open changes are sent first if that is possible; on a device they stay. */
+  /**
+   * Closes the handle, after sending uncommitted changes if possible. With `storage`, unsent changes are kept on the
+   * device.
+   */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -123,7 +145,7 @@ export interface LiveDocument extends DocumentValues, DocumentMoment {
 /** One row of {@link DocumentStore.docs}. */
 export interface DocumentEntry {
   readonly key: string
-  /** The revision at which it began. No other document has it. */
+  /** The revision at which the document was created, unique among documents. */
   readonly createRevision: number
   /** The revision of its last change. */
   readonly modRevision: number
@@ -137,30 +159,40 @@ export interface DocumentsOptions extends ReadOptions {
   readonly limit?: number | undefined
 }
 
-/** A prefix that a device keeps. */
+/** A subscription that keeps all documents under a prefix stored and up to date on this device. */
 export interface KeptDocuments {
-  /** Resolves when everything that the log had at the time of the call is here. */
+  /** Resolves when the device has everything that was committed at the time of the `keepDocs` call. */
   readonly fresh: Promise<void>
-  /** Stops. What is here stays on the device. */
+  /** Stops syncing. The documents already downloaded stay on the device. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** The documents of a store. One conformance suite runs on nodes and clients. */
+/** The document methods of a store. Nodes and clients pass the same conformance suite. */
 export interface DocumentStore {
   /**
-   * Opens a document. One that is missing begins empty, with the first change. With `storage`, a document that is on the device opens
-   * without a network. Throws `PermissionDenied`, `KeyTooLarge`, `UnsupportedFormat`, `Unavailable`.
+   * Opens a document. A document that does not exist opens empty and is created by its first change. With `storage`, a
+   * document stored on the device also opens offline. Throws `PermissionDenied`, `KeyTooLarge`, `UnsupportedFormat`,
+   * `Unavailable`.
    */
   doc(key: BytesLike, options?: DocumentOptions): Promise<LiveDocument>
-  /** The presence in a document, without opening it; it need not exist. Whoever may not read the key sees nobody, and is not seen. */
+  /**
+   * Joins the presence of a document without opening the document, which need not exist. A user without read permission
+   * on the key sees no participants and is invisible to them.
+   */
   presence(key: BytesLike): Promise<OpenPresence>
   /** Lists documents by key. */
   docs(options?: DocumentsOptions): AsyncIterable<DocumentEntry>
-  /** Deletes a document for everybody. Whoever has open changes gets them refused with `DocumentGone`, with a copy. */
+  /**
+   * Deletes a document for all clients. Their uncommitted changes are rejected with `DocumentGone`, and the `refused`
+   * event carries a copy of the document.
+   */
   deleteDoc(key: BytesLike, options?: RequestOptions): Promise<{ readonly revision: number; readonly deleted: boolean }>
-  /** Forgets deleted text and old history at once, and not only when there is much of it. Resolves when no member has it any more. */
+  /**
+   * Compacts a document now, without waiting for it to grow, to erase deleted text and old history. Resolves when no
+   * member stores that data any more.
+   */
   forgetDoc(key: BytesLike, options?: RequestOptions): Promise<{ readonly revision: number }>
-  /** Brings all documents of a prefix to this device, and keeps them fresh. Needs `storage`. */
+  /** Downloads all documents under a prefix to this device and keeps them up to date. Requires `storage`. */
   keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments
 }

@@ -1,4 +1,4 @@
-/** The interfaces of the product: types and tables only. */
+/** Exports the types of the public API that nodes and clients share. */
 export type * from './acts.ts'
 export type * from './admin.ts'
 export type * from './auth.ts'

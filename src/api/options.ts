@@ -1,4 +1,4 @@
-/** The rules for options that several implementations of these interfaces check, such as those of a node and of a client. */
+/** Validation rules for the options of the public API, shared by the node and client implementations. */
 import { NitroError, OptionRules, expiryNames } from '../../base/index.ts'
 import type { AddMemberOptions } from './admin.ts'
 import type { PermissionInput, UserAddOptions } from './auth.ts'

@@ -1,25 +1,31 @@
-/** Presence: what processes show each other for as long as they are there, such as names and cursors. None of it is stored. */
+/**
+ * The public API for presence: ephemeral state, such as names and cursors, that participants share while they are
+ * connected. It is never stored.
+ */
 import type { Value } from '../../base/index.ts'
 
-/** Somebody shows another value. It is undefined when they show nothing any more, or are gone. */
+/** A change to a participant's value. `value` is undefined if the participant has cleared it or left. */
 export interface PresenceChange {
   readonly id: string
   readonly value: Value | undefined
 }
 
-/** One place among those who see each other. */
+/** One participant's view of a presence group. */
 export interface Presence {
-  /** Under which the others see this one. */
+  /** The id under which other participants see this one. */
   readonly id: string
-  /** Shows a value of at most 8 KiB, or nothing. Others may miss a value that is soon replaced. Throws `LimitExceeded`, `NotCanonical`. */
+  /**
+   * Publishes a value of at most 8 KiB. `undefined` clears it. Other participants may miss a value that is replaced
+   * quickly. Throws `LimitExceeded`, `NotCanonical`.
+   */
   set(value: Value | undefined): void
-  /** What the others show, by their ids. */
+  /** Returns the values of the other participants, by id. */
   others(): ReadonlyMap<string, Value>
-  /** Tells changes of {@link others}. Returns a function that ends it. */
+  /** Calls `listener` for each change to {@link others}. Returns a function that removes the listener. */
   watch(listener: (change: PresenceChange) => void): () => void
 }
 
-/** The presence in a document that is not open. */
+/** Presence for a document that was not opened. Close it to leave. */
 export interface OpenPresence extends Presence {
   close(): void
 }

@@ -1,9 +1,9 @@
-/** Calls of programs, by name or through typed functions. */
+/** The public API for calling state machine programs, by name or through functions with inferred types. */
 import type { Value } from '../../base/index.ts'
 import type { Program, TypedProgram } from '../../execution/index.ts'
 import type { ReadOptions, RequestOptions } from './engine.ts'
 
-/** Calls of registered programs with canonical values. */
+/** Calls registered programs by name. Arguments and results are canonical values. */
 export interface Programs {
   /** Runs a method through the log. */
   call(program: string, method: string, args: Value, options?: RequestOptions): Promise<Value>
@@ -22,7 +22,7 @@ type CallOf<F, Options> = F extends (...parameters: infer Parameters) => infer R
         : never
   : never
 
-/** A function that returns nothing answers null. */
+/** The call resolves with null if the program's function returns nothing. */
 type Answer<Result> = Result extends void | undefined ? null : Result
 
 /** The methods and queries of one program, as functions. */
@@ -36,7 +36,10 @@ type Calls<Table, Options> = string extends keyof Table
   ? unknown
   : { readonly [Name in keyof Table]: CallOf<Table[Name], Options> }
 
-/** The programs of `defineProgram` in a list, by name. Programs without types are called with {@link Programs.call}. */
+/**
+ * Typed calls for each program in the list that was created with `defineProgram`, by name. Call untyped programs with
+ * {@link Programs.call}.
+ */
 export type ProgramsOf<List extends readonly Program[]> = Programs & {
   readonly [P in List[number] as string extends P['name'] ? never : P['name']]: ProgramCalls<P>
 }

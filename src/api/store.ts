@@ -1,4 +1,4 @@
-/** The store: typed access to the versioned key space. */
+/** The public API of the versioned key-value store: reads, writes, ranges and history. */
 import type { DocumentStore } from './documents.ts'
 import type { ReadOptions, RequestOptions } from './engine.ts'
 import type { StoreTxn } from './txn.ts'
@@ -33,8 +33,8 @@ export interface WriteOptions extends RequestOptions {
   /** Attaches the key to this lease. Default: no lease, even if the key was attached to a lease before. */
   readonly lease?: number | undefined
   /**
-   * Milliseconds after which the key is deleted. Less than 1,000 is raised to 1,000, so `30` means one second, not thirty.
-   * The key gets a lease of its own, which nobody renews.
+   * Milliseconds after which the key is deleted. Less than 1,000 is raised to 1,000, so `30` means one second, not
+   * thirty. The key gets its own lease, which is not renewed.
    */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
@@ -55,7 +55,7 @@ export interface DeleteOptions extends RequestOptions {
 
 /** The result of a write. */
 export interface WriteResult {
-  /** The revision of this write. A delete that finds no key takes no new revision and returns the current revision. */
+  /** The revision of this write. A delete that finds no key creates no revision and returns the current one. */
   readonly revision: number
 }
 
@@ -72,7 +72,7 @@ export interface DeleteResult extends WriteResult {
   readonly previous?: readonly Entry[] | undefined
 }
 
-/** Options of a write under a condition. */
+/** Options of a conditional write. */
 export interface ConditionalOptions extends RequestOptions {
   /** Attaches the key to this lease. Default: no lease. */
   readonly lease?: number | undefined
@@ -82,7 +82,7 @@ export interface ConditionalOptions extends RequestOptions {
   readonly ttl?: number | undefined
 }
 
-/** The result of a write under a condition. If the condition did not hold, `entry` is the record that was found. */
+/** The result of a conditional write. If the condition failed, `entry` is the current record. */
 export type ConditionalResult =
   | { readonly succeeded: true; readonly revision: number }
   | { readonly succeeded: false; readonly revision: number; readonly entry: Entry | undefined }
@@ -94,11 +94,14 @@ export type Change = BytesLike | null | undefined
 export interface UpdateOptions extends RequestOptions {
   /** Attaches the key to this lease. Default: the key keeps its lease; a new key has none. */
   readonly lease?: number | undefined
-  /** Milliseconds after which the written key is deleted, as in {@link WriteOptions}. An update that writes nothing sets no time. */
+  /**
+   * Milliseconds after which the written key is deleted, as in {@link WriteOptions}. Has no effect if the update writes
+   * nothing.
+   */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
-  /** How often the update may be tried. Default 100. */
+  /** The maximum number of attempts. Default 100. */
   readonly attempts?: number | undefined
 }
 
@@ -108,7 +111,7 @@ export interface UpdateResult {
   readonly revision: number
   /** The record after the update; undefined when there is none. */
   readonly entry: Entry | undefined
-  /** How often the update was tried. */
+  /** The number of attempts made. */
   readonly attempts: number
 }
 
@@ -126,14 +129,14 @@ export interface GetOptions extends ReadOptions {
   readonly revision?: number | undefined
 }
 
-/** What records can be ordered by; `create` and `mod` are revisions. Records that compare equal are in key order. */
+/** The field to sort records by. `create` and `mod` are revisions. Ties are in key order. */
 export type RangeOrder = 'key' | 'version' | 'create' | 'mod' | 'value'
 
 /** Selects and orders the records of a range. Filters are applied first, then the order, and the limit last. */
 export interface RangeQuery extends KeyRange {
-  /** Reads the state at this revision, if history goes back to it. Default, and 0: the current revision. */
+  /** Reads the state at this revision, unless it has been compacted. Default, and 0: the current revision. */
   readonly revision?: number | undefined
-  /** Returns at most this many records, 1 to 10,000. Default: as many as fit into one answer. */
+  /** Returns at most this many records, 1 to 10,000. Default: as many as fit in one response. */
   readonly limit?: number | undefined
   /** Reverses the order: the last key, or the greatest value of `sort`, comes first. */
   readonly reverse?: boolean | undefined
@@ -191,13 +194,16 @@ export interface KeyHistory {
   readonly versions: readonly EntryVersion[]
 }
 
-/** The store. One conformance suite runs on the store of a node and on the store of a client. */
+/** The versioned key-value store. Nodes and clients pass the same conformance suite. */
 export interface Store extends DocumentStore {
-  /** The updates of a document of Yjs, as bytes. Nothing is read yet, and nothing has to be closed. Throws `KeyTooLarge`. */
+  /**
+   * Returns the log of binary updates of a Yjs document. The call reads nothing, and the result need not be closed.
+   * Throws `KeyTooLarge`.
+   */
   updates(key: BytesLike): Promise<UpdateLog>
   /**
-   * Writes one key. Throws `KeyTooLarge`, `ValueTooLarge`, `LeaseNotFound`, `NotFound` with `ignoreValue` or `ignoreLease`, and what
-   * {@link Engine.command} throws.
+   * Writes one key. Throws `KeyTooLarge`, `ValueTooLarge`, `LeaseNotFound`, `NotFound` (with `ignoreValue` or
+   * `ignoreLease`) and the errors of {@link Engine.command}.
    */
   put(key: BytesLike, value: BytesLike, options?: WriteOptions): Promise<PutResult>
   /** Reads one key; undefined when the key does not exist. With a `revision` it throws `Compacted`, `FutureRevision`. */
@@ -232,8 +238,9 @@ export interface Store extends DocumentStore {
     options?: ConditionalOptions,
   ): Promise<ConditionalResult>
   /**
-   * Reads a key, calls `change` with the record, and writes the result. If somebody else has changed the key meanwhile, the update begins
-   * again, so `change` may be called several times. Throws `Conflict` after `attempts`, and what `change` throws.
+   * Reads a key, calls `change` with the record, and writes the result. The update is retried if the key was modified
+   * in between, so `change` may be called several times. Throws `Conflict` when `attempts` is exhausted, and rethrows
+   * errors from `change`.
    */
   update(
     key: BytesLike,
@@ -243,8 +250,9 @@ export interface Store extends DocumentStore {
   /** Watches keys. Returns while the watch is still being opened; errors are thrown by the iteration, see {@link Watch}. */
   watch(options?: WatchOptions): Watch
   /**
-   * Gives the records of a range and then every change to them, without a gap: `state`, `events`, `events` ... If compaction has removed
-   * changes, `reset` and a new `state` follow. Throws what a watch throws, except `Compacted`, and ends when a watch ends.
+   * Yields the records of a range and then every change to them, without gaps: `state`, `events`, `events` ... If
+   * compaction has removed unread changes, it yields `reset` and a new `state`. It ends and throws like a watch, but
+   * never with `Compacted`.
    */
   follow(range?: KeyRange, options?: FollowOptions): AsyncIterable<FollowItem>
 }

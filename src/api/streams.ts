@@ -1,6 +1,8 @@
 /**
- * Streams: ordered events that stay for a while, with groups that remember how far they have read. The name of a stream is that of its
- * namespace, a slash, and its own: `shop/orders`. Apps have more convenient ones, made of these.
+ * The low-level public API for streams. A stream is an ordered log of events with limited retention. A consumer group
+ * has a place (consumer offset) in each partition.
+ *
+ * A stream's name includes its namespace: `shop/orders`. The more convenient stream API of apps is built on this one.
  */
 import type { ReadOptions, RequestOptions } from './engine.ts'
 import type { BytesLike } from './store.ts'
@@ -9,77 +11,94 @@ import type { Condition, Op } from './txn.ts'
 /** An event to append. */
 export interface NewStreamEvent {
   readonly value: BytesLike
-  /** Events of one key lie in one partition, so that one consumer of a group gets them, in order. Without a key they are spread. */
+  /**
+   * The partition key. Events with the same key go to the same partition, so one consumer of a group receives them in
+   * order. Events without a key are spread over the partitions.
+   */
   readonly key?: BytesLike | undefined
-  /** While this id is among the last 10,000 of the stream, and its event is still there, an event with it is not appended again. */
+  /**
+   * A deduplication id. The event is not appended if the id is among the stream's last 10,000 ids and the earlier event
+   * is still retained.
+   */
   readonly id?: BytesLike | undefined
 }
 
 /** An event as it is read. */
 export interface StreamEvent {
-  /** Rises by one over the stream, from 1. */
+  /** The position of the event in the stream. Starts at 1 and increases by one across all partitions. */
   readonly sequence: number
-  /** When the log took it, in ms since 1970. It never goes back in a stream. */
+  /** When the event was appended, in ms since 1970. Never decreases within a stream. */
   readonly atMs: number
   readonly partition: number
   readonly key: Uint8Array | undefined
   readonly id: Uint8Array | undefined
   readonly value: Uint8Array
-  /** Why it lies among the dead letters of a group. */
+  /** For an event in a group's dead-letter stream, why it was moved there. */
   readonly burial: StreamBurial | undefined
 }
 
-/** Where a dead letter came from. */
+/** The origin of a dead letter, and why it could not be handled. */
 export interface StreamBurial {
-  /** Its sequence in the stream where it could not be handled. */
+  /** The event's sequence number in the original stream. */
   readonly sequence: number
   readonly attempts: number
   readonly reason: string
 }
 
-/** Which events {@link EventStreams.read} gives. */
+/** Options of {@link EventStreams.read}. */
 export interface StreamReadOptions extends ReadOptions {
-  /** The first sequence, or a time: then events that the log took at that time or later. Below the first one that is left, that one. */
+  /**
+   * The first sequence number to read, or the earliest append time. If that is no longer retained, reading starts at
+   * the oldest retained event.
+   */
   readonly from: number | Date
   /** Only events of these partitions. Default: all. */
   readonly partitions?: readonly number[] | undefined
-  /** Events of one answer, in bytes: at most 1 MiB, the default. There is always one if there is any. */
+  /**
+   * The size limit for the events of one response, in bytes. Default and maximum: 1 MiB. The first event is returned
+   * even if it is larger.
+   */
   readonly maxBytes?: number | undefined
   /** How long to wait for an event if there is none, in ms: at most a minute. Default 0. */
   readonly waitMs?: number | undefined
-  /** The {@link StreamPage.number} of the stream that was read so far. `NotFound` when that one was removed. */
+  /** The {@link StreamPage.number} from an earlier read. The read throws `NotFound` if that stream has been removed. */
   readonly number?: number | undefined
 }
 
-/** Some events, and where to read on. */
+/** A page of events, and the position for the next read. */
 export interface StreamPage {
-  /** No other stream has this number, also none that gets the same name later. 0 as long as there is no such stream. */
+  /**
+   * The unique id of the stream. A stream recreated under the same name gets a new one. 0 if the stream does not exist.
+   */
   readonly number: number
-  /** 0 as long as there is no such stream. */
+  /** The number of partitions. 0 if the stream does not exist. */
   readonly partitions: number
-  /** The first sequence that is still there: retention has dropped those below. */
+  /** The sequence number of the oldest retained event. */
   readonly first: number
   /** The sequence that the next event will get. */
   readonly next: number
-  /** Read on from here: everything below was looked at. */
+  /** The `from` for the next read. All lower sequence numbers have been scanned. */
   readonly upTo: number
   /**
-   * Whether retention has dropped events from the wanted sequence on before this read has looked at them. A read with a `number` then
-   * does not wait.
+   * Whether retention dropped events at or after the requested sequence number before they were read. In that case a
+   * read with `number` returns without waiting.
    */
   readonly hasGap: boolean
   readonly events: readonly StreamEvent[]
 }
 
-/** Where a group is in one partition. */
+/** A consumer group's offset in one partition. */
 export interface StreamPlace {
-  /** From this sequence on, nothing is handled. */
+  /** The first sequence number that the group has not handled. */
   readonly next: number
-  /** How often the first event from there on has been begun. */
+  /** How many attempts have been started for the first event at or after `next`. */
   readonly attempts: number
 }
 
-/** A place that a group shall have. Places never go back: one behind the present one, or with fewer attempts, changes nothing. */
+/**
+ * A new offset for a group in one partition. Offsets never move back: a lower offset, or the same one with fewer
+ * attempts, is ignored.
+ */
 export interface StreamMove {
   readonly partition: number
   readonly next: number
@@ -87,21 +106,27 @@ export interface StreamMove {
   readonly attempts?: number | undefined
 }
 
-/** Options of the requests with which consumers say how far they are. */
+/** Options of the requests that change a consumer group's offsets. */
 export interface StreamGroupOptions extends RequestOptions {
-  /** What `guard()` of a lock or an assignment gives: it must be held. Otherwise the answer is `NotHeld`, and nothing has changed. */
+  /**
+   * The result of `guard()` on a lock or an assigned item. If that grant is no longer held, the request fails with
+   * `NotHeld` and changes nothing.
+   */
   readonly guard?: Condition | undefined
-  /** The {@link StreamPage.number} of the stream that was read. `NotFound` when that one was removed, also if another has its name. */
+  /**
+   * The {@link StreamPage.number} from an earlier read. The request throws `NotFound` if that stream has been removed,
+   * even if its name has been reused.
+   */
   readonly number?: number | undefined
 }
 
-/** What can be set for a stream. */
+/** The settings of a stream. */
 export interface StreamSettings {
-  /** 1 to 256; 8 by default. Can't be changed once the stream is there: `InvalidArgument`. */
+  /** The number of partitions, 1 to 256. Default 8. Changing it for an existing stream throws `InvalidArgument`. */
   readonly partitions: number
-  /** Bytes that stay: 64 MiB by default. Older events go, some 64 KiB at a time, when others are appended. */
+  /** The retention limit in bytes. Default 64 MiB. Appends drop the oldest events, about 64 KiB at a time. */
   readonly retainBytes: number
-  /** How long events stay, in ms: 7 days by default. They go as above. */
+  /** The retention period in ms. Default 7 days. Events are dropped in the same way as for `retainBytes`. */
   readonly retainMs: number
 }
 
@@ -115,35 +140,44 @@ export interface StreamInfo {
   readonly groups: number
 }
 
-/** Everything about a stream but its events. */
+/** The settings, size and consumer groups of a stream. */
 export interface StreamStatus extends Omit<StreamInfo, 'groups'>, StreamSettings {
   readonly groups: readonly { readonly name: string; readonly places: readonly StreamPlace[] }[]
 }
 
 /**
- * The streams of a cluster. To append, set or remove is to write `\0n` NAMESPACE `/streams/` NAME; all else is to read it. Every method
- * throws `InvalidArgument` or `KeyTooLarge` for a bad name, and `UnknownProgram` while a member does not know streams.
+ * The streams of a cluster. Appending, setting and removing require write permission on the key `\0n` NAMESPACE
+ * `/streams/` NAME. Everything else requires read permission on it.
+ *
+ * Every method throws `InvalidArgument` or `KeyTooLarge` for an invalid name, and `UnknownProgram` until all members
+ * support streams.
  */
 export interface EventStreams {
   /**
-   * Appends events in one step and gives the sequence of each. One with a known id gets the sequence that it has. The first append makes
-   * the stream. Throws `ValueTooLarge`, `LimitExceeded` for too many streams, `RequestTooLarge` for more than 1.5 MiB at once.
+   * Appends events atomically and returns their sequence numbers. A duplicate id returns the sequence number of the
+   * original event. The first append creates the stream. Throws `ValueTooLarge`, `LimitExceeded` for too many streams,
+   * and `RequestTooLarge` for more than 1.5 MiB at once.
    */
   append(stream: string, events: readonly NewStreamEvent[], options?: RequestOptions): Promise<readonly number[]>
-  /** The same as an operation of a transaction. */
+  /** Like `append`, as an operation for a transaction. */
   appended(stream: string, events: readonly NewStreamEvent[]): Op<readonly number[]>
-  /** Reads events. A stream that is not there reads as an empty one, also while waiting. */
+  /** Reads events. A stream that does not exist is treated as empty, so a read can wait for its first event. */
   read(stream: string, options: StreamReadOptions): Promise<StreamPage>
   /**
-   * Makes a group that begins with this sequence in every partition, or with the next event for `end`. False if there is one already,
-   * which stays as it is. Throws `NotFound` if there is no such stream, `LimitExceeded`.
+   * Creates a consumer group that starts at sequence number `from` in every partition, or at the next new event for
+   * `end`. Returns false and changes nothing if the group exists. Throws `LimitExceeded`, and `NotFound` if the stream
+   * does not exist.
    */
   begin(stream: string, group: string, from: number | 'end', options?: StreamGroupOptions): Promise<boolean>
-  /** Says how far a group is, for some of its partitions in one step. False if nothing has changed. Throws `NotFound`, `NotHeld`. */
+  /**
+   * Atomically commits a group's offsets for some of its partitions. Returns false if nothing changed. Throws
+   * `NotFound`, `NotHeld`.
+   */
   move(stream: string, group: string, moves: readonly StreamMove[], options?: StreamGroupOptions): Promise<boolean>
   /**
-   * The same as an operation of a transaction. It fails as a whole with `NotHeld` unless the guard is held and each move gets the group
-   * ahead. So what a transaction does for an event is done once, also if it is sent anew after its answer was lost.
+   * Like `move`, as an operation for a transaction. The whole transaction fails with `NotHeld` unless the guard holds
+   * and every move advances the group. Its writes therefore take effect once per event, even if it is sent again after
+   * a lost response.
    */
   moved(
     stream: string,
@@ -152,8 +186,9 @@ export interface EventStreams {
     options?: Pick<StreamGroupOptions, 'guard' | 'number'>,
   ): Op<boolean>
   /**
-   * Gives an event up: in one step, the group moves behind it, and it is appended to the stream `STREAM.dead.GROUP`. False if the group is
-   * behind it already. Throws `NotFound`, `NotHeld`, `LimitExceeded`.
+   * Dead-letters an event: atomically moves the group's offset past it and appends it to the stream
+   * `STREAM.dead.GROUP`. Returns false if the group is already past the event. Throws `NotFound`, `NotHeld`,
+   * `LimitExceeded`.
    */
   bury(
     stream: string,
@@ -162,11 +197,16 @@ export interface EventStreams {
     why: { readonly attempts: number; readonly reason: string },
     options?: StreamGroupOptions,
   ): Promise<boolean>
-  /** Sets what is given, and makes the stream if it is not there. Gives what holds from then on. */
+  /** Updates the given settings, creating the stream if it does not exist. Returns the resulting settings. */
   set(stream: string, settings: Partial<StreamSettings>, options?: RequestOptions): Promise<StreamSettings>
-  /** Removes a stream with its groups, or one group. False if there is none. */
+  /**
+   * Removes a stream and its groups, or only `group` if that is given. Returns false if there was nothing to remove.
+   */
   remove(stream: string, options?: RequestOptions & { readonly group?: string | undefined }): Promise<boolean>
-  /** Settings, size and groups; with `group`, that group alone. Undefined if there is no such stream. */
+  /**
+   * Returns a stream's settings, size and groups (only `group` if that is given), or undefined if the stream does not
+   * exist.
+   */
   status(
     stream: string,
     options?: ReadOptions & { readonly group?: string | undefined },

@@ -1,4 +1,7 @@
-/** Locks, elections and other means to coordinate processes through a cluster. Times are in milliseconds. */
+/**
+ * The public API for coordinating processes: locks, elections, semaphores, barriers, scheduled jobs and work
+ * assignment. Times are in milliseconds.
+ */
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { Session } from './leases.ts'
 import type { BytesLike } from './store.ts'
@@ -10,9 +13,12 @@ export interface NameOptions extends RequestOptions {
   readonly namespace?: BytesLike | undefined
 }
 
-/** Options of an acquisition. `signal` ends the waiting, but not a grant; `timeoutMs` is the deadline of each single request. */
+/**
+ * Options for acquiring a resource. `signal` cancels the wait, but does not release a grant. `timeoutMs` applies to
+ * each request separately.
+ */
 export interface AcquireOptions extends NameOptions {
-  /** How long the cluster waits for a silent holder, in milliseconds; less than 1,000 is refused. Default 10,000. */
+  /** How long the grant survives an unresponsive holder, in milliseconds. Must be at least 1,000. Default 10,000. */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
@@ -20,9 +26,9 @@ export interface AcquireOptions extends NameOptions {
   readonly waitMs?: number | undefined
   /** The same as `waitMs`. */
   readonly wait?: number | undefined
-  /** A text for people that says who holds or waits. */
+  /** A human-readable description of the holder or waiter. */
   readonly label?: string | undefined
-  /** The grant ends by itself after this time, whatever its holder does. Default: never. */
+  /** The grant expires after this time, even if its holder is alive. Default: no limit. */
   readonly maxHoldMs?: number | undefined
   /** The same as `maxHoldMs`. */
   readonly maxHold?: number | undefined
@@ -34,22 +40,23 @@ export interface AcquireOptions extends NameOptions {
 export type TryOptions = Omit<AcquireOptions, 'waitMs' | 'wait'>
 
 /**
- * What a holder may rely on at this moment.
- *  - `held`       the grant is held
- *  - `uncertain`  the grant is held, but renewals are not being answered
- *  - `lost`       the grant is over, or may be. Final.
- *  - `released`   the holder gave the grant back. Final.
+ * The state of a grant, as seen by its holder.
+ *
+ * - `held`: the grant is held.
+ * - `uncertain`: the grant is held, but renewals are not being acknowledged.
+ * - `lost`: the grant has ended or may have. Final.
+ * - `released`: the holder released the grant. Final.
  */
 export type HoldState = 'held' | 'uncertain' | 'lost' | 'released'
 
-/** One grant. No other grant has its token, and the next grant of the same name has a higher token. */
+/** A grant of a lock or another resource. Its token is unique, and later grants of the same name have higher tokens. */
 export interface Hold extends AsyncDisposable {
   readonly name: Uint8Array
   /** The fencing token. Send it to the protected resource, which must refuse any token lower than the highest it has seen. */
   readonly token: number
   /** The lease that holds the grant; 0 for locks in memory. */
   readonly lease: number
-  /** The state by the holder's clock at this moment. */
+  /** The current state, computed from the local clock on each access. */
   readonly state: HoldState
   /**
    * Aborts when the grant is lost or released; the reason of a loss is a NitroError `LockLost`. A timer aborts it, so it is late
@@ -58,13 +65,19 @@ export interface Hold extends AsyncDisposable {
   readonly signal: AbortSignal
   /** Throws `LockLost` or `NotHeld` when the grant is not held at this moment. */
   throwIfLost(): void
-  /** A condition for transactions of the store. It holds if this grant is held at the transaction's point of the log. */
+  /**
+   * Returns a condition for store transactions that is true if this grant is still held when the transaction is
+   * applied.
+   */
   guard(): Condition
 }
 
 /** A lock, one side of a read-write lock, or a permit of a semaphore. */
 export interface Lock extends Hold {
-  /** Unlocks; the next waiter gets the lock in the same step. Throws `NotHeld` if it was lost, and what {@link Engine.command} throws. */
+  /**
+   * Releases the lock and atomically grants it to the next waiter. Throws `NotHeld` if the lock was lost, and the
+   * errors of {@link Engine.command}.
+   */
   unlock(options?: RequestOptions): Promise<void>
 }
 
@@ -78,7 +91,7 @@ export interface LeaderOptions extends AcquireOptions {
 export interface Leader extends Hold {
   /** Replaces the value that observers see. Throws `NotHeld`, `ValueTooLarge`. */
   proclaim(value: BytesLike, options?: RequestOptions): Promise<void>
-  /** Steps down; the next candidate leads in the same step. Throws as {@link Lock.unlock}. */
+  /** Steps down and atomically makes the next candidate the leader. Throws the same errors as {@link Lock.unlock}. */
   resign(options?: RequestOptions): Promise<void>
 }
 
@@ -101,7 +114,10 @@ export interface ObserveOptions extends NameOptions {
 
 /** Options of {@link Sync.semaphore}. */
 export interface SemaphoreOptions extends AcquireOptions {
-  /** How many holders may have a permit at a time. All users of a name must give the same number, else `CapacityMismatch`. */
+  /**
+   * The maximum number of concurrent holders. All users of a name must pass the same number, or they get
+   * `CapacityMismatch`.
+   */
   readonly permits: number
 }
 
@@ -118,13 +134,16 @@ export interface Barrier {
 
 /** Options of {@link Sync.enter}. */
 export interface DoubleBarrierOptions extends Omit<AcquireOptions, 'maxHoldMs' | 'maxHold'> {
-  /** How many participants must have entered before any of them goes on. */
+  /** How many participants must enter before any of them proceeds. */
   readonly count: number
 }
 
-/** The place of one participant within a double barrier. */
+/** One participant's membership in a double barrier. */
 export interface Together extends Hold {
-  /** Leaves. Resolves when all participants that were in at the opening have left or died. Rejects with `signal.reason`. */
+  /**
+   * Leaves the barrier. Resolves when all participants that were inside when it opened have left or died. Rejects with
+   * `signal.reason`.
+   */
   leave(options?: WaitOptions): Promise<void>
 }
 
@@ -151,7 +170,7 @@ export interface OnceOptions extends Omit<
   'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
 > {
   readonly name: BytesLike
-  /** An interval. Runs are at its multiples since 1970, so they do not depend on when a member starts. */
+  /** The interval between runs. Runs are scheduled at its multiples since 1970, regardless of when a member starts. */
   readonly everyMs?: number | undefined
   /** The same as `everyMs`. */
   readonly every?: number | undefined
@@ -161,7 +180,10 @@ export interface OnceOptions extends Omit<
   readonly timeZone?: string | undefined
   /** What to do about scheduled times at which no member ran the job: `skip` them, or `run` once for all of them. Default `skip`. */
   readonly missed?: 'skip' | 'run' | undefined
-  /** Gets errors that a run throws, and failures to reach the cluster; neither ends the job. Errors of `onError` are dropped. */
+  /**
+   * Receives errors thrown by a run, and failures to reach the cluster. Neither stops the job. Errors thrown by
+   * `onError` are ignored.
+   */
   readonly onError?: ((error: unknown) => void) | undefined
   /** Aborting this signal stops the job on this member. */
   readonly signal?: AbortSignal | undefined
@@ -173,12 +195,13 @@ export interface OnceRun extends Pick<Hold, 'token' | 'signal' | 'throwIfLost' |
   readonly scheduledMs: number
 }
 
-/** This member's part in a scheduled job, until it is stopped. */
+/** This member's participation in a scheduled job. */
 export interface OnceJob extends AsyncDisposable {
   /** Whether this member is the one that runs the job. */
   readonly isRunner: boolean
   /**
-   * Stops taking part; a run under way goes on. Resolves when it has ended and the next member may run the job; within a run, at once.
+   * Stops participating, without interrupting a run in progress. Resolves when that run has finished and another member
+   * can take over. Resolves immediately if called from within a run.
    */
   stop(): Promise<void>
 }
@@ -189,13 +212,13 @@ export interface AssignOptions extends Omit<
   'waitMs' | 'wait' | 'maxHoldMs' | 'maxHold' | 'session' | 'signal'
 > {
   readonly group: BytesLike
-  /** The items to share out. All members must give the same list. */
+  /** The items to distribute. All members must pass the same list. */
   readonly items: readonly string[]
-  /** How long work on an item may take to end before another member gets the item, at most 2^31 - 1. Default 10,000. */
+  /** How long the work on an item may take to stop before the item is reassigned. At most 2^31 - 1. Default 10,000. */
   readonly graceMs?: number | undefined
   /** The same as `graceMs`. */
   readonly grace?: number | undefined
-  /** Gets errors that the work throws, and failures to reach the cluster. Errors of `onError` are dropped. */
+  /** Receives errors thrown by `work`, and failures to reach the cluster. Errors thrown by `onError` are ignored. */
   readonly onError?: ((error: unknown) => void) | undefined
   /** Aborting this signal leaves the group. */
   readonly signal?: AbortSignal | undefined
@@ -210,7 +233,10 @@ export interface OwnedItem extends Pick<Hold, 'token' | 'signal' | 'throwIfLost'
 export interface Assignment extends AsyncDisposable {
   /** The items that this member owns at this moment. */
   readonly owned: readonly string[]
-  /** Gives back all items, each when its work has ended or its grace time is over. Called within the work, it resolves at once. */
+  /**
+   * Leaves the group. Each item is released when its work has stopped or its grace period has expired. Resolves
+   * immediately if called from within `work`.
+   */
   leave(): Promise<void>
 }
 
@@ -278,10 +304,15 @@ export interface SyncListed {
 }
 
 /**
- * Locks and everything else that processes hold or wait for. Queues are first come, first served. Acquisitions reject with
- * `signal.reason`, `Timeout` (`executed: 'no'`, `details.waitMs`) when `waitMs` is over, `LockLost` when the session was lost meanwhile,
- * `Reentrant` within `withLock` of the same name, `LimitExceeded`, `CapacityMismatch`, `InvalidArgument`, `KeyTooLarge`, and what
- * {@link Engine.command} throws. After any of these errors the caller neither holds the resource nor waits for it.
+ * Distributed locks and other coordination primitives. Queues are first come, first served. An acquisition can reject
+ * with:
+ *
+ * - `Timeout` (`executed: 'no'`, `details.waitMs`) when `waitMs` has elapsed, or `signal.reason`
+ * - `LockLost` if the session was lost while waiting
+ * - `Reentrant` inside `withLock` for the same name
+ * - `LimitExceeded`, `CapacityMismatch`, `InvalidArgument`, `KeyTooLarge` and the errors of {@link Engine.command}
+ *
+ * After any of these errors the caller neither holds the resource nor waits for it.
  */
 export interface Sync {
   lock(name: BytesLike, options?: AcquireOptions): Promise<Lock>
@@ -289,11 +320,11 @@ export interface Sync {
   tryLock(name: BytesLike, options?: TryOptions): Promise<Lock | undefined>
   /** Runs `body` under the lock, and unlocks in any case. Rejects with `LockLost` if the lock was lost before `body` ended. */
   withLock<T>(name: BytesLike, body: (lock: Lock) => Promise<T> | T, options?: AcquireOptions): Promise<T>
-  /** Resolves when this candidate leads. */
+  /** Campaigns in an election, and resolves when this candidate becomes the leader. */
   leader(name: BytesLike, options?: LeaderOptions): Promise<Leader>
   /**
-   * Gives the current leader, and then the leader after every change; undefined while there is none. A slow reader skips to the
-   * latest leader. The iteration ends when the node or client is closed.
+   * Yields the current leader, and again after every change. Yields undefined while there is no leader. A slow reader
+   * skips to the latest leader. The iteration ends when the node or client is closed.
    */
   observe(name: BytesLike, options?: ObserveOptions): AsyncIterableIterator<LeaderView | undefined>
   /** Acquires the lock together with other readers. Readers that come after a waiting writer wait behind it. */
@@ -302,12 +333,15 @@ export interface Sync {
   /** Acquires a permit of a semaphore. */
   semaphore(name: BytesLike, options: SemaphoreOptions): Promise<Lock>
   barrier(name: BytesLike, options?: NameOptions): Barrier
-  /** Enters a double barrier. Resolves when `count` participants are in. */
+  /** Enters a double barrier. Resolves when `count` participants have entered. */
   enter(name: BytesLike, options: DoubleBarrierOptions): Promise<Together>
   latch(name: BytesLike, options: LatchOptions): Latch
   /** Runs `job` by a schedule: once in the whole cluster for each scheduled time, never twice. */
   once(options: OnceOptions, job: (run: OnceRun) => unknown): OnceJob
-  /** Shares items out among the members of a group. An item never has two owners, and has one again soon after every change. */
+  /**
+   * Distributes items among the members of a group. An item never has two owners, and is reassigned soon after the
+   * group changes.
+   */
   assign(options: AssignOptions, work: (item: OwnedItem) => unknown): Assignment
   inspect(name: BytesLike, options?: InspectOptions): Promise<Inspection>
   list(options?: SyncListOptions): Promise<readonly SyncListed[]>
@@ -316,8 +350,8 @@ export interface Sync {
 /** Options of {@link PlainSync.lock}. */
 export interface PlainLockOptions {
   /**
-   * How long the cluster waits for a silent process, in milliseconds; less than 1,000 is refused. It has no effect on locks in memory,
-   * which no other process can hold.
+   * How long the lock survives an unresponsive holder, in milliseconds. Must be at least 1,000. Has no effect on
+   * in-memory locks, which no other process can hold.
    */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
@@ -326,7 +360,7 @@ export interface PlainLockOptions {
   readonly waitMs?: number | undefined
   /** The same as `waitMs`. */
   readonly wait?: number | undefined
-  /** The lock ends by itself after this time. Default: never. */
+  /** The lock expires after this time. Default: no limit. */
   readonly maxHoldMs?: number | undefined
   /** The same as `maxHoldMs`. */
   readonly maxHold?: number | undefined
@@ -335,7 +369,10 @@ export interface PlainLockOptions {
 
 /** Options of {@link PlainSync.unlock}. */
 export interface PlainUnlockOptions {
-  /** The token from {@link PlainSync.lock}. Only this grant is given back, not a later grant of another task. */
+  /**
+   * The token from {@link PlainSync.lock}. Ensures that only this grant is released, and not a later grant of another
+   * task.
+   */
   readonly token?: number | undefined
 }
 
@@ -343,15 +380,18 @@ export interface PlainUnlockOptions {
 export interface PlainLeader {
   readonly id: string
   readonly token: number
-  /** Aborts when the leadership is over. */
+  /** Aborts when the leadership ends. */
   readonly signal: AbortSignal
-  /** Steps down. Throws `NotHeld` when the leadership is already over. */
+  /** Steps down. Throws `NotHeld` if the leadership has already ended. */
   resign(): Promise<void>
 }
 
 /** Locks and elections that need only a name. The same interface works in one process and in a cluster. */
 export interface PlainSync {
-  /** Locks `id` and resolves with the token. Throws `Timeout` when `waitMs` is over, or `signal.reason`. Not re-entrant. */
+  /**
+   * Locks `id` and resolves with the fencing token. Throws `Timeout` when `waitMs` has elapsed, or `signal.reason`. Not
+   * re-entrant.
+   */
   lock(id: string, options?: PlainLockOptions): Promise<number>
   /** Unlocks an `id` that this object has locked. Throws `NotHeld` for everything that this object does not hold. */
   unlock(id: string, options?: PlainUnlockOptions): Promise<void>

@@ -1,25 +1,27 @@
-/** Whom the cluster trusts: invites, certificates and encryption. */
+/** The public API for managing a cluster's invites, certificates and encryption. */
 import type { RequestOptions } from './engine.ts'
 
-/** What an invite lets in, and for how long. */
+/** Options of {@link Trust.invite}: the identity that the invite grants, and how long it is valid. */
 export interface InviteOptions extends RequestOptions {
-  /** A person, who gets a certificate for a year. The user is made if there is none. */
+  /** Invites a person, who receives a certificate valid for one year. The user is created if it does not exist. */
   readonly user?: string | undefined
-  /** A service, as `NAMESPACE/NAME`. Its invite counts any number of times until it is revoked. */
+  /** Invites a service, given as `NAMESPACE/NAME`. By default the invite is reusable until it is revoked. */
   readonly service?: string | undefined
-  /** A role that the user gets. */
+  /** A role to grant to the user. */
   readonly role?: string | undefined
-  /** Without user and service: a machine that becomes a member. True: one without a vote. */
+  /**
+   * An invite without `user` and `service` is for a new cluster member. If true, that member is a non-voting learner.
+   */
   readonly learner?: boolean | undefined
-  /** How many may use it. Default: one; for services any number. */
+  /** How many times the invite can be used. Default: once, or unlimited for services. */
   readonly uses?: number | undefined
-  /** How long it counts, in milliseconds. Default: one hour; for services for ever. */
+  /** How long the invite is valid, in milliseconds. Default: one hour, or unlimited for services. */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
 }
 
-/** An invite, as it is listed. Nobody can read its secret again. */
+/** An entry in the list of invites. The secret of an invite can't be retrieved again. */
 export interface InviteInfo {
   readonly number: number
   readonly kind: 'member' | 'user' | 'service'
@@ -30,43 +32,53 @@ export interface InviteInfo {
   readonly state: 'open' | 'used up' | 'expired' | 'revoked'
 }
 
-/** A member, as far as trust is concerned. */
+/** The encryption status of one member. */
 export interface TrustedMember {
   readonly name: string
   /** Whether it has its copy of the cluster secret. */
   readonly hasSecret: boolean
-  /** Whether the answering node is linked with it in plain text. */
+  /** Whether the answering node's connection to this member is unencrypted. */
   readonly isPlain: boolean
 }
 
-/** What the answering node knows of trust. */
+/** The encryption status of the cluster, as seen by the answering node. */
 export interface TrustStatus {
-  /** 32 hexadecimal digits that stand for the authority's key; empty before there is one. */
+  /**
+   * The fingerprint of the certificate authority's key, as 32 hexadecimal digits. Empty until the cluster has an
+   * authority.
+   */
   readonly trust: string
-  /** Whether the members refuse plain text. */
+  /** Whether members reject unencrypted connections. */
   readonly isRequired: boolean
-  /** Connections to the answering node that are in plain text. */
+  /** The number of unencrypted connections to the answering node. */
   readonly plainConnections: number
   readonly members: readonly TrustedMember[]
 }
 
-/** Invites and revokes. All but `status` needs root while permissions are in force. */
+/**
+ * Issues invites, revokes credentials and controls encryption. While authentication is enabled, all methods except
+ * `status` require root.
+ */
 export interface Trust {
-  /** Facts of the node that answers. */
+  /** Returns the encryption status as seen by the answering node. */
   status(options?: RequestOptions): Promise<TrustStatus>
-  /** Makes an invite. Its text is to be pasted where it is used, and is told only once. */
+  /** Creates an invite. Pass its text on to the invitee: it is returned only this once. */
   invite(options: InviteOptions): Promise<{ readonly invite: string; readonly number: number }>
   invites(options?: RequestOptions): Promise<readonly InviteInfo[]>
   /**
-   * Makes void what was issued: to a user or service, whose open connections end within a second, or as one invite.
-   * Throws `NotFound` for an unknown invite.
+   * Revokes the credentials issued to a user or service (by name), or one invite (by number). Open connections of a
+   * revoked user or service close within a second. Throws `NotFound` for an unknown invite.
    */
   revoke(what: string | number, options?: RequestOptions): Promise<void>
   /**
-   * Makes a new authority and a new cluster secret. Every certificate and invite is void at once, and all but the members must be invited
-   * anew. For when somebody else may have a member's data directory: remove that member first.
+   * Replaces the certificate authority and the cluster secret. All certificates and invites become invalid immediately,
+   * and everyone except the members must be invited again. Use it if a member's data directory may have leaked, after
+   * removing that member.
    */
   replaceAuthority(options?: RequestOptions): Promise<void>
-  /** Ends plain text on all members, or allows it again. Throws `Conflict` while a member is linked in plain text. */
+  /**
+   * Requires encryption on all members, or allows unencrypted connections again. Throws `Conflict` while a member is
+   * connected without encryption.
+   */
   require(isRequired: boolean, options?: RequestOptions): Promise<void>
 }

@@ -1,15 +1,18 @@
-/** Transactions of the store: conditions, operations and results. The type of a result follows from the operations. */
+/**
+ * The public API for store transactions: conditions, operations and results. Result types are inferred from the
+ * operations.
+ */
 import type { Condition as CodedCondition, Operation, OperationAnswer } from '../../execution/index.ts'
 import type { RequestOptions } from './engine.ts'
 import type { BytesLike, Entry, RangeResult } from './store.ts'
 
 /**
- * A condition that must hold for a transaction to run its first branch. `key()` and `keys()` make conditions, and so does
- * everything else that guards transactions, such as a lock. The builder passes a condition on unchanged.
+ * A condition that must hold for a transaction to run its `then` branch. Create one with `key()`, `keys()` or a guard,
+ * such as that of a lock. The builder passes conditions on unchanged.
  */
 export type Condition = CodedCondition
 
-/** Compares a number of a record. For a key that does not exist, all numbers are 0. */
+/** Compares a numeric field of a record. For a key that does not exist, all such fields are 0. */
 export interface NumberTest {
   eq(number: number): Condition
   ne(number: number): Condition
@@ -43,7 +46,7 @@ export interface KeyTest {
 /** An operation of a transaction with a result of type `Result`. Made by `put`, `del`, `get`, `range` and `txn`. */
 export interface Op<Result = unknown> {
   readonly operation: Operation
-  /** Turns the answer of the state machine into the result. */
+  /** Converts the state machine's response to the result. */
   readonly result: (answer: OperationAnswer) => Result
 }
 
@@ -82,8 +85,8 @@ export type TxnResult<Then extends readonly Op[], Else extends readonly Op[]> = 
 }
 
 /**
- * A transaction that is being built. It can also be an operation of another transaction. No call changes it in place: each
- * call returns a new transaction with the arguments added at the end. `then` is not a promise's `then`: it takes only operations.
+ * An immutable transaction builder: each method returns a new transaction with its arguments appended. A transaction
+ * can be nested in another as an operation. It is not a promise, and its `then` accepts only operations.
  */
 export interface Txn<Then extends readonly Op[] = readonly [], Else extends readonly Op[] = readonly []> extends Op<
   TxnOutcome<Then, Else>
@@ -105,9 +108,11 @@ export interface StoreTxn<
   then<const Ops extends readonly Op[]>(...ops: Ops): StoreTxn<readonly [...Then, ...Ops], Else>
   else<const Ops extends readonly Op[]>(...ops: Ops): StoreTxn<Then, readonly [...Else, ...Ops]>
   /**
-   * Runs the transaction as one step of the log. After an error nothing has happened, unless the error says `executed: 'maybe'`.
-   * Throws `InvalidArgument` if two operations on one path would change the same key, `LimitExceeded`, `LeaseNotFound`, `NotFound`
-   * (`ignoreValue`, `ignoreLease`), `Compacted`, `FutureRevision`, `RequestTooLarge`, and what {@link Engine.command} throws.
+   * Runs the transaction atomically. After an error nothing has changed, unless the error has `executed: 'maybe'`.
+   *
+   * Throws `InvalidArgument` if two operations on one path would change the same key, `LimitExceeded`, `LeaseNotFound`,
+   * `NotFound` (`ignoreValue`, `ignoreLease`), `Compacted`, `FutureRevision`, `RequestTooLarge` and the errors of
+   * {@link Engine.command}.
    */
   commit(options?: RequestOptions): Promise<TxnResult<Then, Else>>
 }

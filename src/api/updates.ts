@@ -1,4 +1,7 @@
-/** Documents of Yjs as bytes: the log keeps their updates in order, and never opens one. */
+/**
+ * The public API for storing Yjs documents. The cluster keeps a document's updates in order as opaque bytes, and
+ * clients fold (compact) them into a base.
+ */
 import type { ReadOptions, RequestOptions } from './engine.ts'
 
 /** An update with the revision at which it was appended, or a base with the revision of the last update in it. */
@@ -7,38 +10,48 @@ export interface StoredUpdate {
   readonly bytes: Uint8Array
 }
 
-/** A document, or what was added to it. */
+/** The stored updates of a document: all of them, or the ones appended since the last delivery. */
 export interface StoredUpdates {
-  /** The revision at which the document began, which no other document has; 0 if there is none. */
+  /** The revision at which the document was created, unique among documents. 0 if the document does not exist. */
   readonly createRevision: number
-  /** Nothing up to this revision is missing. */
+  /** The updates are complete up to this revision. */
   readonly revision: number
-  /** Stands for all updates before `updates`. Undefined before the first fold, and for a follower that has them. */
+  /**
+   * The compacted form of all updates before `updates`. Undefined before the first fold, and if `follow` has already
+   * delivered those updates.
+   */
   readonly base: StoredUpdate | undefined
   readonly updates: readonly StoredUpdate[]
 }
 
 /** Options of {@link UpdateLog.append}. */
 export interface AppendUpdateOptions extends RequestOptions {
-  /** The document that the update is for. Default: whichever is there, or a new one. */
+  /**
+   * Appends only to the document that was created at this revision. By default appends to the current document,
+   * creating one if needed.
+   */
   readonly createRevision?: number | undefined
 }
 
 /**
- * The updates of one document. It needs the permissions of the key of its name. Every method throws `PermissionDenied`, and
- * `UnsupportedFormat` for a document of `store.doc`.
+ * The update log of one document. Permissions are those of the key with the document's name. Every method can throw
+ * `PermissionDenied`, and throws `UnsupportedFormat` for a document created with `store.doc`.
  */
 export interface UpdateLog {
   /** Reads the base and all updates since. */
   read(options?: ReadOptions): Promise<StoredUpdates>
-  /** Adds an update of at most 1 MiB. Throws `DocumentGone`, `LimitExceeded`, and `Overloaded` until somebody folds the document. */
+  /**
+   * Appends an update of at most 1 MiB. Throws `DocumentGone`, `LimitExceeded`, and `Overloaded` if the document must
+   * be folded first.
+   */
   append(
     update: Uint8Array,
     options?: AppendUpdateOptions,
   ): Promise<{ readonly revision: number; readonly createRevision: number }>
   /**
-   * Puts `base` in the place of what was `read`; later updates stay. Nobody checks that it means the same. `folded` is false if another
-   * fold has come as far already. Throws `DocumentGone`, and `LimitExceeded` for a base above 1 MiB.
+   * Compacts the document: replaces the updates covered by `read` with `base`, and keeps later ones. The cluster does
+   * not verify that `base` is equivalent. `folded` is false if another fold already covers those updates. Throws
+   * `DocumentGone`, and `LimitExceeded` for a base above 1 MiB.
    */
   fold(
     read: Pick<StoredUpdates, 'createRevision' | 'revision'>,
@@ -46,8 +59,9 @@ export interface UpdateLog {
     options?: RequestOptions,
   ): Promise<{ readonly revision: number; readonly folded: boolean }>
   /**
-   * Gives `take` the document, then all that is appended; after a long absence that may be a base. Resolves when the node or client is
-   * closed. Throws `DocumentGone` when the document is deleted, `signal.reason`, and what `take` throws.
+   * Calls `take` with the whole document, and then with the updates as they are appended. After a long disconnection it
+   * may deliver a new base. Resolves when the node or client is closed. Throws `DocumentGone` when the document is
+   * deleted, `signal.reason`, and any error from `take`.
    */
   follow(take: (updates: StoredUpdates) => void, options?: RequestOptions): Promise<void>
 }

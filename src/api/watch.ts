@@ -1,4 +1,4 @@
-/** Watches: the changes of some keys, revision by revision, as they are written. */
+/** The public API for watches, which stream the changes to a range of keys, revision by revision. */
 import type { DecodedRevision, KeyRange as CodedRange } from '../../execution/index.ts'
 import type { Consistency } from './engine.ts'
 import type { Entry, KeyRange } from './store.ts'
@@ -6,15 +6,15 @@ import type { Entry, KeyRange } from './store.ts'
 /** What to watch: one `key`, a `prefix`, `start` with `end`, or, with none of them, everything. */
 export interface WatchOptions extends KeyRange {
   /**
-   * The first revision to deliver. It may lie in the past, as far as history goes back, or in the future.
-   * Default: the watch delivers everything that is written after `opened`.
+   * The first revision to deliver. It may be a future revision, or a past one that has not been compacted. By default
+   * the watch delivers everything written after `opened`.
    */
   readonly fromRevision?: number | undefined
   /** Each event also carries the previous record of its key. */
   readonly prev?: boolean | undefined
   /** Delivers only events of this type. */
   readonly filter?: WatchEventType | undefined
-  /** After so many milliseconds without events, the watch delivers a batch without events as a progress mark. */
+  /** After this many milliseconds without events, the watch delivers an empty batch as a progress notification. */
   readonly progressMs?: number | undefined
   /** Aborting this signal ends the watch: the iteration throws `signal.reason`. */
   readonly signal?: AbortSignal | undefined
@@ -35,29 +35,34 @@ export interface WatchEvent {
   keyText(): string
 }
 
-/** All changes of one revision to the watched keys. A batch without events is a progress mark: nothing up to it is missing. */
+/**
+ * All changes of one revision to the watched keys. An empty batch is a progress notification: all events up to its
+ * revision have been delivered.
+ */
 export interface WatchBatch {
   readonly revision: number
   readonly events: readonly WatchEvent[]
 }
 
 /**
- * An open watch, to be iterated once. Revisions rise; none comes twice and none is left out, whichever node serves the watch. The watch
- * reads ahead by about a mebibyte; further events wait in the store's history. The iteration throws `Compacted` when the next events
- * are no longer in the history, `Closed` when the node has ended by itself, `InvalidArgument` and `KeyTooLarge` for wrong options. The
- * iteration ends without an error when the node or client is closed.
+ * An open watch, which can be iterated once. Revisions arrive in order, without duplicates or gaps, whichever node
+ * serves the watch. About 1 MiB is read ahead, and further events stay in the store's history until they are needed.
+ *
+ * The iteration throws `Compacted` if the next events are no longer in the history, `Closed` if the node has stopped by
+ * itself, and `InvalidArgument` or `KeyTooLarge` for invalid options. It ends normally when the node or client is
+ * closed.
  */
 export interface Watch extends AsyncIterableIterator<WatchBatch>, AsyncDisposable {
   /** Resolves when the watch is open, with the revision after which it sees everything. Rejects if the watch can't be opened. */
   readonly opened: Promise<number>
-  /** Asks for a progress mark: a batch without events that follows once all present events are delivered. */
+  /** Requests a progress notification: an empty batch that arrives after all current events have been delivered. */
   requestProgress(): void
-  /** Ends the watch, and with it an iteration under way. */
+  /** Closes the watch and ends any iteration in progress. */
   close(): void
   return(): Promise<IteratorResult<WatchBatch>>
 }
 
-/** An item that {@link Store.follow} gives. */
+/** An item yielded by {@link Store.follow}. */
 export type FollowItem =
   /** Every record of the range at this revision. */
   | { readonly type: 'state'; readonly revision: number; readonly entries: readonly Entry[] }
@@ -68,7 +73,10 @@ export type FollowItem =
 
 /** Options of {@link Store.follow}. */
 export interface FollowOptions {
-  /** Of the states. A `committed` one may be old, but comes without a majority, and the changes since follow. Default `linearizable`. */
+  /**
+   * The consistency of the `state` items. A `committed` state needs no majority and may be stale, in which case the
+   * missing changes follow as events. Default `linearizable`.
+   */
   readonly consistency?: Consistency | undefined
   /** Each event also carries the previous record of its key. */
   readonly prev?: boolean | undefined
@@ -86,9 +94,9 @@ export interface WatchRequest {
   readonly emits: boolean
   /** Whether events carry previous records. */
   readonly previous: boolean
-  /** How many bytes of events may be under way or wait to be consumed. */
+  /** The flow control window: how many bytes of events may be in flight or unconsumed. */
   readonly creditBytes: number
-  /** Milliseconds without events after which a progress mark is sent; 0 for no marks. */
+  /** Milliseconds without events after which a progress notification is sent. 0 disables them. */
   readonly progressMs: number
 }
 
@@ -112,7 +120,7 @@ export interface WatchListener {
 
 /** The owner's end of a watch. */
 export interface WatchHandle {
-  /** Tells that so many delivered bytes were consumed; as many new bytes may follow. */
+  /** Reports that this many delivered bytes have been consumed, which allows as many new bytes to be sent. */
   consumed(bytes: number): void
   requestProgress(): void
   /** Ends the watch; no method of the listener is called afterwards. */
