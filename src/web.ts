@@ -1,6 +1,6 @@
 /**
- * NitroState in web pages: `connect` and the functions for conditions and operations of transactions. Bundlers take this list in place of
- * `index.ts`, by the condition `browser`; nodes run in Node alone.
+ * The package's entry point for browsers, which bundlers select instead of `index.ts` by the `browser` condition. It
+ * exports `connect` and the transaction builders. Nodes run only in Node.
  */
 export * from './everywhere.ts'
 export { connect } from './client/web.ts'

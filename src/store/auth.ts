@@ -1,4 +1,7 @@
-/** Management of users, roles and permissions over any engine. Passwords are turned into credentials before anything is sent. */
+/**
+ * Implements the management of users, roles and permissions on top of an `Engine`. Passwords are hashed into
+ * credentials before a command is submitted.
+ */
 import { NitroError, emptyBytes, utf8 } from '../../base/index.ts'
 import {
   decodeAuthRevision,
@@ -139,7 +142,7 @@ export class EngineAuth implements UserManagement {
     await this.send(method, about, encodeAuthArgs(args), options)
   }
 
-  /** Makes a change. `about` names whom it changes. */
+  /** Submits a change. `about` names the affected users and roles. */
   protected async send(
     method: string,
     _about: string,

@@ -1,4 +1,4 @@
-/** Writes that depend on the current record of a key. They are short forms of transactions over one key. */
+/** Implements the store's `putIfRevision` and `update` as compare-and-swap transactions on one key. */
 import { NitroError } from '../../base/index.ts'
 import type { Clock, Scheduler } from '../../base/index.ts'
 import type {
@@ -96,7 +96,7 @@ export async function update(
   })
 }
 
-/** Waits for the result of the caller's function, unless the time is over or the signal aborts first. */
+/** Waits for the result of the caller's function, unless the deadline passes or the signal aborts first. */
 async function within(
   scheduler: Scheduler,
   leftMs: number,

@@ -1,4 +1,4 @@
-/** Conditions of transactions, over one key or over each key of a range. */
+/** The builders for the conditions of store transactions: `key`, `keys` and `unchanged`. */
 import { NitroError, utf8 } from '../../base/index.ts'
 import type { KeyRange as CodedRange, NumberTarget, Relation } from '../../execution/codec.ts'
 import type {
@@ -31,9 +31,12 @@ export function keys(range: KeyRange): KeyTest {
 }
 
 /**
- * Holds if nobody has changed the document after the revision up to which it is here. After changes of your own wait until that covers
- * them, or the condition fails: `await note.reach((await receipt.anchored()).revision)`. `exclusive` waits by itself. Throws
- * `InvalidArgument` while the log lacks some, since others would not know on what the transaction was decided.
+ * A condition that holds if the document has not changed since this copy's `revision`. After your own changes, wait
+ * until that revision includes them, or the condition fails: `await note.reach((await receipt.anchored()).revision)`.
+ * `exclusive` does this automatically.
+ *
+ * Throws `InvalidArgument` while the document has uncommitted changes, because the transaction would depend on state
+ * that other clients can't see.
  */
 export function unchanged(document: DocumentMoment | LiveDocument): Condition {
   if (typeof document !== 'object' || document === null) {

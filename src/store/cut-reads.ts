@@ -1,4 +1,7 @@
-/** Repeats the reads of a transaction whose records did not fit into the answer, so that an existing key never seems to be missing. */
+/**
+ * Repeats the reads of a store transaction whose records did not fit into the response, so that an existing key never
+ * appears to be missing.
+ */
 import { isNitroError, NitroError } from '../../base/index.ts'
 import { cutReads, decodeRangeResult, encodeRangeArgs, withReads } from '../../execution/codec.ts'
 import type { OperationAnswer, RangeResult, Revised, Txn, TxnAnswer } from '../../execution/codec.ts'

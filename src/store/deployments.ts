@@ -1,4 +1,7 @@
-/** Deploying programs over any engine. The node that is asked checks the module; the log takes it, and names the time of its switch. */
+/**
+ * Implements deploying WebAssembly programs on top of an `Engine`. The receiving node validates the module, the log
+ * stores it and schedules its activation, and this code waits until it is active.
+ */
 import {
   Fields,
   NitroError,
@@ -18,13 +21,13 @@ import { pause } from '../waiting/index.ts'
 import type { UpdatePorts } from './conditional.ts'
 
 const program = 'nitro modules'
-/** A large module is prepared for some seconds. */
+/** Preparing a large module takes several seconds. */
 const deployMs = 60_000
 const askAgainMs = 20
-/** What a command has room for. */
+/** The largest module that fits into a command. */
 const sentBytesMax = maxCommandBytes - 4096
 
-/** Gives options with what is left of one deadline. */
+/** Returns request options with the time remaining until a fixed deadline. */
 type Left = () => RequestOptions & { readonly timeoutMs: number }
 
 export function createDeployments(engine: Engine, ports: UpdatePorts): Deployments {
@@ -53,7 +56,7 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
     return () => ({ signal, timeoutMs: Math.max(1, Math.floor(untilMs - clock.monotonicMs())) })
   }
 
-  /** False at once if the deadline would pass meanwhile. */
+  /** Sleeps, or returns false immediately if that would pass the deadline. */
   async function wait(ms: number, left: Left): Promise<boolean> {
     const { signal, timeoutMs } = left()
     if (ms < timeoutMs) await pause(scheduler, ms, signal)
@@ -61,7 +64,7 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
     return ms < timeoutMs
   }
 
-  /** Changes of one program take turns: each waits for the switch of the one before. */
+  /** Changes to one program are serialized: each waits until the previous one is active. */
   async function change(method: string, args: ValueMap, left: Left): Promise<Fields> {
     for (;;) {
       try {
@@ -107,7 +110,10 @@ function programOf(fields: Fields): DeployedProgram {
   return { name, version, origin, ...factsOf(fields) }
 }
 
-/** Passes over a timeout. Any other failure to ask for the switch must not look as if nothing was deployed. */
+/**
+ * Handles an error while polling for activation. A timeout is ignored. Other errors get `executed: 'yes'`, since the
+ * module is deployed.
+ */
 function afterDeploy(cause: unknown): undefined {
   if (!isNitroError(cause)) throw cause
   const { code, details } = cause
@@ -117,8 +123,9 @@ function afterDeploy(cause: unknown): undefined {
 }
 
 /**
- * A module without the custom sections at its end, where compilers put megabytes for debuggers; so every byte of code keeps its place.
- * The names of functions stay if there is room, for messages. What is no module is left for the node to say so.
+ * Shrinks an oversized module by dropping its trailing custom sections, which may hold megabytes of debug data. Code
+ * offsets stay the same. The name section is kept for error messages if it fits. Invalid modules are left for the node
+ * to reject.
  */
 function slim(module: Uint8Array): Uint8Array {
   if (!(module instanceof Uint8Array)) {
@@ -145,7 +152,7 @@ function slim(module: Uint8Array): Uint8Array {
   throw new NitroError('InvalidModule', reason, { details: { reason, function: null, byte: null } })
 }
 
-/** A node's refusal has code and details only. */
+/** Adds a readable message to a node's error, which carries only a code and details. */
 function explained(cause: unknown): unknown {
   if (!isNitroError(cause)) return cause
   const { code, details, executed } = cause

@@ -1,4 +1,4 @@
-/** The documents of a store. Their code, and the storage of a device, are opened at the first use. */
+/** The document methods of a store. They load the document code and open the device's storage on first use. */
 import { NitroError, silentLogger, systemRandom } from '../../base/index.ts'
 import type { Logger, Random } from '../../base/index.ts'
 import type {
@@ -20,14 +20,14 @@ import { deleteDocRules, docRules, docsRules, keepDocsRules } from './options.ts
 export interface DocumentsPorts extends UpdatePorts {
   readonly random?: Random | undefined
   readonly logger?: Logger | undefined
-  /** What is known of the way to the log. */
+  /** The state of the connection to the cluster. */
   readonly network?: Network | undefined
   readonly lines?: DocumentsParts['lines']
-  /** Opens the place where this device keeps documents. */
+  /** Opens this device's document storage. */
   readonly storage?: (() => Promise<DocumentStorage>) | undefined
 }
 
-/** Gives the code of documents. A web page fetches it with an `import()`; Node has it from the start. */
+/** Loads the document code: with `import()` in browsers, and statically in Node. */
 export type LoadDocuments = () => Promise<typeof import('../documents/index.ts')>
 
 export class LazyDocuments implements DocumentStore {
@@ -104,17 +104,17 @@ export class LazyDocuments implements DocumentStore {
     return { fresh, close, [Symbol.asyncDispose]: close }
   }
 
-  /** A device sends what it has left, without anybody opening a document. */
+  /** With storage, loads eagerly, so that changes left from an earlier run are sent even if no document is opened. */
   start(): void {
     if (this.ports.storage !== undefined) this.load().catch(() => undefined)
   }
 
-  /** The log can be reached again. */
+  /** Called when the cluster is reachable again. */
   retryNow(): void {
     this.loading?.then((documents) => documents.retryNow()).catch(() => undefined)
   }
 
-  /** Closes all documents; open changes are sent first if that is possible. */
+  /** Closes all documents, after sending uncommitted changes if possible. */
   async close(): Promise<void> {
     this.isClosed = true
     await this.loading?.then((documents) => documents.close()).catch(() => undefined)

@@ -1,4 +1,7 @@
-/** Draws over any engine: the log takes the name, and then the node that is asked waits for its signature. */
+/**
+ * Implements draws (the random beacon) on top of an `Engine`: commits the name to the log, and then queries a node
+ * until its threshold signature is ready.
+ */
 import {
   Fields,
   NitroError,
@@ -18,7 +21,10 @@ import { toBytes } from './input.ts'
 const leastMs = 20
 
 export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }: UpdatePorts): Draws {
-  /** Asks until a node has the answer. Asking twice does no harm, so a deadline that passes is `Unavailable` whatever was under way. */
+  /**
+   * Polls until a node has the result. Retrying is always safe, so a missed deadline is reported as `Unavailable`,
+   * whichever request was in flight.
+   */
   async function answer(method: 'value' | 'key', name: Uint8Array, options: RequestOptions = {}): Promise<Fields> {
     requestRules.check(options, method === 'key' ? 'key' : 'draw')
     const { signal, timeoutMs = defaultTimeoutMs } = options
@@ -39,7 +45,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
     } catch (error) {
       if (signal?.aborted === true) throw error
       if (!isNitroError(error, 'Timeout')) throw explained(error)
-      // The engine has tried until the deadline to get a place among those who wait.
+      // The node's queue of waiting requests was full until the deadline.
       if (isNitroError(error.cause, 'Overloaded'))
         throw new NitroError('Overloaded', error.cause.message, { executed: executed(method), cause: error })
       const message = why ?? `the cluster did not answer within ${timeoutMs} ms: is a majority of members up?`
@@ -57,7 +63,9 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
   }
 }
 
-/** A node's refusal has code and details only, and the usual words for these codes are not about draws. */
+/**
+ * Gives a node's error a message about draws. It carries only a code and details, and the default messages don't fit.
+ */
 function explained(cause: unknown): unknown {
   if (!isNitroError(cause)) return cause
   const { code, details } = cause
@@ -71,7 +79,7 @@ function explained(cause: unknown): unknown {
   return new NitroError(code, message, { details, cause })
 }
 
-/** The name may be in the log, and then whoever asks next gets its value. */
+/** The name may have been committed, in which case the next request returns its value. */
 function executed(method: string): 'maybe' | 'no' {
   return method === 'value' ? 'maybe' : 'no'
 }

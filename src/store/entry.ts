@@ -1,4 +1,6 @@
-/** Records in the form that callers get. Keys and values stay bytes; text and JSON are decoded only when the caller asks for them. */
+/**
+ * The `Entry` objects that store reads return. Keys and values stay bytes, and are decoded to text or JSON on demand.
+ */
 import { text } from '../../base/index.ts'
 import { decodeGetResult } from '../../execution/codec.ts'
 import type { KeyVersion, KvEntry, RangeResult as CodedRangeResult } from '../../execution/codec.ts'

@@ -1,4 +1,4 @@
-/** Events in the form that callers get. */
+/** The `WatchEvent` objects that store watches deliver. */
 import { text } from '../../base/index.ts'
 import type { DecodedEvent, KvEntry } from '../../execution/codec.ts'
 import type { Entry, WatchEvent, WatchEventType } from '../api/index.ts'

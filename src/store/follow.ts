@@ -1,4 +1,4 @@
-/** Gives a state and then every change to it: joins a range read and a watch at a revision. */
+/** Implements `store.follow()`: reads a range at one revision, and then watches it from the next. */
 import { isClosedInOrder, isNitroError } from '../../base/index.ts'
 import type { Entry, FollowItem, FollowOptions, KeyRange, ReadOptions, Watch, WatchOptions } from '../api/index.ts'
 import { followRules, keyRangeRules } from './options.ts'

@@ -1,4 +1,7 @@
-/** The typed interfaces over an engine: the key-value store, leases and sessions, and calls of programs. */
+/**
+ * The typed APIs that nodes and clients build on an `Engine`: the key-value store, leases, sessions, streams, draws,
+ * auth and program calls.
+ */
 export { EngineAuth } from './auth.ts'
 export type { CredentialMaker } from './auth.ts'
 export { key, keys, unchanged } from './conditions.ts'

@@ -1,4 +1,7 @@
-/** Checks the arguments of callers and turns them into bytes. The state machine checks again; errors from here are early and clear. */
+/**
+ * Validates the keys, values and ranges passed to the store, and converts them to bytes. The state machine validates
+ * them again, but errors from here are earlier and clearer.
+ */
 import { NitroError, equalBytes, fromLatin1, latin1, prefixEnd, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, PutOperation, RangeRequest } from '../../execution/codec.ts'

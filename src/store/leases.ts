@@ -1,4 +1,6 @@
-/** Leases over any engine. The keep-alives of one turn are sent as one command. */
+/**
+ * Implements the lease API on top of an `Engine`. Keep-alives from one turn of the event loop are sent as one command.
+ */
 import { NitroError, checkObject, durationOf, isNitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import {

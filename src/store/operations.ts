@@ -1,4 +1,7 @@
-/** Operations of transactions. Their arguments are checked and copied at once. An operation may be used in several transactions. */
+/**
+ * The builders for the operations of store transactions: `put`, `del`, `get` and `range`. Arguments are validated and
+ * copied immediately, and an operation can be reused in several transactions.
+ */
 import { NitroError } from '../../base/index.ts'
 import type { KeyRange as CodedRange, OperationAnswer } from '../../execution/codec.ts'
 import type {

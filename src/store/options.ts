@@ -1,4 +1,7 @@
-/** The rules for the options of keys, transactions, leases, documents and streams. */
+/**
+ * Validation rules for the options of the store, lease, document and stream APIs, with advice for unsupported options
+ * that users know from other products.
+ */
 import { OptionRules, expiryNames } from '../../base/index.ts'
 import type { UnsupportedOptions } from '../../base/index.ts'
 import { readRules, requestRules } from '../api/codec.ts'
@@ -30,7 +33,10 @@ import type {
 const request = requestRules.types
 const read = readRules.types
 
-/** Whether a session or a granted lease serves as options. Its `ttlMs` describes that lease and asks for no other. */
+/**
+ * Whether the options object is a session or a granted lease. Its `ttlMs` then describes that lease, and does not
+ * request a new one.
+ */
 export function describesLease(options: object): boolean {
   if ('ttl' in options || !('lease' in options) || options.lease === undefined) return false
   return 'throwIfLost' in options || ('id' in options && options.id === options.lease)

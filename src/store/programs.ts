@@ -1,4 +1,6 @@
-/** Programs over any engine: arguments and results are canonical values. */
+/**
+ * Implements calls to state machine programs on top of an `Engine`, encoding arguments and results as canonical values.
+ */
 import { NitroError, decodeValue, encodeValue } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'

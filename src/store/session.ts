@@ -1,15 +1,19 @@
 /**
- * Sessions: leases that are kept alive, and whose owner knows in time when it can no longer rely on the lease.
+ * Sessions: leases that are renewed automatically, and whose owner learns of a loss before the cluster can expire them.
  *
- * The cluster counts the time of a lease from the moment its leader stamps a renewal, by clocks that may run fast by ρ. The owner knows
- * only when it first sent the renewal, which is earlier, and its own clock may run slow by ρ. So after a renewal that was first sent at
- * t and then acknowledged, no matter how late and after how many attempts, the owner holds the lease until
+ * The cluster measures a lease from the moment its leader timestamps a renewal, on clocks that may run fast by ρ. The
+ * owner knows only when it first sent the renewal, which is earlier, and its own clock may run slow by ρ. So once a
+ * renewal first sent at t is acknowledged, however late and after however many attempts, the owner holds the lease
+ * until
  *
  *     t + ttl (1 − ρ) / (1 + ρ) − 2 ρ heartbeat − 1 ms
  *
- * by its monotonic clock. The times of two leaders may differ by up to a heartbeat, and stamps are whole milliseconds. A renewal that
- * fails proves nothing; a renewal that is answered "no such lease" ends the session. A session that has passed the bound stays lost,
- * even if a late acknowledgement would have extended it, because somebody may have read the state `lost` in between.
+ * on its monotonic clock. The last two terms are needed because the times of two leaders may differ by up to a
+ * heartbeat, and timestamps are whole milliseconds. With ttl = 10 s, ρ = 0.01 and a heartbeat of 50 ms, the bound is
+ * about t + 9.8 s.
+ *
+ * A failed renewal proves nothing, but `LeaseNotFound` ends the session. A session that has passed the bound stays lost
+ * even if a late acknowledgement would have extended it, because its owner may already have read the state `lost`.
  */
 import { NitroError, durationOf, isNitroError, timerMsMax } from '../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
@@ -19,14 +23,14 @@ import { leaseRules } from './options.ts'
 
 /** The fraction by which a clock may run fast or slow (ρ). */
 const maxClockSkew = 0.01
-/** How often a leader tells its time to the other members, in milliseconds. */
+/** How often a leader sends its time to the other members, in milliseconds. */
 const heartbeatMs = 50
 const defaultTtlMs = 10_000
 
 /** For a time to live, how long after sending a renewal the owner may rely on it, in milliseconds of the owner's clock. */
 export type HolderMs = (ttlMs: number) => number
 
-/** The bound for clocks that run fast or slow by up to `skew`, and leaders that tell their time every `beatMs`. */
+/** Returns the bound for clocks that drift by up to `skew`, and leaders that send their time every `beatMs`. */
 export function holderBound(skew: number, beatMs: number): HolderMs {
   return (ttlMs) => (ttlMs * (1 - skew)) / (1 + skew) - 2 * skew * beatMs - 1
 }
@@ -59,7 +63,7 @@ export class Sessions {
     const sentMs = clock.monotonicMs()
     const granted = await leases.grant({ ttlMs, id, timeoutMs, signal })
     const session = new HeldSession(this.ports, granted.id, granted.ttlMs, sentMs, () => this.sessions.delete(session))
-    // The grant may have taken longer than the time for which the lease is sure.
+    // The grant request may have taken longer than the lease is guaranteed to last.
     if (session.leftMs === 0) await session.first({ timeoutMs, signal })
     if (this.closed) throw closedError()
     signal?.throwIfAborted()

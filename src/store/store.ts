@@ -1,6 +1,6 @@
 /**
- * The store over any engine. It checks the arguments of callers, encodes requests for the kv program, and turns answers into entries.
- * It keeps no state except a buffer for arguments.
+ * Implements the key-value `Store` on top of an `Engine`. It validates arguments, encodes requests for the kv program,
+ * and decodes the responses into entries. Its only state is a buffer for arguments.
  */
 import { ByteReader, ByteWriter, NitroError, concatBytes } from '../../base/index.ts'
 import {
@@ -80,8 +80,9 @@ import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
 
 /**
- * Size of an arena, a buffer that holds the arguments of many puts. An arena is freed when the last command that uses it is freed. All
- * stores of a process share one arena: with one for each of a hundred clients, each would write to memory that was last used long ago.
+ * The size of an arena, a buffer that holds the arguments of many puts and is freed with the last command that uses it.
+ * All stores in a process share one arena, because one per client would mean writing to cold memory when there are
+ * hundreds.
  */
 const arenaBytes = 16 * 1024
 let arena = new ByteWriter(arenaBytes)

@@ -1,8 +1,11 @@
-/** Words for what the streams program refuses. Its answers are replicated, so they have details and no message. */
+/**
+ * Adds readable messages to the errors of the streams program. Its results are replicated, so they carry only a code
+ * and details.
+ */
 import { NitroError, isNitroError, quotedIfNeeded } from '../../base/index.ts'
 import type { ErrorDetails } from '../../base/index.ts'
 
-/** The error with a message that names its cause; others as they are. */
+/** Returns the error with a specific message, or unchanged if none applies. */
 export function explained(error: unknown, stream: string): unknown {
   if (!isNitroError(error)) return error
   const { code, details, executed } = error

@@ -1,4 +1,7 @@
-/** What transactions can do with streams, and the arguments that they share with requests of their own. */
+/**
+ * The stream operations for transactions (`appended` and `moved`), and the argument encoding that they share with
+ * standalone stream requests.
+ */
 import { NitroError, checkList, checkObject, isNitroError } from '../../base/index.ts'
 import {
   decodeAppended,
@@ -30,7 +33,10 @@ export const moved: EventStreams['moved'] = (stream, group, moves, options = {})
   result: (answer) => decodeStreamChanged(expected(answer, 'stream').payload),
 })
 
-/** The error of a transaction. Until streams are in force, their operations are malformed to members, as they are to older releases. */
+/**
+ * Explains a transaction's error. Until the streams flag is active, members reject stream operations as malformed, as
+ * older releases do.
+ */
 export function explainedTxn(error: unknown, txn: Txn): unknown {
   if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' || !hasStreams(txn)) return error
   return new NitroError('UnknownProgram', 'streams need flag 5', { details: { program: 'streams' } })
@@ -66,7 +72,7 @@ function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefi
 }
 
 function nameBytes(given: BytesLike, what: string, limit: number): Uint8Array {
-  // UTF-8 has the same bytes for all halves of a character: two ids would be one, and an event be left out.
+  // UTF-8 encodes all lone surrogates as the same bytes, so two ids could collide and an event would be dropped.
   if (typeof given === 'string' && /\p{Surrogate}/u.test(given)) {
     throw new NitroError('InvalidArgument', `the ${what} has half of a character`)
   }

@@ -1,4 +1,7 @@
-/** Streams over any engine: checks what callers give, and turns it into bytes and back. */
+/**
+ * Implements the low-level stream API on top of an `Engine`: validates arguments, encodes requests and decodes
+ * responses.
+ */
 import { NitroError, checkList, checkObject, emptyBytes, text, utf8 } from '../../base/index.ts'
 import { decodeAppended, decodeStreamChanged, encodeMoveArgs, streamLimits } from '../../execution/codec.ts'
 import {
@@ -42,7 +45,7 @@ import {
 import { explained } from './stream-errors.ts'
 import { appendArgs, appended, groupBytes, groupOf, moveArgs, moved, streamBytes } from './stream-operations.ts'
 
-/** Time that a request has beside the time for which it waits, in ms. */
+/** The default timeout of a long-poll read, in addition to its waiting time. */
 const answerMs = 10_000
 
 /** The streams of the cluster that an engine reaches. */
@@ -138,7 +141,7 @@ export function createStreams(engine: Engine): EventStreams {
       stream: string,
       options: RequestOptions & { readonly group?: string | undefined } = {},
     ): Promise<boolean> {
-      // The name of a group in this place must not remove the whole stream.
+      // A group name passed here by mistake must not remove the whole stream.
       checkObject(options, 'the second argument of remove()', "{ group: 'billing' }")
       streamOrGroupRules.check(options, 'remove')
       const { group } = options

@@ -1,4 +1,4 @@
-/** Writes keys that expire by themselves. Each key gets a lease of its own, which nobody renews. */
+/** Implements the `ttlMs` option of store writes. Each key gets its own lease, which is not renewed. */
 import { NitroError, durationOf, isNitroError } from '../../base/index.ts'
 import type { ConditionalOptions, ConditionalResult, Engine, PutResult, RequestOptions } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'

@@ -1,4 +1,7 @@
-/** The builder of transactions. Its public types follow from the given operations; the code here works on plain lists. */
+/**
+ * The builder of store transactions. Its public types are inferred from the operations, while the code here works on
+ * untyped lists.
+ */
 import { NitroError } from '../../base/index.ts'
 import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution/codec.ts'
 import type { Operation, OperationAnswer, TxnAnswer } from '../../execution/codec.ts'

@@ -1,4 +1,7 @@
-/** The updates of a document of kind 2, over any engine. It needs the code of documents, so a web page loads it with the first one. */
+/**
+ * Implements the update log of Yjs documents (document kind 2) on top of an `Engine`. It depends on the document code,
+ * so it is loaded on first use.
+ */
 import {
   ByteReader,
   NitroError,
@@ -99,7 +102,10 @@ export class EngineUpdates implements UpdateLog {
     }
   }
 
-  /** A gateway has thousands of these, so it listens to the engine: an iteration would take several times the memory. */
+  /**
+   * Uses the engine's listener API directly. A gateway has thousands of these watches, and an iterator takes several
+   * times the memory.
+   */
   private watchFrom(from: Position, tell: (next: StoredUpdates) => void, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
     const [start, end] = documentBounds(this.name)
@@ -159,7 +165,7 @@ function checkRevision(revision: number): number {
   throw new NitroError('InvalidArgument', `${revision} is no revision`)
 }
 
-/** The log answers with codes alone. */
+/** Adds a message to the cluster's error, which carries only a code. */
 function explain(error: unknown): never {
   if (isNitroError(error, 'UnsupportedFormat')) throw otherKind()
   if (!isNitroError(error, 'UnknownProgram')) throw error

@@ -1,6 +1,6 @@
 /**
- * A watch as an iteration. Delivered events wait here until the caller's loop takes them, up to the credit of the watch. Taking events
- * gives their credit back. One batch is one revision.
+ * Implements `store.watch()` as an async iterator that yields one batch per revision. Delivered events are buffered up
+ * to the watch's flow control credit, and consuming them returns the credit.
  */
 import { NitroError, isClosedInOrder, timerMsMax } from '../../base/index.ts'
 import type { DecodedRevision } from '../../execution/codec.ts'

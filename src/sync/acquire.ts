@@ -1,10 +1,12 @@
 /**
- * Acquisitions, from the request to the grant, or to a failure that leaves nothing in the cluster.
+ * The client side of acquiring a lock or another sync resource. An acquisition ends in a grant, or in a failure that
+ * leaves nothing behind in the cluster.
  *
- * Each acquisition has a random id in the state machine. A request can fail in many ways: its reply is lost, it is aborted under way or
- * in the queue, or its grant comes too late to rely on. In all these cases a cancel of the id removes the acquisition, whether it waits
- * or holds. If the cancel arrives before the request, the state machine remembers it and refuses the request. The cancel is repeated
- * until it is answered or the session is over. So no waiter or holder is left behind that nobody knows of.
+ * Each acquisition has a random id in the state machine. A request can fail in many ways: its response is lost, it is
+ * aborted in flight or in the queue, or its grant arrives too late to rely on. In each case, cancelling the id removes
+ * the acquisition, whether it is waiting or granted. If the cancel overtakes the request, the state machine remembers
+ * it and rejects the request. The cancel is retried until it is acknowledged or the session ends, so no orphaned waiter
+ * or holder remains.
  */
 import { NitroError, equalBytes, isNitroError, utf8, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
@@ -32,10 +34,10 @@ import type { SharedSession } from './shared-session.ts'
 import { Waiters } from './waiters.ts'
 
 const retryMs = 250
-/** How many sessions are tried if each turns out to be over. */
+/** How many sessions to try if each turns out to have expired. */
 const sessionTries = 3
 
-/** One acquisition under way. */
+/** One acquisition in progress. */
 interface Attempt {
   readonly wanted: Wanted
   readonly options: AcquireOptions
@@ -63,7 +65,7 @@ export class Acquirer {
     return this.waiters.withdraw(this.ports.scheduler)
   }
 
-  /** Stops all acquisitions and cancels. Leases that are left end when their time to live is over. */
+  /** Stops all acquisitions and cancel retries. Remaining leases are left to expire. */
   close(): void {
     this.closed = true
     this.pool.close()
@@ -103,7 +105,7 @@ export class Acquirer {
     return inTime(this.ports.scheduler, timeoutMs, opening, signal, late)
   }
 
-  /** Aborts `stop` with the caller's signal, and when the wait is over. */
+  /** Aborts `stop` when the caller's signal aborts or the wait limit is reached. */
   private limit(stop: AbortController, { signal, wait }: AcquireOptions): () => void {
     signal?.throwIfAborted()
     const detach = onAbort(signal, () => stop.abort(signal?.reason))

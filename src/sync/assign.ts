@@ -1,9 +1,10 @@
 /**
- * Shares items out among the members of a group.
+ * Implements `sync.assign`, which distributes items among the members of a group.
  *
- * Each member holds a shared grant on the group. So all members see who is in the group, and compute the same shares. Each item has a
- * lock of its own, so at most one member holds it, even while members disagree about the shares. A member that must give an item up
- * aborts the work on it, waits until the work has ended or the grace time is over, and unlocks. The next owner waits in the lock's queue.
+ * Each member holds a shared grant on the group, so all members see the same membership and compute the same
+ * assignment. Each item also has its own lock, so it has at most one owner even while members disagree. A member that
+ * must give up an item aborts the work on it, waits until the work stops or the grace period expires, and unlocks. The
+ * next owner waits in the lock's queue.
  */
 import { NitroError, isNitroError } from '../../base/index.ts'
 import type { AssignOptions, Assignment, OwnedItem } from '../api/index.ts'
@@ -19,7 +20,7 @@ import { tell } from './tell.ts'
 const retryMs = 1_000
 const graceDefaultMs = 10_000
 
-/** The facts that all items of a member share. */
+/** State shared by all items of a member. */
 interface Job {
   readonly acquirer: Acquirer
   readonly options: AssignOptions
@@ -173,7 +174,7 @@ class ItemKeeper {
     }
   }
 
-  /** Runs the work. Once the item is lost or to be given up, resolves when the work has ended or the grace time is over. */
+  /** Runs the work. After the item is lost or revoked, resolves when the work stops or the grace period expires. */
   private async workUnder(grant: Grant): Promise<void> {
     const { acquirer, options, work, scope } = this.job
     const { scheduler } = acquirer.ports

@@ -1,4 +1,7 @@
-/** Barrier and latch. Both keep their state in a cell, and callers wait for a change of that cell. */
+/**
+ * Implements the distributed barrier and countdown latch. Each keeps its state in a cell (a small replicated value),
+ * which waiters watch.
+ */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Barrier, Latch, ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
 import type { Cell } from './cell.ts'

@@ -1,4 +1,7 @@
-/** Cells: small values that are stored with a resource and outlive every session. */
+/**
+ * Reads, updates and watches cells: small replicated values that belong to a sync resource and outlive all sessions.
+ * Barriers, latches and scheduled jobs keep their state in them.
+ */
 import { NitroError } from '../../base/index.ts'
 import { decodeCellResult, decodeSetResult, encodeCellArgs, encodeSetArgs, syncCellKey } from '../../execution/codec.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'

@@ -1,8 +1,9 @@
 /**
- * The wall time of the cluster, as the local wall clock plus a measured offset.
+ * Estimates the cluster's wall time for scheduled jobs, as the local wall clock plus a measured offset.
  *
- * The state machine stamps every grant with the wall time of its log entry. So the time is read by taking a grant that conflicts with
- * nothing, which works with members of every release, and needs no permission beyond that for the job's own name.
+ * The state machine stamps every grant with the wall time of its log entry. So the time is read by taking a grant that
+ * conflicts with nothing. That works with members of every release, and needs no permission beyond that for the job's
+ * own name.
  */
 import { NitroError } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'

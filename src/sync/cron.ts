@@ -1,4 +1,7 @@
-/** Computes when a job is due, only from the given time. `Date` is used for conversion; nothing here reads the clock. */
+/**
+ * Computes the run times of a scheduled job from a cron expression. `Date` is used only for conversion: nothing here
+ * reads the clock.
+ */
 import { Cron } from 'croner'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { OnceOptions } from '../api/index.ts'

@@ -1,8 +1,9 @@
 /**
- * A double barrier. All participants go on when enough have entered, and `leave` resolves when all have left.
+ * Implements the distributed double barrier of `sync.enter`. Participants proceed when enough of them have entered, and
+ * `leave` resolves when all have left.
  *
- * Each participant that is in holds a shared grant. A participant reads the history from its own grant on. So it sees the moment at which
- * enough participants were in, even if some of them have left again meanwhile.
+ * Each participant holds a shared grant and reads the history from its own grant onward. It therefore sees the moment
+ * at which the count was reached, even if some participants have left since.
  */
 import { decodeRangeResult, decodeSyncKey, encodeRangeArgs, syncRange } from '../../execution/codec.ts'
 import { waitRules } from '../api/codec.ts'

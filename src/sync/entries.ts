@@ -1,4 +1,7 @@
-/** Follows the holders and waiters of a resource: gives its current entries, and then every change. */
+/**
+ * Watches the holders and waiters of a lock or another sync resource, reporting the current entries and then every
+ * change.
+ */
 import { isNitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import {

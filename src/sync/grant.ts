@@ -1,6 +1,7 @@
 /**
- * A grant on the side of its holder. Its state is computed at each call, by the holder's clock. The grant is lost when its session is
- * lost, or when it was held for the maximum time. Once it has reported `lost`, it never reports another state.
+ * The holder's side of a granted lock or other sync resource. Its state is computed from the local clock on each
+ * access. The grant is lost when its session is lost or its maximum hold time has elapsed, and once reported, `lost` is
+ * final.
  */
 import { NitroError, timerMsMax } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
@@ -16,7 +17,7 @@ export interface GrantFacts {
   /** The revision at which the acquisition was enqueued. */
   readonly sequence: number
   readonly shared: SharedSession
-  /** When the maximum time to hold is over, by the local monotonic clock; Infinity without a maximum. */
+  /** When the maximum hold time ends, on the local monotonic clock. Infinity if there is no maximum. */
   readonly holdUntilMs: number
   /** Releases the grant in the cluster. Throws `NotHeld` and what the engine throws. */
   readonly release: (options: RequestOptions) => Promise<void>
@@ -90,7 +91,7 @@ export class Grant implements Hold {
     this.end('lost', this.lostError('the cluster has ended it', cause))
   }
 
-  /** Gives the grant back. Later calls return the same promise. */
+  /** Releases the grant. Later calls return the same promise. */
   give(options: RequestOptions = {}): Promise<void> {
     this.releasing ??= this.release(options)
     return this.releasing

@@ -1,4 +1,7 @@
-/** Locks, elections and the like over any engine, and the plain interface in memory or over a cluster. */
+/**
+ * Exports the coordination primitives (locks, elections, barriers and jobs) built on an `Engine`, and `plainSync`,
+ * which also works in memory.
+ */
 export { groupOf } from './names.ts'
 export { plainSync } from './plain.ts'
 export { EngineSync, createSync } from './sync.ts'

@@ -1,4 +1,4 @@
-/** Waits for events of keys: an engine's watch in the form of a promise. */
+/** Wraps an engine watch in a promise, so that coordination primitives can wait for a specific event on their keys. */
 import type { DecodedEvent, KeyRange } from '../../execution/codec.ts'
 import type { Engine, WatchHandle } from '../api/index.ts'
 import { onAbort } from '../waiting/index.ts'

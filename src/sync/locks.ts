@@ -1,4 +1,4 @@
-/** Locks of all kinds, and leaders. Each is a grant with the methods of its kind. */
+/** The `Lock` and `Leader` objects that `sync` returns to users. Each wraps a grant. */
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { decodeSyncRevision, defaultLimits, encodeProclaimArgs } from '../../execution/codec.ts'
 import { requestRules } from '../api/codec.ts'

@@ -1,4 +1,7 @@
-/** Locks within one process. They are first come, first served, and follow the same rules as the locks of a cluster. */
+/**
+ * The in-memory backend of `plainSync`: first-come, first-served locks within one process, with the same rules as
+ * cluster locks.
+ */
 import { NitroError, systemClock, systemScheduler, timerMsMax } from '../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import type { AcquireOptions, Condition, Hold, HoldState } from '../api/index.ts'
@@ -125,7 +128,7 @@ export class MemoryHold implements Hold {
     return this.ended ?? 'held'
   }
 
-  /** Ends the grant if its time is over, because the timer that ends it may be late. */
+  /** Ends the grant if it has expired, because its timer may be late. */
   look(): void {
     if (this.ended === undefined && this.clock.monotonicMs() >= this.untilMs) this.end('lost')
   }

@@ -1,4 +1,7 @@
-/** Checks the arguments of callers, and turns them into resources of the state machine. */
+/**
+ * Validates the names and numbers passed to `sync`, and converts names to and from the state machine's resource
+ * identifiers.
+ */
 import { NitroError, utf8 } from '../../base/index.ts'
 import { defaultLimits, syncKinds } from '../../execution/codec.ts'
 import type { SyncHolding, SyncResource } from '../../execution/codec.ts'

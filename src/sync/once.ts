@@ -1,12 +1,14 @@
 /**
- * Jobs that run once in the whole cluster for each time of a schedule.
+ * Implements `sync.once`: jobs that run once in the whole cluster for each scheduled time.
  *
- * Members queue for a lock, and its holder runs the job. Before a run, the holder notes the scheduled time in a cell beside the lock,
- * under its fencing token. A member that has lost the lock can't write the note, and a noted time is never run again. So a run happens
- * at most once. If the member dies between the note and the run, that run does not happen.
+ * Members queue for a lock, and its holder runs the job. Before each run, the holder records the scheduled time in the
+ * lock's cell, guarded by its fencing token. A member that has lost the lock can't write the record, and a recorded
+ * time never runs again, so each run happens at most once. If the member dies between recording and running, that run
+ * is skipped.
  *
- * Times are those of the cluster's clock. A noted time that is far in the future by both that clock and the local one was written under a
- * wrong clock. Waiting for it could stop the job for years, so the job reports it and goes on from the present. Only then can a time repeat.
+ * Times follow the cluster's clock. A recorded time that is far in the future by both the cluster's and the local clock
+ * was written under a wrong clock. Waiting for it could stall the job for years, so the job reports it and continues
+ * from the present. Only then can a time repeat.
  */
 import { ByteReader, ByteWriter, NitroError, isNitroError } from '../../base/index.ts'
 import type { SyncCell, SyncResource } from '../../execution/codec.ts'
@@ -21,9 +23,11 @@ import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 
 const retryMs = 1_000
-/** The longest wait between two looks at the wall clock, which may jump. */
+/** The longest interval between checks of the wall clock, which may jump. */
 const lookMs = 10_000
-/** A noted time that is ahead by no more than this is waited for, so that small corrections of clocks repeat no run. */
+/**
+ * The job waits for a recorded time that is at most this far ahead, so that small clock corrections don't repeat a run.
+ */
 const aheadMsMax = 60_000
 
 export interface OnceFacts {
@@ -110,7 +114,7 @@ export class ScheduledJob implements OnceJob {
       const due = await this.untilDue(grant, schedule, clock, timeOf(noted))
       if (due === undefined || !this.goesOn(grant)) return
       const { dueMs, nowMs } = due
-      // Several missed times get one run, for the first of them, and all of them count as noted.
+      // Several missed times get one run, for the first of them, and all are recorded as done.
       noted = await this.note(grant, noted, lastBefore(schedule, dueMs, nowMs))
       if (noted !== undefined && this.goesOn(grant)) await this.run(grant, dueMs)
     }
@@ -151,7 +155,10 @@ export class ScheduledJob implements OnceJob {
     for (const detach of listeners) detach()
   }
 
-  /** Notes a time. Undefined if another member has written a note, which is impossible while the grant is held. Throws `NotHeld`. */
+  /**
+   * Records a time. Returns undefined if another member has written the cell, which is impossible while the grant is
+   * held. Throws `NotHeld`.
+   */
   private async note(grant: Grant, was: SyncCell | undefined, timeMs: number): Promise<SyncCell | undefined> {
     const writer = new ByteWriter(16)
     writer.uint(timeMs)
@@ -190,12 +197,18 @@ function isInFuture(notedMs: number, nowMs: number): boolean {
   return notedMs - nowMs > aheadMsMax
 }
 
-/** The cluster's time, unless both the noted time and the local clock say that it has fallen behind. */
+/**
+ * Returns the cluster's time, or the local time if both it and the recorded time show that the cluster's clock has
+ * fallen behind.
+ */
 function presentTime(notedMs: number, clusterMs: number, localMs: number): number {
   return isInFuture(notedMs, clusterMs) && !isInFuture(notedMs, localMs) ? localMs : clusterMs
 }
 
-/** The scheduled time to run next; Infinity if there is none. It is never the noted time itself, which has been run. */
+/**
+ * Returns the next time to run, or Infinity if there is none. It is never the recorded time itself, which has already
+ * run.
+ */
 function nextTime(schedule: Schedule, notedMs: number, nowMs: number, missed: OnceOptions['missed']): number {
   if (isInFuture(notedMs, nowMs)) {
     const upcomingMs = schedule(nowMs) ?? Infinity

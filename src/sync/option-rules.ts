@@ -68,8 +68,8 @@ export const syncListRules = new OptionRules<SyncListOptions>(
 )
 
 /**
- * Checks options and returns a copy without unknown fields. A duration with two spellings comes back under the one without `Ms` alone,
- * which is the one that this folder reads. Throws `InvalidArgument`.
+ * Validates options and returns a copy without unknown fields. A duration with two spellings is normalized to the one
+ * without `Ms`, which this folder reads. Throws `InvalidArgument`.
  */
 export function readSyncOptions<Options extends object>(
   options: Options,

@@ -1,4 +1,4 @@
-/** Checks the options of acquisitions. */
+/** Validates the option values for acquiring locks and other sync resources. */
 import { NitroError, checkTimeout, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import type { SyncMode, SyncResource } from '../../execution/codec.ts'
@@ -39,7 +39,9 @@ export function checkTimes({ ttl, maxHold, wait }: Pick<AcquireOptions, 'ttl' | 
   if (wait !== Infinity) checkMs(wait, 'waitMs', 0)
 }
 
-/** The error when `wait` is over. Its detail `waitMs` distinguishes it from the timeout of a cluster that does not answer. */
+/**
+ * The error when `wait` has elapsed. Its detail `waitMs` distinguishes it from the timeout of an unresponsive cluster.
+ */
 export function waitOver(wait: number | undefined): NitroError {
   const message = wait === 0 ? 'others hold it, or wait for it' : `not granted within ${wait} ms`
   return new NitroError('Timeout', message, { executed: 'no', details: { waitMs: wait ?? 0 } })

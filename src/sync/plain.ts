@@ -1,4 +1,7 @@
-/** The plain interface, which takes names and gives tokens. In memory it serves one process; with a cluster's `sync`, the whole cluster. */
+/**
+ * Implements `plainSync`, a minimal API for locks and elections by name. It works in memory within one process, or
+ * across a cluster when given its `sync`.
+ */
 import { NitroError, OptionRules } from '../../base/index.ts'
 import type { BytesLike, Hold, PlainLeader, PlainLockOptions, PlainSync, PlainUnlockOptions } from '../api/index.ts'
 import { MemoryLocks } from './memory-locks.ts'
@@ -18,8 +21,8 @@ export interface PlainSyncOptions {
 const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace: 'bytes' })
 
 /**
- * Makes the plain interface, in memory or over a cluster. An application can start in memory and change to a cluster later. Throws
- * `InvalidArgument`, `KeyTooLarge`.
+ * Creates a minimal API for locks and elections, backed by memory or by a cluster. An application can start in memory
+ * and switch to a cluster later. Throws `InvalidArgument`, `KeyTooLarge`.
  */
 export function plainSync(options: PlainSyncOptions = {}): PlainSync {
   const { cluster, namespace } = readSyncOptions(options, plainRules, 'plainSync')

@@ -1,4 +1,7 @@
-/** The ports of this folder: an engine, sessions, clock, scheduler and random source. */
+/**
+ * The dependencies that a node or client provides to its coordination primitives: engine, sessions, clock, scheduler
+ * and randomness.
+ */
 import type { AsyncContext, Clock, Random, Scheduler } from '../../base/index.ts'
 import type { Engine, OnceOptions, OpenSession } from '../api/index.ts'
 import type { Schedule } from './schedule.ts'

@@ -1,4 +1,7 @@
-/** The times of jobs. Cron expressions are in a file of their own, since what reads them is a fifth of what a web page would load. */
+/**
+ * Computes the run times of scheduled jobs. Cron support is in a separate file, because its parser would be a fifth of
+ * the browser bundle.
+ */
 import { NitroError } from '../../base/index.ts'
 import type { OnceOptions } from '../api/index.ts'
 import { checkMs } from './names.ts'
@@ -16,7 +19,10 @@ export function scheduleOf<Cron>(options: OnceOptions, cronOf: (options: OnceOpt
   return (afterMs) => (Math.floor(afterMs / intervalMs) + 1) * intervalMs
 }
 
-/** As `cronOf` of `cron.ts`, which it loads with the first cron expression. So a wrong expression is told to `onError` alone. */
+/**
+ * Like `cronOf` of `cron.ts`, but loads that file on first use. An invalid expression is therefore reported only to
+ * `onError`.
+ */
 export async function cronLater(options: OnceOptions): Promise<Schedule> {
   return (await import('./cron.ts')).cronOf(options)
 }

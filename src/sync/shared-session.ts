@@ -1,7 +1,8 @@
 /**
- * Sessions that many acquisitions share. There is one for each time to live. It is opened at the first use and closed when long unused.
+ * The pool of sessions that the lock acquisitions of a node or client share. There is one session per time to live,
+ * opened on first use and closed after an idle period.
  *
- * Sharing is safe because each acquisition has an id of its own: two acquisitions by one session never become one grant.
+ * Sharing is safe because each acquisition has its own id, so two acquisitions on one session never become one grant.
  */
 import { NitroError } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
@@ -10,7 +11,7 @@ import { checkMs } from './names.ts'
 import { timeToLiveMs } from './options.ts'
 import type { SyncPorts } from './ports.ts'
 
-/** Called once, when the session is over. */
+/** Called once, when the session ends. */
 type OnLost = (reason: unknown) => void
 
 /** A session and its users, which hold or wait by its lease. One listener on the session's signal serves all users. */
@@ -63,7 +64,10 @@ export class SessionPool {
     this.ports = ports
   }
 
-  /** The shared session for a time to live, or the given session. Throws what opening throws, `LockLost` if the given session is over. */
+  /**
+   * Returns the shared session for a time to live, or wraps the given one. Throws the errors of opening a session, and
+   * `LockLost` if the given session has ended.
+   */
   async get(ttl: number | undefined, given: Session | undefined): Promise<SharedSession> {
     this.throwIfClosed()
     if (given !== undefined) return this.wrap(given)

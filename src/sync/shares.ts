@@ -1,8 +1,10 @@
 /**
- * Computes which member owns which item. The result depends only on the members and the items, so all members get the same result.
+ * Computes which member of a `sync.assign` group owns which item. The result depends only on the members and the items,
+ * so all members agree on it.
  *
- * It is rendezvous hashing with a bound: among the members that have room, each item goes to the member with the highest weight for
- * this item. Loads differ by one at most, and when a member comes or goes, most items stay where they are.
+ * This is rendezvous hashing with bounded loads: each item goes to the member with the highest weight for it among
+ * those with spare capacity. Loads differ by at most one (8 items over 3 members gives 3, 3 and 2), and most items stay
+ * in place when a member joins or leaves.
  */
 
 /** The items of each member. Members are distinct numbers. */

@@ -1,4 +1,7 @@
-/** The interface `sync` of a node or client. */
+/**
+ * Implements the `sync` API of nodes and clients: locks, elections, semaphores, barriers, scheduled jobs and work
+ * assignment.
+ */
 import { NitroError, equalBytes, timerMsMax } from '../../base/index.ts'
 import {
   decodeInspectResult,

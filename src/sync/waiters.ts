@@ -1,4 +1,7 @@
-/** The acquisitions of a node or client that may be in the cluster although no caller holds them. An orderly close removes them. */
+/**
+ * Tracks the lock acquisitions of a node or client that are pending or being cancelled, so that an orderly close can
+ * remove them from the cluster.
+ */
 import { NitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import { atMost } from '../waiting/index.ts'
